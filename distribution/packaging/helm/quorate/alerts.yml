@@ -217,6 +217,30 @@ groups:
           summary: "Member {{ $labels.instance }} uses more than 40% of its file descriptors."
           runbook_url: docs/operations/monitoring.md#quoratefiledescriptorshigh
 
+  - name: quorate-membership
+    rules:
+      - alert: QuorateMembershipNotStable
+        expr: max without (activity) (quorate_membership_activity{job=~".*etcd.*", activity="stable"}) == 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Automatic membership on {{ $labels.instance }} has not been stable for 30 minutes."
+          runbook_url: docs/operations/monitoring.md#quoratemembershipnotstable
+
+      - alert: QuorateMembershipWaitingForQuorum
+        expr: |
+          max by (cluster, namespace, job) (
+            quorate_membership_activity{job=~".*etcd.*", activity="waiting_for_quorum"}
+            unless on (cluster, namespace, job) etcd_server_has_leader == 1
+          ) > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.job }} has lost its quorum, which automatic membership does not repair."
+          runbook_url: docs/operations/monitoring.md#quoratemembershipwaitingforquorum
+
   - name: quorate-backup
     rules:
       - alert: QuorateBackupLagging

@@ -67,7 +67,8 @@ public final class KubeApiServer implements AutoCloseable {
      *
      * @param certificates must have issued a certificate named "apiserver"
      */
-    public KubeApiServer(Path executable, Path directory, Certificates certificates, String endpoints)
+    public KubeApiServer(
+            Path executable, Path directory, Certificates certificates, String endpoints)
             throws Exception {
         Path tokenFile =
                 Files.writeString(
@@ -131,13 +132,18 @@ public final class KubeApiServer implements AutoCloseable {
         }
     }
 
-    /** Sends a request, retrying on connection errors and on status 429 or above. The body is JSON, and for PATCH a JSON merge patch. */
+    /**
+     * Sends a request, retrying on connection errors and on status 429 or above. The body is JSON,
+     * and for PATCH a JSON merge patch.
+     */
     public Response sendWithRetry(String method, String path, String body) {
         String type = method.equals("PATCH") ? "application/merge-patch+json" : "application/json";
         HttpRequest request =
                 HttpRequest.newBuilder(URI.create("https://127.0.0.1:" + port + path))
-                .header("Authorization", "Bearer " + token)
-                .header("Content-Type", type).method(method, BodyPublishers.ofString(body)).build();
+                        .header("Authorization", "Bearer " + token)
+                        .header("Content-Type", type)
+                        .method(method, BodyPublishers.ofString(body))
+                        .build();
         List<Response> responses = new ArrayList<>();
         Cluster.await(
                 () -> {

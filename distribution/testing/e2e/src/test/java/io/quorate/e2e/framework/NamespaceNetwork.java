@@ -30,14 +30,16 @@ public final class NamespaceNetwork implements AutoCloseable {
     private final Host bridgeHost;
 
     /**
-     * Creates the network in a user namespace, which needs no privileges but has only the user root.
-     * Skips the test if the system does not permit it.
+     * Creates the network in a user namespace, which needs no privileges but has only the user
+     * root. Skips the test if the system does not permit it.
      */
     public NamespaceNetwork(Path directory) throws IOException {
         this(directory, true);
     }
 
-    /** Creates a network whose processes can switch users. Skips the test unless it runs as root. */
+    /**
+     * Creates a network whose processes can switch users. Skips the test unless it runs as root.
+     */
     public static NamespaceNetwork withAllUsers(Path directory) throws IOException {
         return new NamespaceNetwork(directory, false);
     }
@@ -86,7 +88,10 @@ public final class NamespaceNetwork implements AutoCloseable {
         private Host(Process holder) {
             this.holder = holder;
             this.nsenterPrefix =
-                    "nsenter --target " + holder.pid() + " --net --mount " + (inUserNamespace ? "--user --preserve-credentials " : "");
+                    "nsenter --target "
+                            + holder.pid()
+                            + " --net --mount "
+                            + (inUserNamespace ? "--user --preserve-credentials " : "");
         }
 
         /**

@@ -120,7 +120,8 @@ final class ChartIT {
         assertTrue(metadata.contains("appVersion: " + ReleaseArtifacts.VERSION));
         assertGenerated(
                 CHART.resolve("alerts.yml"),
-                Files.readString(CHART.resolve("../../tarball/src/home/conf/monitoring/alerts.yml")));
+                Files.readString(
+                        CHART.resolve("../../tarball/src/home/conf/monitoring/alerts.yml")));
     }
 
     @Test
@@ -177,13 +178,16 @@ final class ChartIT {
 
     @Test
     void upgradesKeepMembershipSecretAndCannotLoseQuorum() {
-        assertTrue(succeeded(namespace.install("")).contains("http://etcd.etcd.svc.cluster.local:2379"));
+        assertTrue(
+                succeeded(namespace.install(""))
+                        .contains("http://etcd.etcd.svc.cluster.local:2379"));
         awaitFirstPod(namespace);
         String secret = namespace.get("secrets/etcd-membership").text("data.secret");
         assertEquals(64, secret.length());
         Object podTemplate = namespace.get("statefulsets/etcd").at("spec.template");
 
-        assertFailed("change of their peer URLs", namespace.upgrade("tls.peer.existingSecret=peer"));
+        assertFailed(
+                "change of their peer URLs", namespace.upgrade("tls.peer.existingSecret=peer"));
         succeeded(namespace.upgrade("replicaCount=4"));
         assertFailed("replicaCount=4 and clusterSize=2", namespace.upgrade("replicaCount=2"));
         succeeded(namespace.upgrade("clusterSize=2"));
@@ -202,7 +206,8 @@ final class ChartIT {
                 """
                 {"metadata": {"name": "a"}, "spec": {"containers": [{"name": "a", "image": "a"}]}}
                 """;
-        assertTrue(full.trySend("POST", "pods", unrestricted).body().contains("violates PodSecurity"));
+        assertTrue(
+                full.trySend("POST", "pods", unrestricted).body().contains("violates PodSecurity"));
 
         assertFalse(pod.has("spec.securityContext.runAsUser"));
         assertEquals(Map.of("disk", "ssd"), pod.map("spec.nodeSelector"));
@@ -221,11 +226,16 @@ final class ChartIT {
                 full.get("configmaps/etcd").map("data").get("membership.properties"));
 
         List<String> mounted =
-                pod.list("spec.volumes").stream().map(volume -> volume.text("secret.secretName")).toList();
+                pod.list("spec.volumes").stream()
+                        .map(volume -> volume.text("secret.secretName"))
+                        .toList();
         for (String port : List.of("client", "peer")) {
             Json certificate = full.get("certificates/etcd-" + port).at("spec");
             assertTrue(mounted.contains(certificate.text("secretName")), port);
-            assertTrue(certificate.texts("dnsNames").contains("*.etcd-headless.full.svc.cluster.local"));
+            assertTrue(
+                    certificate
+                            .texts("dnsNames")
+                            .contains("*.etcd-headless.full.svc.cluster.local"));
         }
         assertEquals(
                 full.get("services/etcd-headless").map("spec.selector"),
@@ -237,7 +247,9 @@ final class ChartIT {
         for (Json group : rules.list("groups")) {
             for (Json rule : group.list("rules")) {
                 String expression = rule.text("expr");
-                assertTrue(expression.contains("job=\"etcd-headless\", namespace=\"full\""), expression);
+                assertTrue(
+                        expression.contains("job=\"etcd-headless\", namespace=\"full\""),
+                        expression);
             }
         }
         String yaml = new Dump(DumpSettings.builder().build()).dumpToString(rules.value());
@@ -246,13 +258,15 @@ final class ChartIT {
                 Files.readAllLines(CHART.resolve("alerts.yml")).stream()
                         .filter(line -> line.contains("- alert: "))
                         .count();
-        List<String> check = List.of(Binaries.promtool().toString(), "check", "rules", file.toString());
+        List<String> check =
+                List.of(Binaries.promtool().toString(), "check", "rules", file.toString());
         assertTrue(succeeded(Exec.run(check, Map.of(), "")).contains(count + " rules found"));
     }
 
     /** The Pod Security profile is enforced only when the controller creates a pod. */
     private static Json awaitFirstPod(Namespace target) {
-        Cluster.await(() -> target.find("pods/etcd-0").isPresent(), () -> ": " + target.list("events"));
+        Cluster.await(
+                () -> target.find("pods/etcd-0").isPresent(), () -> ": " + target.list("events"));
         return target.get("pods/etcd-0");
     }
 }

@@ -26,6 +26,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
@@ -141,12 +142,19 @@ final class ChartLifecycleIT {
 
         assertFailed("permission denied", tryEtcdctl(serviceUrl(), "get key"));
         // Clients and peers have the same CA here, so only the name keeps a client out.
-        String askPeerPort = "curl -fsS --noproxy '*' %s https://" + podHost("etcd-0") + ":2380/version";
-        succeeded(kubelet.node().tryRun(askPeerPort.formatted(tlsFlags.replace("/client.", "/peer."))));
+        String askPeerPort =
+                "curl -fsS --noproxy '*' %s https://" + podHost("etcd-0") + ":2380/version";
+        succeeded(
+                kubelet.node()
+                        .tryRun(askPeerPort.formatted(tlsFlags.replace("/client.", "/peer."))));
         assertFailed("curl: (", kubelet.node().tryRun(askPeerPort.formatted(tlsFlags)));
         kubelet.await(
                 "the disruption budget",
-                () -> namespace.get("poddisruptionbudgets/etcd").number("status.disruptionsAllowed") == 1);
+                () ->
+                        namespace
+                                        .get("poddisruptionbudgets/etcd")
+                                        .number("status.disruptionsAllowed")
+                                == 1);
     }
 
     private void updateAllPods() {
@@ -186,40 +194,50 @@ final class ChartLifecycleIT {
         long backedUp = load.acknowledged().values().stream().max(Long::compare).orElseThrow();
         kubelet.await(
                 "the backup",
-                () -> pods().stream().anyMatch(pod -> metric(pod, "quorate_backup_last_revision") >= backedUp));
+                () ->
+                        pods().stream()
+                                .anyMatch(pod ->
+                                        metric(pod, "quorate_backup_last_revision") >= backedUp));
         namespace.delete("persistentvolumeclaims/data-etcd-3");
         namespace.delete("persistentvolumeclaims/data-etcd-4");
         deleteVolumes(List.of("etcd-0", "etcd-1", "etcd-2"));
         kubelet.await(
                 "all pods to ask for a restore",
-                () -> pods().stream()
-                                .map(pod -> kubelet.httpGet(pod, METRICS_PORT, "/readyz"))
-                                .filter(probe -> probe.exitCode() != 0)
-                                .filter(probe -> probe.stdout().contains("restore-id=1"))
-                                .count()
-                        == 3);
+                () ->
+                        pods().stream()
+                                        .map(pod -> kubelet.httpGet(pod, METRICS_PORT, "/readyz"))
+                                        .filter(probe -> probe.exitCode() != 0)
+                                        .filter(probe -> probe.stdout().contains("restore-id=1"))
+                                        .count()
+                                == 3);
 
         Set<String> pods = podUids();
         succeeded(namespace.upgrade("restore.id=1"));
         awaitCluster("restore", 3);
         assertEquals(pods, podUids());
         assertNoWriteLost(3, revision -> revision <= backedUp || revision > RESTORE_REVISION_BUMP);
-        assertTrue(load.acknowledged().values().stream().anyMatch(revision -> revision > RESTORE_REVISION_BUMP));
+        assertTrue(
+                load.acknowledged().values().stream()
+                        .anyMatch(revision -> revision > RESTORE_REVISION_BUMP));
     }
 
     @Test
     void volumesOfBitnamiChartAreTakenOverAndScaledToOneMemberInTwoSteps() throws Exception {
         startKubelet("migration");
         Path standIn =
-                Namespace.REPOSITORY.resolve("distribution/testing/e2e/src/test/resources/bitnami-layout");
+                Namespace.REPOSITORY.resolve(
+                        "distribution/testing/e2e/src/test/resources/bitnami-layout");
         succeeded(namespace.helm("", "install", "etcd", standIn.toString()));
         awaitRollout(3);
-        kubelet.await("the Service", () -> tryEtcdctl(serviceUrl(), "put key value").exitCode() == 0);
-        for (String command : List.of("user add root:" + PASSWORD, "user grant-role root root", "auth enable")) {
+        kubelet.await(
+                "the Service", () -> tryEtcdctl(serviceUrl(), "put key value").exitCode() == 0);
+        for (String command :
+                List.of("user add root:" + PASSWORD, "user grant-role root root", "auth enable")) {
             succeeded(tryEtcdctl(podUrl(0), command));
         }
         Map<String, String> members = memberIds();
-        String stored = etcdctl(podUrl(0), "get key -w fields | grep -E 'ClusterID|Revision|Value'");
+        String stored =
+                etcdctl(podUrl(0), "get key -w fields | grep -E 'ClusterID|Revision|Value'");
 
         assertFailed("belongs to another chart", namespace.upgrade("replicaCount=3"));
         uninstall();
@@ -232,7 +250,9 @@ final class ChartLifecycleIT {
                                 """));
         awaitCluster("takeover", 3);
         assertEquals(members, memberIds());
-        assertEquals(stored, etcdctl(podUrl(2), "get key -w fields | grep -E 'ClusterID|Revision|Value'"));
+        assertEquals(
+                stored,
+                etcdctl(podUrl(2), "get key -w fields | grep -E 'ClusterID|Revision|Value'"));
 
         assertFailed("would lose the quorum", namespace.upgrade("replicaCount=1"));
         succeeded(namespace.upgrade("clusterSize=1"));
@@ -243,7 +263,9 @@ final class ChartLifecycleIT {
         awaitCluster("scale to 1", 1);
 
         switchToXodusWithPluginVolume();
-        assertEquals(stored, etcdctl(podUrl(0), "get key -w fields | grep -E 'ClusterID|Revision|Value'"));
+        assertEquals(
+                stored,
+                etcdctl(podUrl(0), "get key -w fields | grep -E 'ClusterID|Revision|Value'"));
     }
 
     /** The member starts only if it finds the required plugin. */
@@ -269,7 +291,9 @@ final class ChartLifecycleIT {
     /** Deletes pods with their claims, and waits until the pods are gone. */
     private void deleteVolumes(List<String> podNames) {
         Set<String> uids =
-                podNames.stream().map(name -> namespace.get("pods/" + name).uid()).collect(Collectors.toSet());
+                podNames.stream()
+                        .map(name -> namespace.get("pods/" + name).uid())
+                        .collect(Collectors.toSet());
         podNames.forEach(name -> namespace.delete("persistentvolumeclaims/data-" + name));
         podNames.forEach(name -> namespace.delete("pods/" + name));
         kubelet.await("the pods to stop", () -> podUids().stream().noneMatch(uids::contains));
@@ -281,7 +305,8 @@ final class ChartLifecycleIT {
                 size + " ready pods",
                 () -> {
                     Json set = namespace.get("statefulsets/etcd");
-                    return set.number("status.observedGeneration") == set.number("metadata.generation")
+                    return set.number("status.observedGeneration")
+                                    == set.number("metadata.generation")
                             && set.number("status.replicas") == size
                             && set.number("status.updatedReplicas") == size
                             && set.number("status.readyReplicas") == size;
@@ -290,20 +315,22 @@ final class ChartLifecycleIT {
 
     /** Waits for the rollout, and until its pods are the voters and report a stable cluster. */
     private void awaitCluster(String step, int size) {
-        long start = System.nanoTime();
         awaitRollout(size);
         String stable = "quorate_membership_activity{activity=\"stable\"}";
         kubelet.await(
                 "a stable cluster",
-                () -> pods().stream()
-                                .filter(pod -> metric(pod, "quorate_membership_desired_size") == size)
-                                .filter(pod -> metric(pod, stable) == 1)
-                                .count()
-                        == size);
+                () ->
+                        pods().stream()
+                                        .filter(pod ->
+                                                metric(pod, "quorate_membership_desired_size")
+                                                        == size)
+                                        .filter(pod -> metric(pod, stable) == 1)
+                                        .count()
+                                == size);
         assertEquals(
                 IntStream.range(0, size).mapToObj(i -> "etcd-" + i).toList(),
                 List.copyOf(memberIds().keySet()));
-        System.out.printf("%s: %.1f s%n", step, (System.nanoTime() - start) / 1e9);
+        System.out.println(Instant.now() + " " + step + ": done");
     }
 
     /** Waits for more writes, and asserts that each member has those with a matching revision. */
@@ -313,16 +340,22 @@ final class ChartLifecycleIT {
         Map<String, Long> expected = load.acknowledged();
         for (int ordinal = 0; ordinal < size; ordinal++) {
             Map<String, Long> stored = new HashMap<>();
-            String range = etcdctl(podUrl(ordinal), "get -w json --keys-only --prefix " + ClientLoad.PREFIX);
+            String range =
+                    etcdctl(
+                            podUrl(ordinal),
+                            "get -w json --keys-only --prefix " + ClientLoad.PREFIX);
             for (Json entry : new Json(JsonReader.parse(range)).list("kvs")) {
-                String key = new String(Base64.getDecoder().decode(entry.text("key")), StandardCharsets.UTF_8);
+                String key =
+                        new String(
+                                Base64.getDecoder().decode(entry.text("key")),
+                                StandardCharsets.UTF_8);
                 stored.put(key, entry.number("mod_revision"));
             }
             expected.forEach((key, revision) -> {
                 if (revisions.test(revision)) assertEquals(revision, stored.get(key), key);
             });
         }
-        System.out.println(expected.size() + " writes acknowledged");
+        System.out.println(Instant.now() + " " + expected.size() + " writes: checked");
     }
 
     /** Returns the member IDs by name, and asserts that all members are started voters. */
@@ -353,7 +386,13 @@ final class ChartLifecycleIT {
         AtomicReference<Exec.Result> result = new AtomicReference<>();
         kubelet.await(
                 "etcdctl " + arguments,
-                () -> result.updateAndGet(_ -> tryEtcdctl(endpoint, "--user root:" + PASSWORD + " " + arguments)).exitCode() == 0);
+                () ->
+                        result.updateAndGet(_ ->
+                                        tryEtcdctl(
+                                                endpoint,
+                                                "--user root:" + PASSWORD + " " + arguments))
+                                        .exitCode()
+                                == 0);
         return result.get().stdout();
     }
 

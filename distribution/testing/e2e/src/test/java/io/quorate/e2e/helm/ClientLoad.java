@@ -16,8 +16,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Writes new keys as root over mutual TLS, from a process inside the pod network. The process prints
- * each acknowledged key with its revision, and ends with the network or with this JVM.
+ * Writes new keys as root over mutual TLS, from a process inside the pod network. The process
+ * prints each acknowledged key with its revision, and ends with the network or with this JVM.
  */
 final class ClientLoad {
     static final String PREFIX = "load/";
@@ -72,7 +72,8 @@ final class ClientLoad {
     }
 
     static void main(String[] args) throws IOException {
-        var tls = ClientTlsConfig.forMutualTls(Path.of(args[1]), Path.of(args[2]), Path.of(args[3]));
+        var tls =
+                ClientTlsConfig.forMutualTls(Path.of(args[1]), Path.of(args[2]), Path.of(args[3]));
         Client client =
                 Client.connect(
                         ClientConfig.of(args[0].split(","))

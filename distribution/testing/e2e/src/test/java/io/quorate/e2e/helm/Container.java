@@ -23,12 +23,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Runs the only container of a pod as PID 1 of its own PID, mount and UTS namespaces, with the pod's
- * host name, user, command, environment and mounts.
+ * Runs the only container of a pod as PID 1 of its own PID, mount and UTS namespaces, with the
+ * pod's host name, user, command, environment and mounts.
  *
- * <p>The root file system has the host's {@code /usr} and JDK in place of an image. The memory limit
- * appears in the cgroup files. It is not enforced, but {@link #stop} compares it with the peak RSS.
- * There is no seccomp profile.
+ * <p>The root file system has the host's {@code /usr} and JDK in place of an image. The memory
+ * limit appears in the cgroup files. It is not enforced, but {@link #stop} compares it with the
+ * peak RSS. There is no seccomp profile.
  */
 final class Container {
     private static final String JAVA_HOME = System.getProperty("java.home");
@@ -87,7 +87,8 @@ final class Container {
         assertTrue(images.containsKey(spec.text("image")), "no image " + spec.text("image"));
         Path root = Files.createDirectory(directory.resolve("root"));
         List<String> command =
-                new ArrayList<>(List.of("unshare --mount --uts --pid --kill-child sh -ec".split(" ")));
+                new ArrayList<>(
+                        List.of("unshare --mount --uts --pid --kill-child sh -ec".split(" ")));
         command.addAll(List.of(START_SCRIPT, "sh", root.toString()));
         command.add(spec.is("securityContext.readOnlyRootFilesystem") ? "ro" : "rw");
         command.add(pod.text("spec.hostname"));
@@ -122,7 +123,8 @@ final class Container {
         }
         List<String> arguments = new ArrayList<>();
         for (Json mount : spec.list("volumeMounts")) {
-            arguments.add(sources.get(mount.text("name")).resolve(mount.text("subPath")).toString());
+            arguments.add(
+                    sources.get(mount.text("name")).resolve(mount.text("subPath")).toString());
             arguments.add(mount.text("mountPath"));
             arguments.add(mount.is("readOnly") ? "ro" : "rw");
         }
@@ -137,14 +139,16 @@ final class Container {
         for (Json variable : spec.list("env")) {
             String field = variable.text("valueFrom.fieldRef.fieldPath");
             environment.put(
-                    variable.text("name"), field.isEmpty() ? variable.text("value") : pod.text(field));
+                    variable.text("name"),
+                    field.isEmpty() ? variable.text("value") : pod.text(field));
         }
         List<String> command = new ArrayList<>(List.of("/usr/bin/env", "-i"));
         environment.forEach((name, value) -> command.add(name + "=" + value));
         Stream.concat(spec.texts("command").stream(), spec.texts("args").stream())
                 .map(VARIABLE::matcher)
-                .map(references -> references.replaceAll(
-                        name -> Matcher.quoteReplacement(environment.get(name.group(1)))))
+                .map(references ->
+                        references.replaceAll(
+                                name -> Matcher.quoteReplacement(environment.get(name.group(1)))))
                 .forEach(command::add);
         return command;
     }
@@ -157,7 +161,9 @@ final class Container {
         return process.isAlive();
     }
 
-    /** Sends SIGTERM, and asserts that the container has kept its memory limit and exits in time. */
+    /**
+     * Sends SIGTERM, and asserts that the container has kept its memory limit and exits in time.
+     */
     void stop(Duration gracePeriod) {
         try {
             ProcessHandle init = process.children().findFirst().orElseThrow();

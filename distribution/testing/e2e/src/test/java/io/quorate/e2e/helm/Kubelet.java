@@ -62,7 +62,9 @@ final class Kubelet implements AutoCloseable {
         node = network.addHost("10.0.1.1");
         node.run("mount --bind " + Files.createFile(directory.resolve("hosts")) + " /etc/hosts");
         namespace.send(
-                "POST", "/api/v1/nodes", "{\"metadata\": {\"name\": \"" + namespace.name() + "\"}}");
+                "POST",
+                "/api/v1/nodes",
+                "{\"metadata\": {\"name\": \"" + namespace.name() + "\"}}");
         thread = startThread(this::run);
     }
 

@@ -1,9 +1,9 @@
 package io.quorate.e2e.helm;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.api.common.JsonWriter;
 import io.quorate.e2e.clients.KubeApiServer;
@@ -118,7 +118,13 @@ final class Namespace {
     /** Changes some values of that release, given in the syntax of {@code --set}. */
     Exec.Result upgrade(String values) {
         return helm(
-                "", "upgrade", "etcd", CHART.toString(), "--reset-then-reuse-values", "--set", values);
+                "",
+                "upgrade",
+                "etcd",
+                CHART.toString(),
+                "--reset-then-reuse-values",
+                "--set",
+                values);
     }
 
     Exec.Result helm(String stdin, String... arguments) {

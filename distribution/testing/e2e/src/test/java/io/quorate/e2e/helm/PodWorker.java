@@ -15,7 +15,9 @@ import java.util.concurrent.locks.LockSupport;
  * the tests give no reason for that.
  */
 final class PodWorker implements Runnable {
-    /** Pods see a changed ConfigMap late, and at different times. A kubelet takes about a minute. */
+    /**
+     * Pods see a changed ConfigMap late, and at different times. A kubelet takes about a minute.
+     */
     private static final Duration VOLUME_REFRESH_INTERVAL = Duration.ofSeconds(3);
 
     private final Namespace namespace;
@@ -132,7 +134,8 @@ final class PodWorker implements Runnable {
         }
 
         boolean isFailing() {
-            return consecutiveFailures > 0 && consecutiveFailures >= spec.number("failureThreshold");
+            return consecutiveFailures > 0
+                    && consecutiveFailures >= spec.number("failureThreshold");
         }
     }
 }

@@ -77,7 +77,9 @@ final class Volumes {
                 Files.move(
                         Files.write(
                                 podDirectory.resolve("next"),
-                                secret ? Base64.getDecoder().decode(content) : content.getBytes(UTF_8)),
+                                secret
+                                        ? Base64.getDecoder().decode(content)
+                                        : content.getBytes(UTF_8)),
                         podDirectory.resolve(volume.text("name")).resolve(file.getKey()),
                         StandardCopyOption.ATOMIC_MOVE);
             }

@@ -18,8 +18,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Runs an unpacked image like {@code docker run --read-only}, using only Linux namespaces. Each
- * container has its own mounts, PID 1, host name and IP address, and the image's user, environment and working
- * directory. The containers share an isolated network.
+ * container has its own mounts, PID 1, host name and IP address, and the image's user, environment
+ * and working directory. The containers share an isolated network.
  */
 final class Containers implements AutoCloseable {
     private static final int TIMEOUT_SECONDS = 180;
