@@ -191,10 +191,32 @@ final class ChartIT {
         succeeded(namespace.upgrade("replicaCount=4"));
         assertFailed("replicaCount=4 and clusterSize=2", namespace.upgrade("replicaCount=2"));
         succeeded(namespace.upgrade("clusterSize=2"));
+        reportReadyPods(4);
+        assertFailed(
+                "until the other pods are unready",
+                namespace.upgrade("replicaCount=2,clusterSize=0"));
+        reportReadyPods(2);
         succeeded(namespace.upgrade("replicaCount=2,clusterSize=0"));
 
         assertEquals(secret, namespace.get("secrets/etcd-membership").text("data.secret"));
         assertEquals(podTemplate, namespace.get("statefulsets/etcd").at("spec.template"));
+    }
+
+    /** Makes this many of four pods ready. */
+    private static void reportReadyPods(int count) {
+        Cluster.await(() -> namespace.list("pods").size() == 4, () -> ": four pods");
+        for (int ordinal = 0; ordinal < 4; ordinal++) {
+            namespace.send(
+                    "PATCH",
+                    "pods/etcd-" + ordinal + "/status",
+                    """
+                    {"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "%s"}]}}
+                    """
+                            .formatted(ordinal < count ? "True" : "False"));
+        }
+        Cluster.await(
+                () -> namespace.get("statefulsets/etcd").number("status.readyReplicas") == count,
+                () -> ": " + count + " ready pods");
     }
 
     @Test

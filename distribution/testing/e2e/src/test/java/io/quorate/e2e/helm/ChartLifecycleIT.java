@@ -26,7 +26,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Instant;
+import java.time.LocalTime;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
@@ -49,9 +49,12 @@ final class ChartLifecycleIT {
     private static final int METRICS_PORT = 2381;
     private static final long RESTORE_REVISION_BUMP = 1_000_000_000;
 
-    /** Saves CPU time, as in the other tests. */
-    private static final String ONLY_C1 =
-            "extraEnv: [{name: QUORATE_JAVA_OPTS, value: -XX:TieredStopAtLevel=1}]\n";
+    private static final String SAVE_CPU_TIME =
+            """
+            extraEnv:
+              - {name: QUORATE_JAVA_OPTS, value: -XX:TieredStopAtLevel=1}
+              - {name: ETCD_BCRYPT_COST, value: "4"}
+            """;
 
     private static ControlPlane controlPlane;
 
@@ -129,7 +132,7 @@ final class ChartLifecycleIT {
 
         succeeded(
                 namespace.install(
-                        ONLY_C1
+                        SAVE_CPU_TIME
                                 + """
                                 tls:
                                   client: {existingSecret: server, clientCertAuth: true}
@@ -195,9 +198,10 @@ final class ChartLifecycleIT {
         kubelet.await(
                 "the backup",
                 () ->
-                        pods().stream()
-                                .anyMatch(pod ->
-                                        metric(pod, "quorate_backup_last_revision") >= backedUp));
+                        metrics(pods().getFirst()).stream()
+                                .filter(line -> line.startsWith("quorate_backup_last_revision "))
+                                .anyMatch(line ->
+                                        Double.parseDouble(line.split(" ")[1]) >= backedUp));
         namespace.delete("persistentvolumeclaims/data-etcd-3");
         namespace.delete("persistentvolumeclaims/data-etcd-4");
         deleteVolumes(List.of("etcd-0", "etcd-1", "etcd-2"));
@@ -243,7 +247,7 @@ final class ChartLifecycleIT {
         uninstall();
         succeeded(
                 namespace.install(
-                        ONLY_C1
+                        SAVE_CPU_TIME
                                 + """
                                 auth: {existingSecret: etcd-root}
                                 podSecurityContext: {runAsUser: 1001, runAsGroup: 1001, fsGroup: 1001}
@@ -277,14 +281,16 @@ final class ChartLifecycleIT {
         succeeded(
                 namespace.upgrade(
                         "storage.backend=xodus,plugins.required={s3},plugins.subPath=installed,"
-                                + "plugins.volume.persistentVolumeClaim.claimName=plugins"));
+                                + "plugins.volume.persistentVolumeClaim.claimName=plugins",
+                        "--wait"));
         awaitCluster("change of the backend", 1);
-        String metrics = succeeded(kubelet.httpGet(pods().getFirst(), METRICS_PORT, "/metrics"));
-        assertTrue(metrics.contains("backend=\"xodus\""), metrics);
+        assertTrue(
+                metrics(pods().getFirst()).stream()
+                        .anyMatch(line -> line.contains("backend=\"xodus\"")));
     }
 
     private void uninstall() {
-        succeeded(namespace.helm("", "uninstall", "etcd"));
+        succeeded(namespace.helm("", "uninstall", "etcd", "--cascade=foreground", "--wait"));
         kubelet.await("the pods to stop", () -> pods().isEmpty());
     }
 
@@ -316,21 +322,17 @@ final class ChartLifecycleIT {
     /** Waits for the rollout, and until its pods are the voters and report a stable cluster. */
     private void awaitCluster(String step, int size) {
         awaitRollout(size);
-        String stable = "quorate_membership_activity{activity=\"stable\"}";
-        kubelet.await(
-                "a stable cluster",
-                () ->
-                        pods().stream()
-                                        .filter(pod ->
-                                                metric(pod, "quorate_membership_desired_size")
-                                                        == size)
-                                        .filter(pod -> metric(pod, stable) == 1)
-                                        .count()
-                                == size);
+        List<String> stable =
+                List.of(
+                        "quorate_membership_desired_size " + size,
+                        "quorate_membership_activity{activity=\"stable\"} 1");
+        for (Json pod : pods()) {
+            kubelet.await(step + " on " + pod.name(), () -> metrics(pod).containsAll(stable));
+        }
         assertEquals(
                 IntStream.range(0, size).mapToObj(i -> "etcd-" + i).toList(),
                 List.copyOf(memberIds().keySet()));
-        System.out.println(Instant.now() + " " + step + ": done");
+        System.out.printf("%tT %s: done%n", LocalTime.now(), step);
     }
 
     /** Waits for more writes, and asserts that each member has those with a matching revision. */
@@ -355,7 +357,7 @@ final class ChartLifecycleIT {
                 if (revisions.test(revision)) assertEquals(revision, stored.get(key), key);
             });
         }
-        System.out.println(Instant.now() + " " + expected.size() + " writes: checked");
+        System.out.printf("%tT %d writes acknowledged%n", LocalTime.now(), expected.size());
     }
 
     /** Returns the member IDs by name, and asserts that all members are started voters. */
@@ -370,15 +372,9 @@ final class ChartLifecycleIT {
         return ids;
     }
 
-    /** Returns the value of a series, or NaN if the pod does not report it. */
-    private double metric(Json pod, String series) {
-        return kubelet.httpGet(pod, METRICS_PORT, "/metrics")
-                .stdout()
-                .lines()
-                .filter(line -> line.startsWith(series + " "))
-                .mapToDouble(line -> Double.parseDouble(line.substring(series.length())))
-                .findFirst()
-                .orElse(Double.NaN);
+    /** Returns the lines of a pod's metrics, or none if it does not respond. */
+    private List<String> metrics(Json pod) {
+        return kubelet.httpGet(pod, METRICS_PORT, "/metrics").stdout().lines().toList();
     }
 
     /** Runs a read-only command as root until it succeeds. A busy machine can cause elections. */

@@ -116,15 +116,11 @@ final class Namespace {
     }
 
     /** Changes some values of that release, given in the syntax of {@code --set}. */
-    Exec.Result upgrade(String values) {
-        return helm(
-                "",
-                "upgrade",
-                "etcd",
-                CHART.toString(),
-                "--reset-then-reuse-values",
-                "--set",
-                values);
+    Exec.Result upgrade(String values, String... flags) {
+        List<String> arguments = new ArrayList<>(List.of("upgrade", "etcd", CHART.toString()));
+        arguments.addAll(List.of("--reset-then-reuse-values", "--set", values));
+        arguments.addAll(List.of(flags));
+        return helm("", arguments.toArray(String[]::new));
     }
 
     Exec.Result helm(String stdin, String... arguments) {
