@@ -24,7 +24,7 @@ public final class Simulate {
     /** Runs the seeds. Exits with status 1 on a violation and 2 on a usage error. */
     public static void main(String[] args) {
         if (args.length < 1 || args.length > 3) {
-            System.err.println("usage: simulate SEED|FIRST..LAST [EVENTS [GENERAL|MEMBERSHIP]]");
+            System.err.println("usage: simulate SEED|FIRST..LAST [EVENTS [SCENARIO]]");
             System.exit(2);
         }
         LOGGER.setLevel(Level.OFF);
@@ -51,6 +51,7 @@ public final class Simulate {
                 System.out.println(cluster.settings());
                 System.out.println(
                         cluster.trace().formatRecent(firstSeed == lastSeed ? 4000 : TRACE_LINES));
+                System.out.print(cluster.trace().formatNotes());
                 violation.printStackTrace(System.out);
                 System.out.printf("seed %d: %s%n", seed, violation.getMessage());
                 System.out.printf("replay it with: simulate %d %d %s%n", seed, events, scenario);

@@ -36,6 +36,16 @@ final class EventScheduler {
         scheduleAt(now + delayNanos, null, action);
     }
 
+    /** Schedules a task that belongs to no member. */
+    void schedule(long delayNanos, String description, Runnable task) {
+        schedule(delayNanos, new Task(description, task));
+    }
+
+    /** Adds a note to the trace. */
+    void note(String text) {
+        trace.addNote(now, text);
+    }
+
     /**
      * Schedules an event for an incarnation. It is dropped if the incarnation has crashed, and
      * delayed while it is paused.
@@ -84,6 +94,18 @@ final class EventScheduler {
 
         @Override
         String toString();
+    }
+
+    private record Task(String description, Runnable task) implements Action {
+        @Override
+        public void run() {
+            task.run();
+        }
+
+        @Override
+        public String toString() {
+            return description;
+        }
     }
 
     private record Event(

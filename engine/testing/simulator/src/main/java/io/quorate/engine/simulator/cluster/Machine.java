@@ -24,6 +24,7 @@ import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.state.checkpoint.CheckpointOptions;
 import io.quorate.engine.state.model.Member;
+import io.quorate.spi.discovery.InitialCluster;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.transport.Peer;
@@ -34,9 +35,10 @@ import org.jspecify.annotations.Nullable;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /** The host of one member: its name, its disk and its running incarnation, if any. */
-final class Machine {
+sealed class Machine permits ManagedMachine {
     private static final int CHANGES_PER_CHECKPOINT = 40;
 
     private final SimulatedCluster cluster;
@@ -131,6 +133,25 @@ final class Machine {
         return clusterToJoin.isPresent();
     }
 
+    /** Returns the checker of the member's cluster. */
+    InvariantChecker checker() {
+        return cluster.checker();
+    }
+
+    /** Returns the cluster that a first start bootstraps, unless it joins one. */
+    InitialCluster initialCluster() {
+        return new InitialCluster(new TreeMap<>(cluster.settings().initialCluster()), "simulation");
+    }
+
+    void openWatch(NodeIncarnation started) {
+        cluster.watchWorkload().open(started);
+    }
+
+    /** Called when the member has learned of its removal. */
+    void onRemoved() {
+        cluster.retire(this);
+    }
+
     void start() {
         if (startCount == 0 && cluster.settings().crashPointPercent() > 0) {
             cluster.nemesis().delayFirstWrite(this);
@@ -157,7 +178,7 @@ final class Machine {
                 Configuration.DEFAULT
                         .with(NAME, name)
                         .with(ADVERTISE_CLIENT_URLS, "http://client-of-" + name + ":2379")
-                        .with(INITIAL_CLUSTER_TOKEN, "simulation")
+                        .with(INITIAL_CLUSTER_TOKEN, initialCluster().token())
                         .with(SNAPSHOT_COUNT, settings.snapshotCount())
                         .with(SNAPSHOT_CATCHUP_ENTRIES, settings.catchUpEntries())
                         .with(PRE_VOTE, settings.preVote())
@@ -167,7 +188,7 @@ final class Machine {
                 NodeConfig.of(
                                 values,
                                 urls,
-                                isFirstStart ? settings.initialCluster() : Map.of(name, urls))
+                                isFirstStart ? initialCluster().peerUrls() : Map.of(name, urls))
                         .with(new CheckpointOptions(disk.checkpoints(), CHANGES_PER_CHECKPOINT, 0));
         var cluster =
                 new ClusterEnvironment(
@@ -189,7 +210,8 @@ final class Machine {
         }
     }
 
-    private Optional<ExistingCluster> checkFirstStart(RaftLog log, List<String> urls) {
+    /** Returns the cluster to join, if any. */
+    Optional<ExistingCluster> checkFirstStart(RaftLog log, List<String> urls) {
         var validator =
                 new FirstStartValidator(Optional.ofNullable(log.identity()), this::probePeers);
         if (clusterToJoin.isEmpty()) {

@@ -72,7 +72,7 @@ final class NodeIncarnation implements NodeListener, Workers {
         machine.disk().mount(this);
         this.log = new SimulatedLog(machine.disk(), this, cluster);
         this.store = new SimulatedStore(machine.disk());
-        cluster.checker().onStart(this);
+        machine.checker().onStart(this);
         this.wallClockBase =
                 Instant.ofEpochSecond(EPOCH_SECONDS + random.nextInt(7200)).plusNanos(startTime);
         this.node =
@@ -85,7 +85,7 @@ final class NodeIncarnation implements NodeListener, Workers {
                                 this::nanoTime, this::wallClock, this::startTicker, random, this));
         this.lastTerm = node.cluster().term();
         checkRecoveredState();
-        cluster.watchWorkload().open(this);
+        machine.openWatch(this);
         scheduleReadyLoops();
     }
 
@@ -415,7 +415,7 @@ final class NodeIncarnation implements NodeListener, Workers {
             running = false;
             long previousLeaderTerm = incarnation.lastLeaderTerm;
             try {
-                incarnation.cluster.checker().checkAfterIteration(incarnation);
+                incarnation.machine.checker().checkAfterIteration(incarnation);
             } catch (InvariantViolationError violation) {
                 throw incarnation.cluster.recordViolation(violation);
             }
@@ -464,7 +464,7 @@ final class NodeIncarnation implements NodeListener, Workers {
 
     @Override
     public void removed() {
-        cluster.retire(machine);
+        machine.onRemoved();
     }
 
     @Override

@@ -242,6 +242,7 @@ public final class SimulatedCluster {
     /** Runs the given number of events with faults, then requires the cluster to recover. */
     public SimulationResult run(long events) {
         try {
+            if (settings.initialCluster().isEmpty()) return new Deployment(this).run(seed, events);
             machines.forEach(Machine::start);
             registerWorkload.start();
             nemesis.start();

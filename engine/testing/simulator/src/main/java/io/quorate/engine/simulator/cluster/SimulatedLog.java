@@ -115,7 +115,7 @@ final class SimulatedLog implements RaftLog {
         CompletableFuture<Void> durable =
                 applyAndWrite(new LogImage.Append(List.copyOf(entries), hardState));
         for (LogEntry entry : entries) {
-            cluster.checker().onAppend(incarnation, entry, liveImage.term(entry.index() - 1));
+            incarnation.machine().checker().onAppend(incarnation, entry, liveImage.term(entry.index() - 1));
             cluster.crashInjector().onAppend(incarnation, entry);
         }
         return durable;

@@ -36,6 +36,7 @@ final class SimulatedNetwork {
 
     private final SimulatedCluster cluster;
     private final Map<Long, Endpoint> endpoints = new HashMap<>();
+    private final Map<Long, Long> hostByMemberId = new HashMap<>();
     private final Set<Link> cutLinks = new HashSet<>();
     private final Set<Link> rejectingLinks = new HashSet<>();
     private long lastPartitionChangeTime;
@@ -46,13 +47,18 @@ final class SimulatedNetwork {
         this.cluster = cluster;
     }
 
-    /** A directed link between two members. */
+    /** A directed link between two members, or between their hosts if they have any. */
     private record Link(long from, long to) {}
 
     Transport open(long clusterId, Peer self, PeerHandler handler) {
         Endpoint endpoint = new Endpoint(self, handler);
         endpoints.put(self.memberId(), endpoint);
         return endpoint;
+    }
+
+    /** Makes a member use the links of a host, on which other members may have run before. */
+    void place(long memberId, long host) {
+        hostByMemberId.put(memberId, host);
     }
 
     /** Cuts the link in one direction. */
@@ -126,7 +132,15 @@ final class SimulatedNetwork {
     }
 
     private boolean isReachable(long from, long to) {
-        return endpoints.containsKey(to) && !cutLinks.contains(new Link(from, to));
+        return endpoints.containsKey(to) && !isCut(hostOf(from), hostOf(to));
+    }
+
+    private long hostOf(long memberId) {
+        return hostByMemberId.getOrDefault(memberId, memberId);
+    }
+
+    boolean isCut(long from, long to) {
+        return cutLinks.contains(new Link(from, to));
     }
 
     private boolean shouldInjectFault(int percent) {
@@ -161,7 +175,8 @@ final class SimulatedNetwork {
 
         @Override
         public void putPeer(Peer peer) {
-            if (peer.urls().equals(self.urls())) {
+            // A member that replays the log meets its predecessors on the same host.
+            if (peer.urls().equals(self.urls()) && !hostByMemberId.containsKey(self.memberId())) {
                 throw cluster.recordViolation(
                         new InvariantViolationError(
                                 "phantom peer: " + this + " dials its own URL"));
@@ -181,7 +196,7 @@ final class SimulatedNetwork {
             }
             Message decodedMessage = RaftMessageCodec.decode(message);
             try {
-                cluster.checker().onSend(incarnation, decodedMessage);
+                incarnation.machine().checker().onSend(incarnation, decodedMessage);
             } catch (InvariantViolationError violation) {
                 throw cluster.recordViolation(violation);
             }

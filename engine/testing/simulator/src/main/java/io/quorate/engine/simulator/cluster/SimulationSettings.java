@@ -12,7 +12,7 @@ import java.util.random.RandomGenerator;
  * The parameters of one run. They are drawn from its seed, so that a condition that is rare in one
  * run is frequent or absent in another.
  *
- * @param initialCluster the peer URLs of the initial members, by name
+ * @param initialCluster the peer URLs of the initial members, by name; empty with automatic membership
  * @param snapshotCount the entries between checkpoints
  * @param catchUpEntries the entries retained after a checkpoint
  * @param preVote whether elections use pre-vote
@@ -74,6 +74,7 @@ public record SimulationSettings(
                 generalSettings.faultWeights.put(Nemesis.Fault.LOSE_VOLUME, 400);
                 yield generalSettings;
             }
+            case AUTOMATION -> generalSettings.withAutomaticMembership();
             case RELIABLE -> generalSettings.withReliableNetwork(3);
         };
     }
@@ -113,6 +114,22 @@ public record SimulationSettings(
                 2 + random.nextInt(10),
                 1 + random.nextInt(40),
                 1 << random.nextInt(7));
+    }
+
+    /** Leaves crashes, partitions and the membership to the {@link Deployment}. */
+    private SimulationSettings withAutomaticMembership() {
+        initialCluster.clear();
+        faultWeights
+                .keySet()
+                .retainAll(
+                        List.of(
+                                Nemesis.Fault.PAUSE,
+                                Nemesis.Fault.DISK_STALL,
+                                Nemesis.Fault.GRAY_FAILURE,
+                                Nemesis.Fault.TRANSFER,
+                                Nemesis.Fault.FALSE_DOWN_REPORTS));
+        faultWeights.replaceAll((fault, weight) -> fault.weight());
+        return this;
     }
 
     /** Returns settings for scripted faults: no message is lost, and no snapshot is needed. */

@@ -6,6 +6,7 @@ public final class EventTrace {
 
     private final long[] times = new long[CAPACITY];
     private final Object[] events = new Object[CAPACITY];
+    private final StringBuilder notes = new StringBuilder();
     private long count;
     private long digest;
 
@@ -14,6 +15,17 @@ public final class EventTrace {
         times[slot] = now;
         events[slot] = event;
         digest = digest * 31 + now;
+    }
+
+    /** Adds a rare event that explains the run, and is therefore never discarded. */
+    public void addNote(long now, String text) {
+        add(now, text);
+        notes.append(now / 1_000_000).append(" ms  ").append(text).append('\n');
+    }
+
+    /** Returns one line for each note, oldest first. */
+    public String formatNotes() {
+        return notes.toString();
     }
 
     /**

@@ -1,0 +1,206 @@
+package io.quorate.engine.simulator.cluster;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.random.RandomGenerator;
+
+/** Injects the faults of hosts and volumes into a {@link Deployment}, and changes its settings. */
+final class DeploymentNemesis {
+    private static final long MILLI = 1_000_000;
+
+    private final Deployment deployment;
+    private final EventScheduler scheduler;
+    private final SimulatedNetwork network;
+    private final RandomGenerator random;
+
+    // As in SimulationSettings, these are drawn from the seed.
+    private final List<Fault> faults = new ArrayList<>();
+    private final long faultIntervalNanos;
+    private final int crashPointPercent;
+    private final int slowPercent;
+    private final int lossPercent;
+    private final boolean sparesQuorum;
+
+    private final List<ManagedMachine> lostData = new ArrayList<>();
+    private final Set<String> coveredPoints = new TreeSet<>();
+    private boolean stopped;
+
+    private enum Fault {
+        CRASH,
+        CRASH_ALL,
+        PARTITION,
+        LOSE_VOLUME,
+        CORRUPT,
+        DESTROY_ALL,
+        REMOUNT_REMOVED,
+        RESIZE,
+        RESTORE,
+        WITHDRAW_RESTORE,
+        UNREACHABLE_BACKUP,
+        UNREADABLE_CONFIGURATION
+    }
+
+    DeploymentNemesis(Deployment deployment, SimulatedCluster cluster) {
+        this.deployment = deployment;
+        this.scheduler = cluster.scheduler();
+        this.network = cluster.network();
+        this.random = cluster.random();
+        for (Fault fault : Fault.values()) {
+            int weight = random.nextInt(3) * random.nextInt(fault == Fault.RESIZE ? 8 : 4);
+            for (int i = 0; i < weight; i++) faults.add(fault);
+        }
+        faults.add(Fault.LOSE_VOLUME);
+        this.faultIntervalNanos = (1000 + random.nextInt(6000)) * MILLI;
+        this.crashPointPercent = random.nextInt(3) * random.nextInt(8);
+        this.slowPercent = random.nextInt(3) * random.nextInt(20);
+        this.lossPercent = random.nextInt(3) * random.nextInt(8);
+        this.sparesQuorum = random.nextInt(3) > 0;
+    }
+
+    void start() {
+        // A burst makes faults coincide with the reaction to the previous one.
+        long limit = random.nextInt(3) == 0 ? 1000 * MILLI : 2 * faultIntervalNanos;
+        Fault fault = faults.get(random.nextInt(faults.size()));
+        scheduler.schedule(random.nextLong(limit), "---- " + fault, () -> {
+            if (stopped) return;
+            inject(fault, deployment.hosts().get(random.nextInt(deployment.hosts().size())));
+            start();
+        });
+    }
+
+    void stop() {
+        stopped = true;
+    }
+
+    /** Returns the faults that have struck at each crash point, as in "crash after CREATE". */
+    Set<String> coveredPoints() {
+        return coveredPoints;
+    }
+
+    /** Returns how long a round or a start takes: at most the three seconds of a request. */
+    long randomDelay() {
+        return MILLI + random.nextLong((happens(slowPercent) ? 3000 : 20) * MILLI);
+    }
+
+    boolean losesStatus() {
+        return happens(lossPercent);
+    }
+
+    private boolean happens(int percent) {
+        return !stopped && random.nextInt(100) < percent;
+    }
+
+    /** Sometimes injects a fault in the middle of a host's step. */
+    void onCrashPoint(ManagedHost host, String point) {
+        if (!happens(crashPointPercent)) return;
+        switch (random.nextInt(4)) {
+            case 0 -> {
+                isolate(host);
+                coveredPoints.add("partition " + point);
+            }
+            case 1 -> {
+                if (replaceVolume(host, Optional.empty())) coveredPoints.add("loss " + point);
+            }
+            default -> {
+                crash(host);
+                coveredPoints.add("crash " + point);
+            }
+        }
+    }
+
+    private void inject(Fault fault, ManagedHost victim) {
+        List<ManagedHost> hosts = deployment.hosts();
+        switch (fault) {
+            case CRASH -> crash(victim);
+            case CRASH_ALL -> hosts.forEach(this::crash);
+            case PARTITION -> partition(random.nextInt(1 << hosts.size()));
+            case LOSE_VOLUME -> replaceVolume(victim, Optional.empty());
+            case CORRUPT -> corrupt(victim);
+            case DESTROY_ALL -> {
+                for (ManagedHost host : hosts) {
+                    if (random.nextInt(4) == 0) corrupt(host);
+                    else replaceVolume(host, Optional.empty());
+                }
+            }
+            case REMOUNT_REMOVED -> remountRemoved(victim);
+            case RESIZE -> deployment.resize(1 + random.nextInt(hosts.size()));
+            case RESTORE -> {
+                if (deployment.backup().holdsHistory() || happens(10)) deployment.requestRestore();
+            }
+            case WITHDRAW_RESTORE -> deployment.withdrawRestore();
+            case UNREACHABLE_BACKUP -> {
+                deployment.backup().unreachable = true;
+                later("the backup is reachable", () -> deployment.backup().unreachable = false);
+            }
+            case UNREADABLE_CONFIGURATION -> {
+                victim.configurationUnreadable = true;
+                later(victim + " can read again", () -> victim.configurationUnreadable = false);
+            }
+        }
+    }
+
+    private void later(String description, Runnable task) {
+        long millis = 10 + random.nextInt(random.nextBoolean() ? 500 : 8000);
+        scheduler.schedule(millis * MILLI, "---- " + description, task);
+    }
+
+    private void crash(ManagedHost host) {
+        scheduler.note("---- " + host + " crashes");
+        host.crash();
+        later(host + " restarts", () -> deployment.startIfDeployed(host));
+    }
+
+    private void isolate(ManagedHost host) {
+        partition(1 << host.ordinal());
+    }
+
+    /** Separates the hosts whose bits are set from the others. */
+    private void partition(int side) {
+        scheduler.note("---- partition " + Integer.toBinaryString(side));
+        for (int from = 0; from < deployment.hosts().size(); from++) {
+            for (int to = 0; to < deployment.hosts().size(); to++) {
+                if ((side >> from & 1) != (side >> to & 1)) network.cut(from, to);
+            }
+        }
+        later("heal the network", network::heal);
+    }
+
+    private boolean mayDestroy(ManagedHost host) {
+        return !sparesQuorum || host.volume().data().stream().allMatch(deployment.checker()::isSpare);
+    }
+
+    private boolean replaceVolume(ManagedHost host, Optional<ManagedMachine> newData) {
+        if (!mayDestroy(host)) return false;
+        crash(host);
+        scheduler.note("---- " + host + " loses its volume");
+        host.volume().data().ifPresent(lostData::add);
+        host.volume().replace(newData);
+        return true;
+    }
+
+    private void corrupt(ManagedHost host) {
+        if (!mayDestroy(host)) return;
+        crash(host);
+        host.volume().data().ifPresent(data -> {
+            scheduler.note("---- " + host + " is corrupt");
+            data.corrupt = true;
+            deployment.checker().onDataLost(data);
+        });
+    }
+
+    /** Gives a member's host the volume of a predecessor that its cluster has removed. */
+    private void remountRemoved(ManagedHost host) {
+        host.member().ifPresent(current -> {
+            Optional<ManagedMachine> stale =
+                    lostData.stream()
+                            .filter(data -> data.name().equals(current.name()))
+                            .filter(data -> data.formedCluster() == current.formedCluster())
+                            .filter(data -> !data.formedCluster().lists(data.id()))
+                            .findFirst();
+            if (stale.isPresent() && replaceVolume(host, stale)) lostData.remove(stale.get());
+        });
+    }
+}

@@ -1,0 +1,225 @@
+package io.quorate.engine.simulator.cluster;
+
+import io.quorate.engine.node.automation.Activity;
+import io.quorate.engine.node.automation.Activity.Progress;
+import io.quorate.engine.node.automation.LocalMember;
+import io.quorate.engine.node.automation.MembershipController;
+import io.quorate.engine.node.automation.Origin;
+import io.quorate.engine.node.automation.PeerStatus;
+import io.quorate.spi.discovery.DesiredMembership;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.random.RandomGenerator;
+
+/**
+ * A host whose process runs a real {@link MembershipController}, in rounds as the server does. Each
+ * peer responds at another time during a round, so the statuses are stale and inconsistent.
+ */
+final class ManagedHost {
+    private static final long MILLI = 1_000_000;
+
+    private final Deployment deployment;
+    private final SimulatedCluster cluster;
+    private final RandomGenerator random;
+    private final int ordinal;
+    private final SimulatedVolume volume;
+
+    /** Null while the process is down. */
+    private @Nullable MembershipController controller;
+
+    private Progress progress = Activity.STARTING.because("never started");
+
+    /** A process does not respond while its member starts. */
+    private long silentUntil;
+
+    /** The configuration that has reached this host. */
+    DesiredMembership desired;
+
+    boolean configurationUnreadable;
+
+    /** What a controller does to its surroundings. */
+    enum Operation {
+        SAVE_TICKET,
+        DELETE_TICKET,
+        STAGE,
+        SET_ASIDE,
+        CREATE,
+        START,
+        STOP,
+        RECORD_RESTORE
+    }
+
+    /** Abandons the step of a process that has crashed. */
+    private static final class Crash extends RuntimeException {
+        private static final long serialVersionUID = 1;
+    }
+
+    ManagedHost(Deployment deployment, SimulatedCluster cluster, int ordinal) {
+        this.deployment = deployment;
+        this.cluster = cluster;
+        this.random = cluster.random();
+        this.ordinal = ordinal;
+        this.volume = new SimulatedVolume(this, deployment.checker());
+        this.desired = deployment.desired();
+    }
+
+    static String name(int ordinal) {
+        return Character.toString('a' + ordinal);
+    }
+
+    int ordinal() {
+        return ordinal;
+    }
+
+    String peerUrl() {
+        return Machine.peerUrl(name(ordinal));
+    }
+
+    SimulatedVolume volume() {
+        return volume;
+    }
+
+    Progress progress() {
+        return progress;
+    }
+
+    boolean isUp() {
+        return controller != null;
+    }
+
+    /** Returns the running member, if any. */
+    Optional<ManagedMachine> member() {
+        return volume.data().filter(Machine::isUp);
+    }
+
+    /** Starts the process if it is down. */
+    void start() {
+        if (isUp()) return;
+        controller =
+                new MembershipController(
+                        name(ordinal),
+                        peerUrl(),
+                        volume,
+                        deployment.backup().accessFrom(this),
+                        this::startMember,
+                        random,
+                        this::report);
+        scheduleRound(controller);
+    }
+
+    /** Cuts the power. */
+    void crash() {
+        controller = null;
+        stopMember();
+    }
+
+    /** Performs an operation, before and after which a fault may strike. */
+    void perform(Operation operation, Runnable action) {
+        reach("before " + operation);
+        action.run();
+        reach("after " + operation);
+    }
+
+    private void reach(String point) {
+        cluster.scheduler().note(this + ": " + point);
+        deployment.nemesis().onCrashPoint(this, point);
+        if (!isUp()) throw new Crash();
+    }
+
+    private Optional<LocalMember> startMember(Optional<Origin> origin) {
+        ManagedMachine machine = volume.data().orElseThrow();
+        if (machine.corrupt) return Optional.empty();
+        reach("before " + Operation.START);
+        deployment.checker().onStart(machine);
+        cluster.network().place(machine.id(), ordinal);
+        LocalMember member = machine.start(() -> perform(Operation.STOP, this::stopMember));
+        silentUntil = cluster.scheduler().now() + deployment.nemesis().randomDelay();
+        reach("after " + Operation.START);
+        return Optional.of(member);
+    }
+
+    /** Even a graceful stop may lose what is not durable. */
+    private void stopMember() {
+        member().ifPresent(machine -> {
+            machine.crash();
+            if (random.nextBoolean()) cluster.network().reportDown(machine.id());
+        });
+    }
+
+    private void report(Progress next) {
+        if (!next.equals(progress)) cluster.scheduler().note(this + ": " + next.description());
+        progress = next;
+    }
+
+    private void scheduleRound(MembershipController process) {
+        long pause = (progress.activity() == Activity.STABLE ? 1000 : 200) * MILLI;
+        schedule(process, pause + random.nextLong(10 * MILLI), "round", () -> askPeers(process));
+    }
+
+    private void askPeers(MembershipController process) {
+        if (configurationUnreadable) {
+            step(process, process::stepWithoutConfiguration);
+            return;
+        }
+        DesiredMembership read = desired;
+        long askerId = process.memberId();
+        long duration = deployment.nemesis().randomDelay();
+        Map<String, PeerStatus> statuses = new HashMap<>();
+        for (String url : process.peersToAsk(read)) {
+            ManagedHost peer = deployment.hostAt(url);
+            schedule(
+                    process,
+                    random.nextLong(duration),
+                    "asks " + peer,
+                    () -> peer.respond(this, askerId).ifPresent(s -> statuses.put(url, s)));
+        }
+        Runnable decision = () -> decide(process, read, statuses);
+        schedule(process, duration, "step", () -> step(process, decision));
+    }
+
+    private void decide(
+            MembershipController process, DesiredMembership read, Map<String, PeerStatus> others) {
+        Map<String, PeerStatus> all = new HashMap<>(others);
+        process.status(0).ifPresent(own -> all.put(peerUrl(), own));
+        if (deployment.checker().overlooksSurplusHost(read, all)) return;
+        member().ifPresent(machine -> deployment.checker().onStep(machine, read));
+        process.step(read, others);
+    }
+
+    private Optional<PeerStatus> respond(ManagedHost asker, long askerId) {
+        if (controller == null
+                || cluster.scheduler().now() < silentUntil
+                || cluster.network().isCut(asker.ordinal, ordinal)
+                || cluster.network().isCut(ordinal, asker.ordinal)
+                || deployment.nemesis().losesStatus()) {
+            return Optional.empty();
+        }
+        return controller.status(askerId);
+    }
+
+    private void step(MembershipController process, Runnable step) {
+        try {
+            step.run();
+        } catch (Crash _) {
+            return;
+        }
+        member().ifPresent(machine -> machine.incarnation().scheduleReadyLoops());
+        scheduleRound(process);
+    }
+
+    /** Schedules a task that is dropped if the process has crashed. */
+    private void schedule(MembershipController process, long nanos, String name, Runnable task) {
+        cluster.scheduler().schedule(nanos, this + ": " + name, () -> {
+            if (controller == process) task.run();
+        });
+    }
+
+    @Override
+    public String toString() {
+        return "host " + name(ordinal);
+    }
+}

@@ -1,0 +1,139 @@
+package io.quorate.engine.simulator.cluster;
+
+import io.quorate.engine.node.Cluster;
+import io.quorate.engine.node.Node;
+import io.quorate.engine.node.automation.Formation;
+import io.quorate.engine.node.automation.LocalMember;
+import io.quorate.engine.node.automation.Origin;
+import io.quorate.engine.node.membership.ExistingCluster;
+import io.quorate.engine.node.membership.MemberIds;
+import io.quorate.engine.state.model.Member;
+import io.quorate.spi.discovery.InitialCluster;
+import io.quorate.spi.storage.RaftLog;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.Future;
+
+/**
+ * A member that automatic membership has created on a {@link SimulatedVolume}. It is among the
+ * {@linkplain SimulatedCluster#machines machines} only while it runs.
+ */
+final class ManagedMachine extends Machine {
+    private final SimulatedCluster cluster;
+    private final Origin origin;
+    private final FormedCluster formedCluster;
+    private boolean removed;
+
+    /** Whether a start fails because of corruption. */
+    boolean corrupt;
+
+    ManagedMachine(
+            SimulatedCluster cluster, String name, Origin origin, FormedCluster formedCluster) {
+        super(cluster, name, idOf(name, origin), Optional.empty());
+        this.cluster = cluster;
+        this.origin = origin;
+        this.formedCluster = formedCluster;
+    }
+
+    private static long idOf(String name, Origin origin) {
+        return clusterOf(origin).members().stream()
+                .filter(member -> member.peerUrls().contains(peerUrl(name)))
+                .mapToLong(Member::id)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** Returns the cluster as a member with this origin first sees it. */
+    static ExistingCluster clusterOf(Origin origin) {
+        return switch (origin) {
+            case Origin.Joined joined -> joined.cluster();
+            case Origin.Founded(Formation formation) -> {
+                InitialCluster initial = Formation.initialCluster(formation.founders());
+                List<Member> members =
+                        MemberIds.initialMembers(initial.peerUrls(), initial.token());
+                yield new ExistingCluster(
+                        MemberIds.clusterId(members.stream().map(Member::id).toList()), members);
+            }
+        };
+    }
+
+    Origin origin() {
+        return origin;
+    }
+
+    FormedCluster formedCluster() {
+        return formedCluster;
+    }
+
+    @Override
+    InvariantChecker checker() {
+        return formedCluster.raftChecker();
+    }
+
+    @Override
+    InitialCluster initialCluster() {
+        return origin instanceof Origin.Founded(Formation formation)
+                ? Formation.initialCluster(formation.founders())
+                : new InitialCluster(new TreeMap<>(Map.of(name(), List.of(peerUrl(name())))), "-");
+    }
+
+    @Override
+    Optional<ExistingCluster> checkFirstStart(RaftLog log, List<String> urls) {
+        return origin instanceof Origin.Joined joined
+                ? Optional.of(joined.cluster())
+                : Optional.empty();
+    }
+
+    @Override
+    void openWatch(NodeIncarnation started) {
+        // The watch workload assumes a single cluster.
+    }
+
+    @Override
+    void onRemoved() {
+        removed = true;
+    }
+
+    @Override
+    void crash() {
+        super.crash();
+        cluster.machines().remove(this);
+    }
+
+    /**
+     * Starts the member.
+     *
+     * @param stop carries out {@link LocalMember#stop}
+     */
+    LocalMember start(Runnable stop) {
+        removed = false;
+        cluster.machines().add(this);
+        start();
+        Node node = incarnation().node();
+        Future<Void> ready = node.ready();
+        return new LocalMember() {
+            @Override
+            public Cluster cluster() {
+                return node.cluster();
+            }
+
+            @Override
+            public boolean isReady() {
+                return ready.state() == Future.State.SUCCESS;
+            }
+
+            @Override
+            public boolean isRemoved() {
+                return removed;
+            }
+
+            @Override
+            public void stop() {
+                stop.run();
+            }
+        };
+    }
+}

@@ -1,0 +1,90 @@
+package io.quorate.engine.simulator.cluster;
+
+import io.quorate.engine.node.automation.Backups;
+import io.quorate.engine.node.automation.Candidate;
+import io.quorate.engine.node.automation.Formation;
+import io.quorate.engine.node.automation.Formation.RestorePoint;
+import io.quorate.spi.discovery.DesiredMembership.Restore;
+
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SequencedMap;
+
+/**
+ * The backup store of a {@link Deployment}. A history is only its last index, and a restored
+ * cluster starts without keys: what is checked is that its founders restore the same point, once.
+ */
+final class SimulatedBackup {
+    private final SequencedMap<String, Long> lastIndexByHistory = new LinkedHashMap<>();
+    private long lastRestoreId;
+
+    /** Whether every access by a host fails. */
+    boolean unreachable;
+
+    boolean holdsHistory() {
+        return !lastIndexByHistory.isEmpty();
+    }
+
+    long lastRestoreId() {
+        return lastRestoreId;
+    }
+
+    /** Begins the history of a cluster, unless it has one. */
+    void begin(long clusterId) {
+        if (!unreachable) lastIndexByHistory.putIfAbsent(Long.toHexString(clusterId), 0L);
+    }
+
+    /** Extends the history of a cluster, if it has one. */
+    void extend(long clusterId, long index) {
+        lastIndexByHistory.computeIfPresent(
+                Long.toHexString(clusterId), (_, last) -> Math.max(last, index));
+    }
+
+    private void requireReachable() throws IOException {
+        if (unreachable) throw new IOException("the simulated backup is unreachable");
+    }
+
+    /** Returns the access of one host. */
+    Backups accessFrom(ManagedHost host) {
+        return new Backups() {
+            @Override
+            public boolean holdsHistory() throws IOException {
+                requireReachable();
+                return SimulatedBackup.this.holdsHistory();
+            }
+
+            @Override
+            public long lastRestoreId() throws IOException {
+                requireReachable();
+                return lastRestoreId;
+            }
+
+            @Override
+            public void recordRestore(long restoreId, long clusterId) throws IOException {
+                requireReachable();
+                host.perform(
+                        ManagedHost.Operation.RECORD_RESTORE,
+                        () -> lastRestoreId = Math.max(lastRestoreId, restoreId));
+            }
+
+            @Override
+            public RestorePoint stage(List<Candidate> founders, Restore request)
+                    throws IOException {
+                if (!holdsHistory()) throw new IOException("the simulated backup is empty");
+                Map.Entry<String, Long> latest = lastIndexByHistory.lastEntry();
+                var point = new RestorePoint(request.id(), latest.getKey(), latest.getValue(), 1);
+                stage(founders, point);
+                return point;
+            }
+
+            @Override
+            public void stage(List<Candidate> founders, RestorePoint point) throws IOException {
+                requireReachable();
+                host.volume().stage(new Formation(founders, Optional.of(point)));
+            }
+        };
+    }
+}
