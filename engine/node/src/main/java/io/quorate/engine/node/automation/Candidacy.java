@@ -120,14 +120,11 @@ final class Candidacy {
                 return Optional.of(new Origin.Joined(peer.cluster(), peer.restoreId()));
             }
         }
-        for (Running peer : running) {
-            if (peer.origin().orElse(null) instanceof Origin.Founded founded
-                    && founded.formation().founders().contains(self)
-                    && stage(founded.formation())) {
-                return Optional.of(founded);
-            }
-        }
-        return Optional.empty();
+        Optional<Origin.Founded> founded =
+                running.stream().flatMap(peer -> peer.foundedWith(self).stream()).findFirst();
+        return founded.isPresent() && stage(founded.get().formation())
+                ? Optional.of(founded.get())
+                : Optional.empty();
     }
 
     /** Stages the data of a formation, and returns false if that has to wait. */

@@ -49,6 +49,14 @@ public sealed interface PeerStatus {
             return origin.map(Origin::restoreId).orElse(0L);
         }
 
+        /** Returns the origin of this member if the candidate is a founder of its cluster. */
+        Optional<Origin.Founded> foundedWith(Candidate candidate) {
+            return origin.orElse(null) instanceof Origin.Founded founded
+                            && founded.formation().founders().contains(candidate)
+                    ? Optional.of(founded)
+                    : Optional.empty();
+        }
+
         boolean lists(long id) {
             return cluster.members().stream().anyMatch(member -> member.id() == id);
         }

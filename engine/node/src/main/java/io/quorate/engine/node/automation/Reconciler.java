@@ -235,12 +235,20 @@ final class Reconciler {
                     .filter(peer -> peer.cluster().clusterId() == own.cluster().clusterId());
         }
 
-        /** Returns the candidates at desired URLs, except those that wait for a later restore. */
+        /**
+         * Returns the candidates at desired URLs, except those that wait for a later restore, and
+         * late founders, which take their place by themselves.
+         */
         private Stream<Candidate> candidates() {
             return peers.waiting()
                     .filter(peer -> isDesiredUrl(peer.peerUrl()))
                     .filter(peer -> peer.restoreId() <= own.restoreId())
-                    .map(Waiting::candidate);
+                    .map(Waiting::candidate)
+                    .filter(candidate -> !isFounder(candidate));
+        }
+
+        private boolean isFounder(Candidate candidate) {
+            return clusterPeers().anyMatch(peer -> peer.foundedWith(candidate).isPresent());
         }
 
         private Optional<Running> statusOf(Member member) {
