@@ -1,7 +1,9 @@
 package io.quorate.engine.node.automation;
 
 import io.quorate.engine.node.membership.ExistingCluster;
+import io.quorate.engine.state.model.Member;
 
+import java.util.List;
 import java.util.Optional;
 
 /** What a process with automatic membership tells its peers about itself. Immutable. */
@@ -57,8 +59,12 @@ public sealed interface PeerStatus {
                     : Optional.empty();
         }
 
+        List<Long> memberIds() {
+            return cluster.members().stream().map(Member::id).toList();
+        }
+
         boolean lists(long id) {
-            return cluster.members().stream().anyMatch(member -> member.id() == id);
+            return memberIds().contains(id);
         }
     }
 }

@@ -15,6 +15,8 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.discovery.DesiredMembership;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -58,8 +60,8 @@ final class Reconciler {
     /** Completes with whether the last change succeeded. */
     private CompletableFuture<Boolean> lastChange = CompletableFuture.completedFuture(true);
 
-    /** The commit index of the previous round. A learner that has applied it has caught up. */
-    private long catchUpIndex = Long.MAX_VALUE;
+    /** This member's status in the previous round, which is older than the peers' statuses. */
+    private @Nullable Running previous;
 
     /** What to report, and what the leader does, if anything. */
     private record Plan(
@@ -81,9 +83,12 @@ final class Reconciler {
     Progress step(DesiredMembership desired, Running own, Peers peers) {
         if (cluster.leader() == 0) return NO_QUORUM;
         if (own.appliedIndex() == 0) return ADDING_MEMBER.because("catching up with the leader");
-        Plan plan = new Round(desired, own, peers, catchUpIndex).plan();
-        catchUpIndex = cluster.committedIndex();
-        if (own.leader() && plan.change.isPresent() && isIdle()) {
+        Running before = previous == null ? own : previous;
+        // A status says nothing about a member that was added after it was read.
+        boolean current = previous != null && previous.memberIds().equals(own.memberIds());
+        previous = own;
+        Plan plan = new Round(desired, own, peers, before.appliedIndex()).plan();
+        if (own.leader() && current && plan.change.isPresent() && isIdle()) {
             lastChange =
                     plan.change
                             .get()
@@ -114,7 +119,11 @@ final class Reconciler {
                         String.valueOf(failure.getMessage())));
     }
 
-    /** The knowledge of one round. */
+    /**
+     * The knowledge of one round.
+     *
+     * @param catchUpIndex positive. A learner that has applied it has caught up
+     */
     private record Round(DesiredMembership desired, Running own, Peers peers, long catchUpIndex) {
         Plan plan() {
             return members()
@@ -131,17 +140,13 @@ final class Reconciler {
         private Plan planForLearner(Member learner) {
             if (isSuperseded(learner)) return remove(learner, "it has lost its data");
             if (!isDesired(learner)) return remove(learner, "it is not desired");
-            if (statusOf(learner).filter(status -> isCaughtUp(status, catchUpIndex)).isPresent()) {
+            if (statusOf(learner).filter(status -> status.appliedIndex() >= catchUpIndex).isPresent()) {
                 return Plan.propose(
                         ADDING_MEMBER.because("promoting learner %s", describe(learner)),
                         new Command.MemberPromote(learner.id()));
             }
             return Plan.await(
                     ADDING_MEMBER.because("waiting for learner %s to catch up", describe(learner)));
-        }
-
-        private static boolean isCaughtUp(Running status, long index) {
-            return status.appliedIndex() > 0 && status.appliedIndex() >= index;
         }
 
         private Optional<Plan> removeSuperseded() {
