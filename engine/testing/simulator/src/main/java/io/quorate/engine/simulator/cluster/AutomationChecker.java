@@ -43,8 +43,6 @@ final class AutomationChecker {
     /** The members that may be removed although they have not lost their data. */
     private final Set<Long> removableIds = new HashSet<>();
 
-    private int interventionCount;
-
     AutomationChecker(Deployment deployment, SimulatedCluster cluster) {
         this.deployment = deployment;
         this.cluster = cluster;
@@ -232,10 +230,6 @@ final class AutomationChecker {
         }
         Predicate<Member> up = member -> deployment.hostAt(member.peerUrls().getFirst()).isUp();
         return current.stream().noneMatch(formed -> hasQuorum(formed, up));
-    }
-
-    void onIntervention() {
-        interventionCount++;
     }
 
     // ---- writes

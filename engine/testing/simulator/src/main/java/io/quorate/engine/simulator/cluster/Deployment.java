@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -97,7 +98,10 @@ final class Deployment {
         nemesis.start();
         cluster.nemesis().start();
         write();
-        while (scheduler.eventCount() < events) runUntilConverged(0);
+        while (scheduler.eventCount() < events) {
+            runUntil(() -> scheduler.eventCount() >= events);
+            if (checker.needsOperator()) intervene();
+        }
         nemesis.stop();
         cluster.nemesis().stop();
         cluster.network().stopFaults();
@@ -166,18 +170,18 @@ final class Deployment {
     private void awaitRecovery() {
         long deadline = scheduler.now() + RECOVERY_TIMEOUT_NANOS;
         long stoppedAt = scheduler.now();
-        while (!runUntilConverged(PATIENCE_NANOS) || lastAcknowledgedAt < stoppedAt) {
+        while (!runUntil(() -> lastAcknowledgedAt > stoppedAt && hasConverged())) {
             if (scheduler.now() > deadline) {
                 throw new InvariantViolationError(
                         "no convergence: after all faults stopped, with size %d and restore %d:%n%s"
                                 .formatted(desired.size(), desired.restoreId(), describeHosts()));
             }
-            if (!hasConverged() && checker.needsOperator()) intervene();
+            if (checker.needsOperator()) intervene();
         }
     }
 
     private void intervene() {
-        checker.onIntervention();
+        scheduler.note("---- the operator intervenes");
         if (replicas < HOSTS) {
             setReplicas(HOSTS);
         } else if (backup.holdsHistory()) {
@@ -194,15 +198,12 @@ final class Deployment {
         }
     }
 
-    /** Runs at least one event, and returns whether the deployment has converged in time. */
-    private boolean runUntilConverged(long timeoutNanos) {
-        long deadline = scheduler.now() + timeoutNanos;
-        do {
-            cluster.step();
+    /** Runs events until a condition holds or the operator's patience ends. */
+    private boolean runUntil(BooleanSupplier condition) {
+        return cluster.runUntil(PATIENCE_NANOS, () -> {
             checker.afterEvent();
-            if (hasConverged()) return true;
-        } while (scheduler.now() < deadline);
-        return false;
+            return condition.getAsBoolean();
+        });
     }
 
     /** Tests whether exactly the desired hosts vote in one cluster, and no other has a leader. */

@@ -1,5 +1,7 @@
 package io.quorate.engine.simulator.cluster;
 
+import io.quorate.engine.node.automation.Activity;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -11,6 +13,13 @@ import java.util.random.RandomGenerator;
 final class DeploymentNemesis {
     private static final long MILLI = 1_000_000;
 
+    private static final Set<Activity> CHANGES =
+            Set.of(
+                    Activity.WAITING_FOR_PEERS,
+                    Activity.RESTORING,
+                    Activity.ADDING_MEMBER,
+                    Activity.REMOVING_MEMBER);
+
     private final Deployment deployment;
     private final EventScheduler scheduler;
     private final SimulatedNetwork network;
@@ -20,6 +29,7 @@ final class DeploymentNemesis {
     private final List<Fault> faults = new ArrayList<>();
     private final long faultIntervalNanos;
     private final int crashPointPercent;
+    private final int changePercent;
     private final int slowPercent;
     private final int lossPercent;
     private final boolean sparesQuorum;
@@ -53,22 +63,30 @@ final class DeploymentNemesis {
             for (int i = 0; i < weight; i++) faults.add(fault);
         }
         faults.add(Fault.LOSE_VOLUME);
-        this.faultIntervalNanos = (1000 + random.nextInt(6000)) * MILLI;
+        this.faultIntervalNanos = (1000 + random.nextInt(10_000)) * MILLI;
         this.crashPointPercent = random.nextInt(3) * random.nextInt(8);
+        this.changePercent = random.nextInt(3) * random.nextInt(5);
         this.slowPercent = random.nextInt(3) * random.nextInt(20);
         this.lossPercent = random.nextInt(3) * random.nextInt(8);
         this.sparesQuorum = random.nextInt(3) > 0;
     }
 
     void start() {
-        // A burst makes faults coincide with the reaction to the previous one.
-        long limit = random.nextInt(3) == 0 ? 1000 * MILLI : 2 * faultIntervalNanos;
-        Fault fault = faults.get(random.nextInt(faults.size()));
-        scheduler.schedule(random.nextLong(limit), "---- " + fault, () -> {
+        scheduler.schedule(random.nextLong(2 * faultIntervalNanos), "---- next fault", () -> {
             if (stopped) return;
-            inject(fault, deployment.hosts().get(random.nextInt(deployment.hosts().size())));
+            inject(randomFault(), randomHost());
             start();
         });
+    }
+
+    private Fault randomFault() {
+        return faults.get(random.nextInt(faults.size()));
+    }
+
+    /** Returns any host, but usually a desired one. */
+    private ManagedHost randomHost() {
+        int limit = happens(75) ? deployment.desired().size() : deployment.hosts().size();
+        return deployment.hosts().get(random.nextInt(limit));
     }
 
     void stop() {
@@ -93,10 +111,20 @@ final class DeploymentNemesis {
         return !stopped && random.nextInt(100) < percent;
     }
 
+    /** Sometimes injects a fault just after a host has begun to do something else. */
+    void onProgress(Activity activity) {
+        if (!CHANGES.contains(activity) || !happens(changePercent)) return;
+        scheduler.schedule(random.nextLong(100 * MILLI), "---- fault during a change", () -> {
+            for (int i = random.nextInt(2); i >= 0 && !stopped; i--) {
+                inject(randomFault(), randomHost());
+            }
+        });
+    }
+
     /** Sometimes injects a fault in the middle of a host's step. */
     void onCrashPoint(ManagedHost host, String point) {
         if (!happens(crashPointPercent)) return;
-        switch (random.nextInt(4)) {
+        switch (random.nextInt(6)) {
             case 0 -> {
                 isolate(host);
                 coveredPoints.add("partition " + point);
@@ -104,6 +132,7 @@ final class DeploymentNemesis {
             case 1 -> {
                 if (replaceVolume(host, Optional.empty())) coveredPoints.add("loss " + point);
             }
+            case 2, 3 -> inject(randomFault(), host);
             default -> {
                 crash(host);
                 coveredPoints.add("crash " + point);

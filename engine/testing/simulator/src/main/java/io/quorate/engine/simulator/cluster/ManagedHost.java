@@ -151,8 +151,10 @@ final class ManagedHost {
     }
 
     private void report(Progress next) {
-        if (!next.equals(progress)) cluster.scheduler().note(this + ": " + next.description());
+        if (next.equals(progress)) return;
         progress = next;
+        cluster.scheduler().note(this + ": " + next.description());
+        deployment.nemesis().onProgress(next.activity());
     }
 
     private void scheduleRound(MembershipController process) {
