@@ -68,8 +68,7 @@ final class Candidacy {
         this.listener = listener;
         this.ticket = volume.ticket().orElseGet(() -> new Ticket(random.nextLong(), List.of()));
         volume.saveTicket(ticket);
-        var self = new Candidate(name, peerUrl, ticket.nonce());
-        this.status = new Waiting(self, !volume.hasData(), desired.restoreId(), Optional.empty());
+        this.status = statusOf(name, peerUrl, desired, Optional.empty());
     }
 
     PeerStatus status() {
@@ -100,8 +99,14 @@ final class Candidacy {
     }
 
     private void publish(DesiredMembership desired, Optional<Formation> proposal) {
-        var self = new Candidate(status.candidate().name(), status.peerUrl(), ticket.nonce());
-        status = new Waiting(self, status.empty(), desired.restoreId(), proposal);
+        status = statusOf(status.candidate().name(), status.peerUrl(), desired, proposal);
+    }
+
+    private Waiting statusOf(
+            String name, String peerUrl, DesiredMembership desired, Optional<Formation> proposal) {
+        boolean empty = !volume.hasData() || volume.restoreId() < desired.restoreId();
+        var self = new Candidate(name, peerUrl, ticket.nonce());
+        return new Waiting(self, empty, desired.restoreId(), proposal);
     }
 
     private <T> Optional<T> await(Progress progress) {
@@ -188,8 +193,17 @@ final class Candidacy {
             return Optional.of(
                     WAITING_FOR_ADMISSION.because("waiting for the leader to add this member"));
         }
-        boolean foundData = peers.waiting().anyMatch(peer -> !peer.empty());
-        if (peers.running().findAny().isPresent() || (foundData && desired.restore().isEmpty())) {
+        List<String> dissenting =
+                peers.waiting()
+                        .filter(peer -> dissents(peer, desired))
+                        .map(Waiting::peerUrl)
+                        .toList();
+        if (!dissenting.isEmpty()) {
+            return Optional.of(
+                    WAITING_FOR_PEERS.because(
+                            "waiting for %s to read the same size and restore-id", dissenting));
+        }
+        if (peers.running().findAny().isPresent() || !peers.waiting().allMatch(Waiting::empty)) {
             return Optional.of(Reconciler.NO_QUORUM);
         }
         List<String> silent = peers.silent(urls);
@@ -199,6 +213,10 @@ final class Candidacy {
                         WAITING_FOR_PEERS.because(
                                 "a cluster is formed only when all members respond; waiting for %s",
                                 silent));
+    }
+
+    private static boolean dissents(Waiting peer, DesiredMembership desired) {
+        return peer.restoreId() != desired.restoreId();
     }
 
     /**

@@ -141,7 +141,7 @@ public final class MembershipController {
         Started running = started;
         if (running != null) {
             supervise(running, desired, Peers.of(statuses, statusOf(running, 0)));
-        } else if (isStartable() && !isRestorePending(desired)) {
+        } else if (isStartable() && desired.restoreId() <= volume.restoreId()) {
             start();
         } else {
             standBy(desired, statuses);
@@ -156,10 +156,6 @@ public final class MembershipController {
 
     private boolean isStartable() {
         return obsolescence.isEmpty() && volume.hasData();
-    }
-
-    private boolean isRestorePending(DesiredMembership desired) {
-        return desired.restoreId() > volume.origin().map(Origin::restoreId).orElse(0L);
     }
 
     private void start() {

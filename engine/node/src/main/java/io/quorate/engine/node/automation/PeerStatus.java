@@ -14,7 +14,8 @@ public sealed interface PeerStatus {
     /**
      * A process that runs no member.
      *
-     * @param empty whether its volume holds no member's data, not even unusable data
+     * @param empty whether its volume holds no member's data, not even unusable data, apart from
+     *     what the requested restore replaces
      * @param restoreId the highest restore that it has been asked for, or 0
      * @param proposal the cluster that it agrees to found, if any
      */

@@ -14,6 +14,11 @@ public interface Volume {
     /** Returns the origin of the data. Empty also if the data predates automatic membership. */
     Optional<Origin> origin();
 
+    /** Returns the ID of the restore that created the cluster of the data, or 0. */
+    default long restoreId() {
+        return origin().map(Origin::restoreId).orElse(0L);
+    }
+
     /** Returns the ticket, if one is stored. */
     Optional<Ticket> ticket();
 
