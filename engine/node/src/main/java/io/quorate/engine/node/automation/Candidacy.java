@@ -78,6 +78,12 @@ final class Candidacy {
     /** Takes a step, and returns the origin of the new member once there is one. */
     Optional<Origin> step(DesiredMembership desired, Map<String, PeerStatus> statuses) {
         Peers peers = Peers.of(statuses, status);
+        if (peers.running().anyMatch(Running::askerRemoved)) {
+            // It was added and removed before it could join, and an ID is admitted only once.
+            saveTicket(random.nextLong(), List.of());
+            publish(desired, Optional.empty());
+            return Optional.empty();
+        }
         try {
             Optional<Origin> origin = findCluster(desired, peers);
             if (origin.isPresent()) return origin;
@@ -96,6 +102,11 @@ final class Candidacy {
         }
         return await(
                 WAITING_FOR_PEERS.because("waiting for all members to agree on a new cluster"));
+    }
+
+    private void saveTicket(long nonce, List<String> proposedUrls) {
+        ticket = new Ticket(nonce, proposedUrls);
+        volume.saveTicket(ticket);
     }
 
     private void publish(DesiredMembership desired, Optional<Formation> proposal) {
@@ -156,8 +167,7 @@ final class Candidacy {
         List<String> urls = desired.desiredUrls();
         if (!ticket.proposedUrls().equals(urls)) {
             boolean used = !ticket.proposedUrls().isEmpty();
-            ticket = new Ticket(used ? random.nextLong() : ticket.nonce(), urls);
-            volume.saveTicket(ticket);
+            saveTicket(used ? random.nextLong() : ticket.nonce(), urls);
             if (used) return Optional.empty();
         }
         List<Candidate> founders =

@@ -6,6 +6,7 @@ import io.quorate.api.common.LogFields;
 import io.quorate.engine.node.Cluster;
 import io.quorate.engine.node.automation.Activity.Progress;
 import io.quorate.engine.node.automation.PeerStatus.Running;
+import io.quorate.engine.node.automation.PeerStatus.Waiting;
 import io.quorate.engine.node.automation.Volume.Obsolescence;
 import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.spi.discovery.DesiredMembership;
@@ -112,10 +113,13 @@ public final class MembershipController {
                 cluster.membership().isRemoved(askerId));
     }
 
-    /** Returns the ID of the running member, or 0. */
+    /** Returns the ID of the running member, the ID under which a candidate would join, or 0. */
     public long memberId() {
-        Started running = started;
-        return running == null ? 0 : running.member.cluster().memberId();
+        return switch (status(0).orElse(null)) {
+            case Running running -> running.memberId();
+            case Waiting waiting -> waiting.candidate().joiningId();
+            case null -> 0;
+        };
     }
 
     /** Returns the URLs of the peers whose status the next {@link #step} needs. */

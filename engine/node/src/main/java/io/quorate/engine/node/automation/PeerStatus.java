@@ -35,7 +35,7 @@ public sealed interface PeerStatus {
      * @param appliedIndex its applied index once it has caught up after its start, and 0 before
      * @param desiredSize the size that it has last read; 0 if that failed
      * @param origin empty if its data predates automatic membership
-     * @param askerRemoved whether the member that asked for the status has been removed
+     * @param askerRemoved whether the ID with which the status was requested has been removed
      */
     record Running(
             String peerUrl,
