@@ -144,7 +144,7 @@ public final class MembershipController {
         desiredSize = desired.size();
         Started running = started;
         if (running != null) {
-            supervise(running, desired, Peers.of(statuses, statusOf(running, 0)));
+            supervise(running, desired, statuses);
         } else if (isStartable() && desired.restoreId() <= volume.restoreId()) {
             start();
         } else {
@@ -175,9 +175,10 @@ public final class MembershipController {
         obsolescence = started == null ? Optional.of(Obsolescence.CORRUPT) : Optional.empty();
     }
 
-    private void supervise(Started running, DesiredMembership desired, Peers peers) {
+    private void supervise(Started running, DesiredMembership desired, Map<String, PeerStatus> statuses) {
         Running own = statusOf(running, 0);
-        obsolescence = findObsolescence(running.member, desired, peers);
+        Peers peers = Peers.of(statuses, own);
+        obsolescence = findObsolescence(running.member, own, desired, peers);
         if (obsolescence.isPresent() || desired.restoreId() > own.restoreId()) {
             started = null;
             running.member.stop();
@@ -185,42 +186,42 @@ public final class MembershipController {
             return;
         }
         listener.accept(running.reconciler.step(desired, own, peers));
-        if (own.restoreId() > 0 && running.member.isReady()) recordRestore(own);
+        if (own.restoreId() > 0 && own.isReady()) recordRestore(own);
     }
 
     private Optional<Obsolescence> findObsolescence(
-            LocalMember member, DesiredMembership desired, Peers peers) {
-        long clusterId = member.cluster().clusterId();
+            LocalMember member, Running own, DesiredMembership desired, Peers peers) {
+        long clusterId = own.clusterId();
         if (member.isRemoved()
                 || peers.running()
-                        .anyMatch(peer -> clusterIdOf(peer) == clusterId && peer.askerRemoved())) {
+                        .anyMatch(peer -> peer.clusterId() == clusterId && peer.askerRemoved())) {
             return Optional.of(Obsolescence.REMOVED);
+        }
+        // Once a restored cluster has worked, it is too late to withdraw the request.
+        if (peers.running().anyMatch(peer -> peer.isReady() && peer.restoreId() > own.restoreId())) {
+            return Optional.of(Obsolescence.SUPERSEDED);
         }
         List<String> urls = desired.desiredUrls();
         if (member.cluster().leader() != 0 || !urls.contains(peerUrl)) return Optional.empty();
         // Data that was left behind yields to a working cluster on most of the desired URLs.
         return peers.running()
-                .filter(peer -> peer.leader() && clusterIdOf(peer) != clusterId)
-                .filter(leader -> countMembers(clusterIdOf(leader), urls, peers) > urls.size() / 2)
+                .filter(peer -> peer.leader() && peer.clusterId() != clusterId)
+                .filter(leader -> countMembers(leader.clusterId(), urls, peers) > urls.size() / 2)
                 .findAny()
                 .map(_ -> Obsolescence.SUPERSEDED);
     }
 
     private static long countMembers(long clusterId, List<String> urls, Peers peers) {
         return peers.running()
-                .filter(peer -> clusterIdOf(peer) == clusterId && urls.contains(peer.peerUrl()))
+                .filter(peer -> peer.clusterId() == clusterId && urls.contains(peer.peerUrl()))
                 .count();
-    }
-
-    private static long clusterIdOf(Running peer) {
-        return peer.cluster().clusterId();
     }
 
     /** Keeps the same request from being carried out again if all volumes are lost. */
     private void recordRestore(Running own) {
         if (restoreRecorded || recordBackoff.skip()) return;
         try {
-            backups.recordRestore(own.restoreId(), clusterIdOf(own));
+            backups.recordRestore(own.restoreId(), own.clusterId());
             restoreRecorded = true;
         } catch (IOException e) {
             recordBackoff.start();

@@ -48,6 +48,14 @@ public sealed interface PeerStatus {
             boolean askerRemoved)
             implements PeerStatus {
 
+        long clusterId() {
+            return cluster.clusterId();
+        }
+
+        boolean isReady() {
+            return appliedIndex > 0;
+        }
+
         long restoreId() {
             return origin.map(Origin::restoreId).orElse(0L);
         }

@@ -82,7 +82,7 @@ final class Reconciler {
     /** Starts the next change if this member is the leader and none is in progress. */
     Progress step(DesiredMembership desired, Running own, Peers peers) {
         if (cluster.leader() == 0) return NO_QUORUM;
-        if (own.appliedIndex() == 0) return ADDING_MEMBER.because("catching up with the leader");
+        if (!own.isReady()) return ADDING_MEMBER.because("catching up with the leader");
         Running before = previous == null ? own : previous;
         // A status says nothing about a member that was added after it was read.
         boolean current = previous != null && previous.memberIds().equals(own.memberIds());
@@ -190,7 +190,7 @@ final class Reconciler {
 
         private long countReady(List<Running> statuses) {
             return statuses.stream()
-                    .filter(peer -> own.lists(peer.memberId()) && peer.appliedIndex() > 0)
+                    .filter(peer -> own.lists(peer.memberId()) && peer.isReady())
                     .count();
         }
 
@@ -237,7 +237,7 @@ final class Reconciler {
 
         private Stream<Running> clusterPeers() {
             return peers.running()
-                    .filter(peer -> peer.cluster().clusterId() == own.cluster().clusterId());
+                    .filter(peer -> peer.clusterId() == own.clusterId());
         }
 
         /**
