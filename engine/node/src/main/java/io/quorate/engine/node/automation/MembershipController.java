@@ -152,10 +152,13 @@ public final class MembershipController {
         }
     }
 
-    /** Takes a step while the desired membership is unknown: only starts existing data. */
+    /**
+     * Takes a step while the desired membership is unknown: only starts existing data, unless a
+     * ticket shows that it may be waiting for a restore.
+     */
     public void stepWithoutConfiguration() {
         desiredSize = 0;
-        if (started == null && candidacy == null && isStartable()) start();
+        if (started == null && isStartable() && volume.ticket().isEmpty()) start();
     }
 
     private boolean isStartable() {
