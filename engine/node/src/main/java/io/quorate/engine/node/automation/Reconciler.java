@@ -50,8 +50,8 @@ final class Reconciler {
 
     static final Progress NO_QUORUM =
             WAITING_FOR_QUORUM.because(
-                    "the cluster has data but no leader; start the members that are down. If most"
-                            + " of them have lost their data, raise restore-id to restore the backup;"
+                    "waiting for a leader; if this lasts, start the members that are down, or, if"
+                            + " most have lost their data, raise restore-id to restore the backup;"
                             + " see \"Quorum loss\" in docs/operations/automatic-membership.md");
 
     private final Cluster cluster;
