@@ -229,7 +229,12 @@ final class AutomationChecker {
                             : !backup.holdsHistory() || restoreId <= backup.lastRestoreId());
         }
         Predicate<Member> up = member -> deployment.hostAt(member.peerUrls().getFirst()).isUp();
-        return current.stream().noneMatch(formed -> hasQuorum(formed, up));
+        // Late founders need a running member to learn of their cluster.
+        return deployment.hosts().stream()
+                .filter(ManagedHost::isUp)
+                .flatMap(host -> host.volume().data().stream())
+                .filter(data -> !data.corrupt && current.contains(data.formedCluster()))
+                .noneMatch(data -> hasQuorum(data.formedCluster(), up));
     }
 
     // ---- writes

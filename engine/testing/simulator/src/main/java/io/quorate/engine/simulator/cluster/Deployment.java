@@ -146,7 +146,7 @@ final class Deployment {
         scheduler.note("---- size " + size + ", restore " + restore.map(Restore::id).orElse(0L));
         desired = new DesiredMembership(desired.peerUrls(), size, restore);
         for (ManagedHost host : hosts) {
-            long delay = random.nextLong(random.nextBoolean() ? 100 * MILLI : 5 * SECOND);
+            long delay = random.nextLong(random.nextBoolean() ? 10 * MILLI : 5 * SECOND);
             scheduler.schedule(delay, host + " is configured", () -> host.desired = desired);
         }
     }
