@@ -21,6 +21,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
@@ -32,10 +33,12 @@ import java.util.random.RandomGenerator;
  * members, if each of them responds as a candidate and no peer runs a member. It <em>founds</em>
  * that cluster when, in a later round, all founders propose the same.
  *
- * <p>Two clusters cannot be founded with a common candidate (ADR 45). A process founds only what it
- * has been proposing since before it read the others' proposals, and proposes nothing else
- * afterwards. Every cluster of which it could be a founder needs its proposal, because a nonce is
- * only ever proposed with one list of peer URLs.
+ * <p>Safety (ADR 45) rests on an order: a candidate publishes, and only then reads. It founds what
+ * it has been proposing since before it read the others' proposals, and proposes nothing else
+ * afterwards, so two founders never act on different proposals. Before it proposes another list of
+ * peer URLs, it withdraws its proposal, and then reads that no peer proposes or runs the previous
+ * one, which therefore cannot be founded any more. A peer that is no longer desired need not
+ * respond, and may have founded it; the candidate takes a new nonce so as not to be part of both.
  *
  * <p>Any thread may call {@link #status}.
  */
@@ -81,27 +84,22 @@ final class Candidacy {
         if (peers.running().anyMatch(Running::askerRemoved)) {
             // It was added and removed before it could join, and an ID is admitted only once.
             saveTicket(random.nextLong(), List.of());
-            publish(desired, Optional.empty());
-            return Optional.empty();
+            return withdraw(desired);
         }
+        if (dissents(status, desired)) return withdraw(desired);
         try {
             Optional<Origin> origin = findCluster(desired, peers);
-            if (origin.isPresent()) return origin;
-            publish(desired, propose(desired, peers));
+            return origin.isPresent() ? origin : formCluster(desired, peers);
         } catch (IOException e) {
             backupBackoff.start();
-            publish(desired, Optional.empty());
             listener.accept(WAITING_FOR_BACKUP.because("%s", String.valueOf(e.getMessage())));
+            return withdraw(desired);
         }
-        Optional<Formation> proposal = status.proposal();
-        if (proposal.isEmpty()) return Optional.empty();
-        // The statuses include this candidate's own from before the round.
-        if (desired.desiredUrls().stream()
-                .allMatch(url -> peers.waitingAt(url).orElseThrow().proposal().equals(proposal))) {
-            return Optional.of(new Origin.Founded(proposal.get()));
-        }
-        return await(
-                WAITING_FOR_PEERS.because("waiting for all members to agree on a new cluster"));
+    }
+
+    private Optional<Origin> withdraw(DesiredMembership desired) {
+        publish(desired, Optional.empty());
+        return Optional.empty();
     }
 
     private void saveTicket(long nonce, List<String> proposedUrls) {
@@ -118,11 +116,6 @@ final class Candidacy {
         boolean empty = !volume.hasData() || volume.restoreId() < desired.restoreId();
         var self = new Candidate(name, peerUrl, ticket.nonce());
         return new Waiting(self, empty, desired.restoreId(), proposal);
-    }
-
-    private <T> Optional<T> await(Progress progress) {
-        listener.accept(progress);
-        return Optional.empty();
     }
 
     /** Looks for a running cluster that has a place for this candidate. */
@@ -160,31 +153,39 @@ final class Candidacy {
         listener.accept(RESTORING.because("restoring the backup for restore-id %d", restoreId));
     }
 
-    /** Returns the cluster that this candidate agrees to found, or reports why there is none. */
-    private Optional<Formation> propose(DesiredMembership desired, Peers peers) throws IOException {
+    /** Proposes a new cluster if nothing speaks against it, and founds it once all agree. */
+    private Optional<Origin> formCluster(DesiredMembership desired, Peers peers)
+            throws IOException {
         Optional<Progress> obstacle = findObstacle(desired, peers);
-        if (obstacle.isPresent()) return await(obstacle.get());
+        if (obstacle.isPresent()) {
+            listener.accept(obstacle.get());
+            return withdraw(desired);
+        }
         List<String> urls = desired.desiredUrls();
         if (!ticket.proposedUrls().equals(urls)) {
             boolean used = !ticket.proposedUrls().isEmpty();
             saveTicket(used ? random.nextLong() : ticket.nonce(), urls);
-            if (used) return Optional.empty();
+            if (used) return withdraw(desired);
         }
-        List<Candidate> founders =
-                urls.stream().map(url -> peers.waitingAt(url).orElseThrow().candidate()).toList();
-        if (founders.stream().map(Candidate::name).distinct().count() < founders.size()) {
-            return await(
-                    WAITING_FOR_CONFIGURATION.because(
-                            "several members have the same name; give each its own --name"));
+        // These include this candidate's own status from before the round.
+        List<Waiting> members = peers.waitingAt(urls);
+        List<Candidate> founders = members.stream().map(Waiting::candidate).toList();
+        if (prepared == null || !isCurrent(prepared, founders, desired, peers)) {
+            withdraw(desired);
+            if (backupBackoff.skip()) return Optional.empty();
+            var formation = new Formation(founders, prepareData(founders, desired.restore()));
+            prepared = new Prepared(formation, desired.restore());
+        } else if (allPropose(members, prepared.formation)) {
+            return Optional.of(new Origin.Founded(prepared.formation));
         }
-        if (prepared != null && isCurrent(prepared, founders, desired, peers)) {
-            return Optional.of(prepared.formation);
-        }
-        if (backupBackoff.skip()) return Optional.empty();
-        publish(desired, Optional.empty());
-        var formation = new Formation(founders, prepareData(founders, desired.restore()));
-        prepared = new Prepared(formation, desired.restore());
-        return Optional.of(formation);
+        publish(desired, Optional.of(prepared.formation));
+        listener.accept(
+                WAITING_FOR_PEERS.because("waiting for all members to agree on a new cluster"));
+        return Optional.empty();
+    }
+
+    private static boolean allPropose(List<Waiting> members, Formation formation) {
+        return members.stream().allMatch(peer -> peer.proposal().equals(Optional.of(formation)));
     }
 
     private Optional<Progress> findObstacle(DesiredMembership desired, Peers peers) {
@@ -217,16 +218,27 @@ final class Candidacy {
             return Optional.of(Reconciler.NO_QUORUM);
         }
         List<String> silent = peers.silent(urls);
-        return silent.isEmpty()
+        if (!silent.isEmpty()) {
+            return Optional.of(
+                    WAITING_FOR_PEERS.because(
+                            "a cluster is formed only when all members respond; waiting for %s",
+                            silent));
+        }
+        List<String> names =
+                peers.waitingAt(urls).stream().map(peer -> peer.candidate().name()).toList();
+        return Set.copyOf(names).size() == names.size()
                 ? Optional.empty()
                 : Optional.of(
-                        WAITING_FOR_PEERS.because(
-                                "a cluster is formed only when all members respond; waiting for %s",
-                                silent));
+                        WAITING_FOR_CONFIGURATION.because(
+                                "several members have the same name; give each its own --name"));
     }
 
+    /** Tests whether a candidate acts on another configuration. */
     private static boolean dissents(Waiting peer, DesiredMembership desired) {
-        return peer.restoreId() != desired.restoreId();
+        return peer.restoreId() != desired.restoreId()
+                || peer.proposal()
+                        .filter(proposal -> !proposal.peerUrls().equals(desired.desiredUrls()))
+                        .isPresent();
     }
 
     /**

@@ -31,6 +31,10 @@ public record Formation(List<Candidate> founders, Optional<RestorePoint> restore
                         .collect(joining("-")));
     }
 
+    List<String> peerUrls() {
+        return founders.stream().map(Candidate::peerUrl).toList();
+    }
+
     /** Returns the ID of the restore, or 0 for an empty cluster. */
     long restoreId() {
         return restorePoint.map(RestorePoint::restoreId).orElse(0L);

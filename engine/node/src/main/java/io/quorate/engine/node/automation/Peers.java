@@ -5,7 +5,6 @@ import io.quorate.engine.node.automation.PeerStatus.Waiting;
 
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -26,8 +25,13 @@ record Peers(SortedMap<String, PeerStatus> byUrl) {
         return byUrl.values().stream().filter(Waiting.class::isInstance).map(Waiting.class::cast);
     }
 
-    Optional<Waiting> waitingAt(String url) {
-        return byUrl.get(url) instanceof Waiting waiting ? Optional.of(waiting) : Optional.empty();
+    /** Returns the candidates among the URLs, in their order. */
+    List<Waiting> waitingAt(List<String> urls) {
+        return urls.stream()
+                .map(byUrl::get)
+                .filter(Waiting.class::isInstance)
+                .map(Waiting.class::cast)
+                .toList();
     }
 
     /** Returns those of the URLs that have not responded. */
