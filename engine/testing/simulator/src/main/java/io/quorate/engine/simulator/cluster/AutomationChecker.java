@@ -135,10 +135,15 @@ final class AutomationChecker {
 
     /**
      * Tests whether a candidate's round is beyond a documented limit: the size has been lowered,
-     * all desired hosts are candidates, and a silent surplus host has or may get data.
+     * all desired hosts are empty, and a silent surplus host has or may get data.
      */
     boolean overlooksSurplusHost(DesiredMembership desired, Map<String, PeerStatus> statuses) {
-        if (!desired.desiredUrls().stream().allMatch(url -> statuses.get(url) instanceof Waiting)
+        Predicate<String> consents =
+                url ->
+                        statuses.get(url) instanceof Waiting waiting
+                                && waiting.empty()
+                                && waiting.restoreId() == desired.restoreId();
+        if (!desired.desiredUrls().stream().allMatch(consents)
                 || statuses.values().stream().anyMatch(Running.class::isInstance)) {
             return false;
         }

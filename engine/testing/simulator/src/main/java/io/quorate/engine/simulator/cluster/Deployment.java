@@ -100,7 +100,7 @@ final class Deployment {
         write();
         while (scheduler.eventCount() < events) {
             runUntil(() -> scheduler.eventCount() >= events);
-            if (checker.needsOperator()) intervene();
+            interveneIfNeeded();
         }
         nemesis.stop();
         cluster.nemesis().stop();
@@ -176,11 +176,13 @@ final class Deployment {
                         "no convergence: after all faults stopped, with size %d and restore %d:%n%s"
                                 .formatted(desired.size(), desired.restoreId(), describeHosts()));
             }
-            if (checker.needsOperator()) intervene();
+            interveneIfNeeded();
         }
     }
 
-    private void intervene() {
+    private void interveneIfNeeded() {
+        boolean working = scheduler.now() - lastAcknowledgedAt < PATIENCE_NANOS / 2;
+        if (working || !checker.needsOperator()) return;
         scheduler.note("---- the operator intervenes");
         if (replicas < HOSTS) {
             setReplicas(HOSTS);
