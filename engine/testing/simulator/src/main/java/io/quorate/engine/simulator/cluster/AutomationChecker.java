@@ -66,7 +66,7 @@ final class AutomationChecker {
             }
         }
         FormedCluster formed = requireNonNull(clusters.get(clusterId));
-        var member = new ManagedMachine(cluster, ManagedHost.name(host.ordinal()), origin, formed);
+        var member = new ManagedMachine(cluster, host, origin, formed);
         createdIds.add(member.id());
         return member;
     }

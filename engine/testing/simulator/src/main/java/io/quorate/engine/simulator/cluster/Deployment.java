@@ -9,7 +9,6 @@ import io.quorate.spi.discovery.DesiredMembership;
 import io.quorate.spi.discovery.DesiredMembership.Restore;
 
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
@@ -104,6 +103,7 @@ final class Deployment {
         }
         nemesis.stop();
         cluster.nemesis().stop();
+        cluster.crashInjector().stop();
         cluster.network().stopFaults();
         awaitRecovery();
         checker.checkWrites(hosts.subList(0, desired.size()));
@@ -116,7 +116,7 @@ final class Deployment {
                 writeCount - acknowledgedCount,
                 0,
                 0,
-                Map.of(),
+                cluster.crashInjector().crashCounts(),
                 cluster.trace().digest());
     }
 
@@ -181,6 +181,7 @@ final class Deployment {
     }
 
     private void interveneIfNeeded() {
+        cluster.disarmAlarms();
         boolean working = scheduler.now() - lastAcknowledgedAt < PATIENCE_NANOS / 2;
         if (working || !checker.needsOperator()) return;
         scheduler.note("---- the operator intervenes");

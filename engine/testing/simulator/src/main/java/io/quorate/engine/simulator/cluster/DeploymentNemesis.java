@@ -176,6 +176,11 @@ final class DeploymentNemesis {
         scheduler.schedule(millis * MILLI, "---- " + description, task);
     }
 
+    /** Crashes a host, and sometimes loses its volume. */
+    void fail(ManagedHost host) {
+        if (!happens(20) || !replaceVolume(host, Optional.empty())) crash(host);
+    }
+
     private void crash(ManagedHost host) {
         scheduler.note("---- " + host + " crashes");
         host.crash();
@@ -225,7 +230,7 @@ final class DeploymentNemesis {
         host.member().ifPresent(current -> {
             Optional<ManagedMachine> stale =
                     lostData.stream()
-                            .filter(data -> data.name().equals(current.name()))
+                            .filter(data -> data.host() == host)
                             .filter(data -> data.formedCluster() == current.formedCluster())
                             .filter(data -> !data.formedCluster().lists(data.id()))
                             .findFirst();

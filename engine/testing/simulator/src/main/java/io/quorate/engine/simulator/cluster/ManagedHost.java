@@ -71,12 +71,16 @@ final class ManagedHost {
         return Character.toString('a' + ordinal);
     }
 
+    String name() {
+        return name(ordinal);
+    }
+
     int ordinal() {
         return ordinal;
     }
 
     String peerUrl() {
-        return Machine.peerUrl(name(ordinal));
+        return Machine.peerUrl(name());
     }
 
     SimulatedVolume volume() {
@@ -101,7 +105,7 @@ final class ManagedHost {
         if (isUp()) return;
         controller =
                 new MembershipController(
-                        name(ordinal),
+                        name(),
                         peerUrl(),
                         volume,
                         deployment.backup().accessFrom(this),
@@ -115,6 +119,11 @@ final class ManagedHost {
     void crash() {
         controller = null;
         stopMember();
+    }
+
+    /** Crashes the host, and sometimes loses its volume. */
+    void fail() {
+        deployment.nemesis().fail(this);
     }
 
     /** Performs an operation, before and after which a fault may strike. */
@@ -222,6 +231,6 @@ final class ManagedHost {
 
     @Override
     public String toString() {
-        return "host " + name(ordinal);
+        return "host " + name();
     }
 }

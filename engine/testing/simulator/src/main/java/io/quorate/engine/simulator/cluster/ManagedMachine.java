@@ -23,6 +23,7 @@ import java.util.concurrent.Future;
  */
 final class ManagedMachine extends Machine {
     private final SimulatedCluster cluster;
+    private final ManagedHost host;
     private final Origin origin;
     private final FormedCluster formedCluster;
     private boolean removed;
@@ -31,11 +32,18 @@ final class ManagedMachine extends Machine {
     boolean corrupt;
 
     ManagedMachine(
-            SimulatedCluster cluster, String name, Origin origin, FormedCluster formedCluster) {
-        super(cluster, name, idOf(name, origin), Optional.empty());
+            SimulatedCluster cluster, ManagedHost host, Origin origin, FormedCluster formedCluster) {
+        super(cluster, host.name(), idOf(host.name(), origin), clusterToJoin(origin));
         this.cluster = cluster;
+        this.host = host;
         this.origin = origin;
         this.formedCluster = formedCluster;
+    }
+
+    private static Optional<ExistingCluster> clusterToJoin(Origin origin) {
+        return origin instanceof Origin.Joined joined
+                ? Optional.of(joined.cluster())
+                : Optional.empty();
     }
 
     private static long idOf(String name, Origin origin) {
@@ -60,6 +68,10 @@ final class ManagedMachine extends Machine {
         };
     }
 
+    ManagedHost host() {
+        return host;
+    }
+
     Origin origin() {
         return origin;
     }
@@ -82,9 +94,7 @@ final class ManagedMachine extends Machine {
 
     @Override
     Optional<ExistingCluster> checkFirstStart(RaftLog log, List<String> urls) {
-        return origin instanceof Origin.Joined joined
-                ? Optional.of(joined.cluster())
-                : Optional.empty();
+        return clusterToJoin(origin);
     }
 
     @Override

@@ -248,6 +248,10 @@ public final class Nemesis {
 
     /** Crashes a member and starts it again later. Half of the crashes are silent. */
     void crash(Machine machine) {
+        if (machine instanceof ManagedMachine managed) {
+            managed.host().fail();
+            return;
+        }
         machine.crash();
         if (random.nextBoolean()) cluster.network().reportDown(machine.id());
         cluster.scheduler().schedule(randomDurationNanos(), new Restart(machine));

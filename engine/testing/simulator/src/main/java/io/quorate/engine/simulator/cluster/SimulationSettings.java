@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /**
  * The parameters of one run. They are drawn from its seed, so that a condition that is rare in one
@@ -74,7 +75,7 @@ public record SimulationSettings(
                 generalSettings.faultWeights.put(Nemesis.Fault.LOSE_VOLUME, 400);
                 yield generalSettings;
             }
-            case AUTOMATION -> generalSettings.withAutomaticMembership();
+            case AUTOMATION -> generalSettings.withAutomaticMembership(random);
             case RELIABLE -> generalSettings.withReliableNetwork(3);
         };
     }
@@ -117,19 +118,37 @@ public record SimulationSettings(
     }
 
     /** Leaves crashes, partitions and the membership to the {@link Deployment}. */
-    private SimulationSettings withAutomaticMembership() {
-        initialCluster.clear();
-        faultWeights
-                .keySet()
-                .retainAll(
-                        List.of(
-                                Nemesis.Fault.PAUSE,
-                                Nemesis.Fault.DISK_STALL,
-                                Nemesis.Fault.GRAY_FAILURE,
-                                Nemesis.Fault.TRANSFER,
-                                Nemesis.Fault.FALSE_DOWN_REPORTS));
-        faultWeights.replaceAll((fault, weight) -> fault.weight());
-        return this;
+    private SimulationSettings withAutomaticMembership(RandomGenerator random) {
+        Map<Nemesis.Fault, Integer> weights = new TreeMap<>();
+        Stream.of(
+                        Nemesis.Fault.PAUSE,
+                        Nemesis.Fault.DISK_STALL,
+                        Nemesis.Fault.GRAY_FAILURE,
+                        Nemesis.Fault.TRANSFER,
+                        Nemesis.Fault.FALSE_DOWN_REPORTS)
+                .forEach(fault -> weights.put(fault, fault.weight()));
+        return new SimulationSettings(
+                Map.of(),
+                snapshotCount,
+                catchUpEntries,
+                preVote,
+                strictReconfigCheck,
+                0,
+                0,
+                0,
+                lossPercent,
+                duplicatePercent,
+                latencyNanos,
+                stragglerPercent,
+                4 * faultIntervalNanos,
+                backlogNanos,
+                inlineRunPercent,
+                stallAfterElectionPercent,
+                weights,
+                0,
+                random.nextInt(2) * random.nextInt(8),
+                0,
+                commitsPerFlush);
     }
 
     /** Returns settings for scripted faults: no message is lost, and no snapshot is needed. */
