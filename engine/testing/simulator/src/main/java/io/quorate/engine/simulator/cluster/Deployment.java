@@ -99,6 +99,8 @@ final class Deployment {
         write();
         while (scheduler.eventCount() < events) {
             runUntil(() -> scheduler.eventCount() >= events);
+            // More faults would soon excuse a cluster that is stuck for no reason.
+            if (isIdleFor(2 * PATIENCE_NANOS) && !checker.needsOperator()) break;
             interveneIfNeeded();
         }
         nemesis.stop();
@@ -180,10 +182,13 @@ final class Deployment {
         }
     }
 
+    private boolean isIdleFor(long nanos) {
+        return scheduler.now() - lastAcknowledgedAt >= nanos;
+    }
+
     private void interveneIfNeeded() {
         cluster.disarmAlarms();
-        boolean working = scheduler.now() - lastAcknowledgedAt < PATIENCE_NANOS / 2;
-        if (working || !checker.needsOperator()) return;
+        if (!isIdleFor(PATIENCE_NANOS / 2) || !checker.needsOperator()) return;
         scheduler.note("---- the operator intervenes");
         if (replicas < HOSTS) {
             setReplicas(HOSTS);
