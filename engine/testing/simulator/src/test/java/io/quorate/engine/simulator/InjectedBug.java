@@ -188,7 +188,73 @@ enum InjectedBug {
             Scenario.MEMBERSHIP,
             "node/src/main/java/io/quorate/engine/node/apply/ApplyObserver.java",
             "metrics.reloadStateGauges(identity.memberId(), state);",
-            "");
+            ""),
+    SILENCE_COUNTS_AS_CONSENT(
+            Scenario.AUTOMATION,
+            "node/src/main/java/io/quorate/engine/node/automation/MembershipController.java",
+            "Optional<Origin> origin = current.step(desired, statuses);",
+            """
+            var urls = desired.desiredUrls().stream()
+                    .filter(url -> url.equals(peerUrl) || statuses.containsKey(url))
+                    .toList();
+            if (!urls.isEmpty()) desired = new DesiredMembership(urls, urls.size(), desired.restore());
+            Optional<Origin> origin = current.step(desired, statuses);
+            """),
+    UNUSABLE_DATA_CONSENTS(
+            Scenario.AUTOMATION,
+            "node/src/main/java/io/quorate/engine/node/automation/Candidacy.java",
+            "boolean empty = ",
+            "boolean empty = true || "),
+    BACKUP_HISTORY_IGNORED(
+            Scenario.AUTOMATION,
+            "node/src/main/java/io/quorate/engine/node/automation/Candidacy.java",
+            " && !backups.holdsHistory()",
+            ""),
+    NONCE_REUSED(
+            Scenario.AUTOMATION,
+            "node/src/main/java/io/quorate/engine/node/automation/Candidacy.java",
+            "new Ticket(random.nextLong(), List.of())",
+            "new Ticket(peerUrl.hashCode(), List.of())"),
+    CORRUPT_DATA_TREATED_AS_REMOVED(
+            Scenario.AUTOMATION,
+            "node/src/main/java/io/quorate/engine/node/automation/MembershipController.java",
+            "Obsolescence.CORRUPT",
+            "Obsolescence.REMOVED"),
+    SILENT_VOTER_REMOVED(
+            Scenario.AUTOMATION,
+            "node/src/main/java/io/quorate/engine/node/automation/Reconciler.java",
+            ".filter(this::isSuperseded)",
+            ".filter(voter -> statusOf(voter).isEmpty())"),
+    LATE_FOUNDER_REPLACED(
+            Scenario.AUTOMATION,
+            "node/src/main/java/io/quorate/engine/node/automation/Reconciler.java",
+            "!isFounder(candidate)",
+            "true"),
+    LEARNER_NEVER_REPLACED(
+            Scenario.AUTOMATION,
+            "node/src/main/java/io/quorate/engine/node/automation/Reconciler.java",
+            "if (isSuperseded(learner))",
+            "if (false)"),
+    RESTORE_REPEATED(
+            Scenario.AUTOMATION,
+            "node/src/main/java/io/quorate/engine/node/automation/Candidacy.java",
+            "request.get().id() <= lastId",
+            "false"),
+    RESTORE_POINT_NOT_COMPARED(
+            Scenario.AUTOMATION,
+            "node/src/main/java/io/quorate/engine/node/automation/Formation.java",
+            "    List<String> peerUrls() {",
+            """
+            public boolean equals(Object other) {
+                return other instanceof Formation that && founders.equals(that.founders);
+            }
+            List<String> peerUrls() {
+            """),
+    LATE_FOUNDER_DOES_NOT_RESTORE(
+            Scenario.AUTOMATION,
+            "node/src/main/java/io/quorate/engine/node/automation/Candidacy.java",
+            "if (point.isEmpty() || ",
+            "if (true || ");
 
     private final Scenario scenario;
     private final List<Mutant.Edit> edits;

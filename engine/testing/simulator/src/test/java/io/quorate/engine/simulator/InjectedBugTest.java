@@ -43,6 +43,7 @@ class InjectedBugTest {
                     InjectedBug.READ_BEFORE_APPLY,
                     InjectedBug.RENEWAL_IGNORES_UNAPPLIED_REVOCATION,
                     InjectedBug.JOINER_REJECTS_ITS_EARLIER_STATE,
+                    InjectedBug.SILENCE_COUNTS_AS_CONSENT,
                     InjectedBug.LOG_COMPACTED_BEFORE_STATE_IS_DURABLE);
 
     private static final int MAX_SEEDS = 2_000;

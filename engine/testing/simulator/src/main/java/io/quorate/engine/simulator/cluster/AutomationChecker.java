@@ -15,6 +15,7 @@ import io.quorate.engine.state.model.Member;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.spi.discovery.DesiredMembership;
 
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -60,7 +61,7 @@ final class AutomationChecker {
         long clusterId = ManagedMachine.clusterOf(origin).clusterId();
         if (origin instanceof Origin.Founded founded) {
             FormedCluster known = clusters.get(clusterId);
-            if (known == null || !known.formation().equals(founded.formation())) {
+            if (known == null || !known.formation().restorePoint().equals(founded.formation().restorePoint())) {
                 checkNewCluster(host, origin.restoreId());
                 clusters.put(clusterId, new FormedCluster(founded));
             }
@@ -121,6 +122,11 @@ final class AutomationChecker {
 
     void onTicketLost(Ticket ticket) {
         lostNonces.add(ticket.nonce());
+    }
+
+    /** A restore may outdate a founder's ticket, and then be withdrawn. */
+    void onTicketReplaced(Ticket old, Ticket next) {
+        if (old.nonce() != next.nonce() && deployment.highestRestoreId() > 0) onTicketLost(old);
     }
 
     /** Tests whether a member has lost its data, or a founder its ticket before it had data. */
@@ -209,6 +215,10 @@ final class AutomationChecker {
                         .filter(members -> !members.isEmpty());
         return Stream.concat(Stream.of(formed.members()), lagging).allMatch(members -> {
             List<Member> voters = members.stream().filter(member -> !member.learner()).toList();
+            // A documented limit: the last member crashes before the other's removal is durable.
+            if (voters.size() == 2 && !voters.stream().allMatch(v -> formed.lists(v.id()))) {
+                return false;
+            }
             return voters.stream().filter(available).filter(v -> !isLost(formed, v)).count()
                     > voters.size() / 2;
         });
@@ -240,6 +250,24 @@ final class AutomationChecker {
                 .flatMap(host -> host.volume().data().stream())
                 .filter(data -> !data.corrupt && current.contains(data.formedCluster()))
                 .noneMatch(data -> hasQuorum(data.formedCluster(), up));
+    }
+
+    /**
+     * Detects a documented limit: a restore was withdrawn after a host had founded its cluster, and
+     * the old cluster runs on too few of the desired hosts for that one to yield.
+     */
+    boolean isSplitByWithdrawal() {
+        DesiredMembership desired = deployment.desired();
+        List<Long> restoreIds =
+                deployment.hosts().subList(0, desired.size()).stream()
+                        .flatMap(host -> host.member().stream())
+                        .map(member -> member.origin().restoreId())
+                        .toList();
+        return cluster.machines().stream()
+                .map(machine -> ((ManagedMachine) machine).origin().restoreId())
+                .filter(old -> old >= desired.restoreId())
+                .filter(old -> restoreIds.stream().anyMatch(other -> other > old))
+                .anyMatch(old -> Collections.frequency(restoreIds, old) <= desired.size() / 2);
     }
 
     // ---- writes

@@ -43,6 +43,7 @@ final class Deployment {
     /** The hosts with lower ordinals are restarted when they crash. The others are off. */
     private int replicas;
 
+    private int interventionCount;
     private long writeCount;
     private long acknowledgedCount;
     private long lastAcknowledgedAt;
@@ -89,6 +90,11 @@ final class Deployment {
 
     long highestRestoreId() {
         return highestRestoreId;
+    }
+
+    /** Returns how often the operator had to do more than change the size. */
+    int interventionCount() {
+        return interventionCount;
     }
 
     /** Runs the given number of events with faults, then requires the desired cluster. */
@@ -188,7 +194,9 @@ final class Deployment {
 
     private void interveneIfNeeded() {
         cluster.disarmAlarms();
-        if (!isIdleFor(PATIENCE_NANOS / 2) || !checker.needsOperator()) return;
+        boolean stuck = isIdleFor(PATIENCE_NANOS / 2) && checker.needsOperator();
+        if (!stuck && !checker.isSplitByWithdrawal()) return;
+        interventionCount++;
         scheduler.note("---- the operator intervenes");
         if (replicas < HOSTS) {
             setReplicas(HOSTS);

@@ -53,6 +53,7 @@ public final class SimulatedCluster {
     private final WatchWorkload watchWorkload;
     private final LeaseWorkload leaseWorkload;
     private final V2Workload v2Workload;
+    private final Optional<Deployment> deployment;
     private final List<Machine> machines = new ArrayList<>();
     private final Set<Long> retiredIds = new HashSet<>();
     private long totalClockJumpNanos;
@@ -103,6 +104,12 @@ public final class SimulatedCluster {
             long id = MemberIds.memberId(initialMember.getValue(), "simulation");
             machines.add(new Machine(this, initialMember.getKey(), id, Optional.empty()));
         }
+        this.deployment = machines.isEmpty() ? Optional.of(new Deployment(this)) : Optional.empty();
+    }
+
+    /** Returns the hosts of the {@link Scenario#AUTOMATION} scenario. */
+    Deployment deployment() {
+        return deployment.orElseThrow();
     }
 
     StableStorage.Factory storageFactory() {
@@ -242,7 +249,7 @@ public final class SimulatedCluster {
     /** Runs the given number of events with faults, then requires the cluster to recover. */
     public SimulationResult run(long events) {
         try {
-            if (settings.initialCluster().isEmpty()) return new Deployment(this).run(seed, events);
+            if (deployment.isPresent()) return deployment.get().run(seed, events);
             machines.forEach(Machine::start);
             registerWorkload.start();
             nemesis.start();

@@ -55,7 +55,10 @@ final class SimulatedVolume implements Volume {
 
     @Override
     public void saveTicket(Ticket newTicket) {
-        host.perform(Operation.SAVE_TICKET, () -> ticket = Optional.of(newTicket));
+        host.perform(Operation.SAVE_TICKET, () -> {
+            ticket.ifPresent(old -> checker.onTicketReplaced(old, newTicket));
+            ticket = Optional.of(newTicket);
+        });
     }
 
     @Override

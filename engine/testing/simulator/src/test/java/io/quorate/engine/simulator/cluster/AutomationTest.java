@@ -1,0 +1,80 @@
+package io.quorate.engine.simulator.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.engine.simulator.Simulation;
+import io.quorate.engine.simulator.scenario.Scenario;
+
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+
+/**
+ * Runs automatic membership under random faults. {@code -Dsimulator.automationSeeds=N} sets the
+ * minimum number of seeds.
+ */
+class AutomationTest {
+    private static final int SEEDS = Integer.getInteger("simulator.automationSeeds", 150);
+    private static final int MAX_SEEDS = SEEDS + 2_000;
+    private static final long EVENTS = 5_000;
+
+    // Keep a strong reference, or the logger and its level could be garbage-collected.
+    private static final Logger LOGGER = Logger.getLogger("io.quorate");
+
+    @BeforeAll
+    static void disableLogging() {
+        LOGGER.setLevel(Level.OFF);
+    }
+
+    @Test
+    void invariantsHoldWithEveryFaultAtEveryStep() {
+        Set<String> uncovered = allFaultsAtAllSteps();
+        int seeds = 0;
+        int unattended = 0;
+        long writes = 0;
+        while (seeds < SEEDS || !uncovered.isEmpty() && seeds < MAX_SEEDS) {
+            var cluster = new SimulatedCluster(Scenario.AUTOMATION, ++seeds);
+            try {
+                writes += cluster.run(EVENTS).completedOperationCount();
+            } catch (AssertionError e) {
+                throw new AssertionError(
+                        "replay with \"simulate %d %d AUTOMATION\": %s"
+                                .formatted(seeds, EVENTS, e.getMessage()),
+                        e);
+            }
+            uncovered.removeAll(cluster.deployment().nemesis().coveredPoints());
+            if (cluster.deployment().interventionCount() == 0) unattended++;
+        }
+        System.out.printf(
+                "simulator: automation seeds 1..%d, %d without an operator, %,d writes%n",
+                seeds, unattended, writes);
+        assertEquals(Set.of(), uncovered, "faults that never struck");
+        assertTrue(unattended > seeds / 2, "the operator intervenes in most runs");
+    }
+
+    private static Set<String> allFaultsAtAllSteps() {
+        Set<String> all = new TreeSet<>();
+        for (String fault : List.of("crash", "partition", "loss")) {
+            for (ManagedHost.Operation operation : ManagedHost.Operation.values()) {
+                all.add(fault + " before " + operation);
+                all.add(fault + " after " + operation);
+            }
+        }
+        return all;
+    }
+
+    @Test
+    void sameSeedGivesSameResult() {
+        for (long seed = 1; seed <= 5; seed++) {
+            assertEquals(
+                    Simulation.run(Scenario.AUTOMATION, seed, EVENTS),
+                    Simulation.run(Scenario.AUTOMATION, seed, EVENTS));
+        }
+    }
+}
