@@ -28,6 +28,7 @@ final class Deployment {
 
     private static final long RECOVERY_TIMEOUT_NANOS = 180 * SECOND;
 
+    private final long seed;
     private final SimulatedCluster cluster;
     private final EventScheduler scheduler;
     private final RandomGenerator random;
@@ -48,13 +49,15 @@ final class Deployment {
     private long acknowledgedCount;
     private long lastAcknowledgedAt;
 
-    Deployment(SimulatedCluster cluster) {
+    Deployment(SimulatedCluster cluster, long seed) {
+        StepFault target = StepFault.all().get(Math.floorMod(seed, StepFault.all().size()));
+        this.seed = seed;
         this.cluster = cluster;
         this.scheduler = cluster.scheduler();
         this.random = cluster.random();
         this.checker = new AutomationChecker(this, cluster);
-        this.nemesis = new DeploymentNemesis(this, cluster);
-        this.uploadsBackups = random.nextInt(4) > 0;
+        this.nemesis = new DeploymentNemesis(this, cluster, target);
+        this.uploadsBackups = target.needsRestore() || random.nextBoolean();
         this.replicas = INITIAL_SIZES[random.nextInt(INITIAL_SIZES.length)];
         List<String> urls =
                 IntStream.range(0, HOSTS).mapToObj(ManagedHost::name).map(Machine::peerUrl).toList();
@@ -98,7 +101,7 @@ final class Deployment {
     }
 
     /** Runs the given number of events with faults, then requires the desired cluster. */
-    SimulationResult run(long seed, long events) {
+    SimulationResult run(long events) {
         setReplicas(replicas);
         nemesis.start();
         cluster.nemesis().start();
@@ -294,6 +297,6 @@ final class Deployment {
         long index = formed.raftChecker().committedIndex();
         backup.begin(formed.id());
         scheduler.schedule(
-                nemesis.randomDelay() * 2, "upload", () -> backup.extend(formed.id(), index));
+                random.nextLong(4 * SECOND), "upload", () -> backup.extend(formed.id(), index));
     }
 }

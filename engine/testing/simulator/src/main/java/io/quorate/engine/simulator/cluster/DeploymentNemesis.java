@@ -1,12 +1,15 @@
 package io.quorate.engine.simulator.cluster;
 
 import io.quorate.engine.node.automation.Activity;
+import io.quorate.engine.simulator.cluster.StepFault.Kind;
+import io.quorate.engine.simulator.cluster.StepFault.Operation;
 
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 
 /** Injects the faults of hosts and volumes into a {@link Deployment}, and changes its settings. */
@@ -24,18 +27,19 @@ final class DeploymentNemesis {
     private final EventScheduler scheduler;
     private final SimulatedNetwork network;
     private final RandomGenerator random;
+    private final StepFault target;
 
     // As in SimulationSettings, these are drawn from the seed.
     private final List<Fault> faults = new ArrayList<>();
     private final long faultIntervalNanos;
-    private final int crashPointPercent;
+    private final int stepPercent;
     private final int changePercent;
     private final int slowPercent;
     private final int lossPercent;
     private final boolean sparesQuorum;
 
     private final List<ManagedMachine> lostData = new ArrayList<>();
-    private final Set<String> coveredPoints = new TreeSet<>();
+    private final Set<StepFault> struck = new HashSet<>();
     private boolean stopped;
 
     private enum Fault {
@@ -53,7 +57,9 @@ final class DeploymentNemesis {
         UNREADABLE_CONFIGURATION
     }
 
-    DeploymentNemesis(Deployment deployment, SimulatedCluster cluster) {
+    /** Creates a nemesis that aims at one fault, and injects the others at random. */
+    DeploymentNemesis(Deployment deployment, SimulatedCluster cluster, StepFault target) {
+        this.target = target;
         this.deployment = deployment;
         this.scheduler = cluster.scheduler();
         this.network = cluster.network();
@@ -63,8 +69,9 @@ final class DeploymentNemesis {
             for (int i = 0; i < weight; i++) faults.add(fault);
         }
         faults.add(Fault.LOSE_VOLUME);
-        this.faultIntervalNanos = (1000 + random.nextInt(10_000)) * MILLI;
-        this.crashPointPercent = random.nextInt(3) * random.nextInt(8);
+        if (target.needsRestore()) faults.addAll(Collections.nCopies(5, Fault.RESTORE));
+        this.faultIntervalNanos = (1000 + random.nextInt(7000)) * MILLI;
+        this.stepPercent = random.nextInt(3) * random.nextInt(5);
         this.changePercent = random.nextInt(3) * random.nextInt(5);
         this.slowPercent = random.nextInt(3) * random.nextInt(20);
         this.lossPercent = random.nextInt(3) * random.nextInt(8);
@@ -93,9 +100,8 @@ final class DeploymentNemesis {
         stopped = true;
     }
 
-    /** Returns the faults that have struck at each crash point, as in "crash after CREATE". */
-    Set<String> coveredPoints() {
-        return coveredPoints;
+    Set<StepFault> struck() {
+        return struck;
     }
 
     /** Returns how long a round or a start takes: at most the three seconds of a request. */
@@ -122,21 +128,26 @@ final class DeploymentNemesis {
     }
 
     /** Sometimes injects a fault in the middle of a host's step. */
-    void onCrashPoint(ManagedHost host, String point) {
-        if (!happens(crashPointPercent)) return;
-        switch (random.nextInt(6)) {
-            case 0 -> {
-                isolate(host);
-                coveredPoints.add("partition " + point);
+    void onStep(ManagedHost host, Operation operation, boolean after) {
+        boolean atTarget = operation == target.operation() && after == target.after();
+        if (atTarget && !struck.contains(target) && happens(50)) {
+            strike(host, target);
+        } else if (happens(stepPercent)) {
+            Kind kind = Kind.values()[random.nextInt(Kind.values().length)];
+            if (kind != Kind.VOLUME_LOSS || mayDestroy(host)) {
+                strike(host, new StepFault(kind, operation, after));
             }
-            case 1 -> {
-                if (replaceVolume(host, Optional.empty())) coveredPoints.add("loss " + point);
-            }
-            case 2, 3 -> inject(randomFault(), host);
-            default -> {
-                crash(host);
-                coveredPoints.add("crash " + point);
-            }
+        } else if (happens(stepPercent)) {
+            inject(randomFault(), host);
+        }
+    }
+
+    private void strike(ManagedHost host, StepFault fault) {
+        struck.add(fault);
+        switch (fault.kind()) {
+            case CRASH -> crash(host);
+            case PARTITION -> partition(1 << host.ordinal());
+            case VOLUME_LOSS -> replaceVolume(host, Optional.empty());
         }
     }
 
@@ -146,8 +157,12 @@ final class DeploymentNemesis {
             case CRASH -> crash(victim);
             case CRASH_ALL -> hosts.forEach(this::crash);
             case PARTITION -> partition(random.nextInt(1 << hosts.size()));
-            case LOSE_VOLUME -> replaceVolume(victim, Optional.empty());
-            case CORRUPT -> corrupt(victim);
+            case LOSE_VOLUME -> {
+                if (mayDestroy(victim)) replaceVolume(victim, Optional.empty());
+            }
+            case CORRUPT -> {
+                if (mayDestroy(victim)) corrupt(victim);
+            }
             case DESTROY_ALL -> {
                 for (ManagedHost host : hosts) {
                     if (random.nextInt(4) == 0) corrupt(host);
@@ -178,17 +193,14 @@ final class DeploymentNemesis {
 
     /** Crashes a host, and sometimes loses its volume. */
     void fail(ManagedHost host) {
-        if (!happens(20) || !replaceVolume(host, Optional.empty())) crash(host);
+        if (happens(20) && mayDestroy(host)) replaceVolume(host, Optional.empty());
+        else crash(host);
     }
 
     private void crash(ManagedHost host) {
         scheduler.note("---- " + host + " crashes");
         host.crash();
         later(host + " restarts", () -> deployment.startIfDeployed(host));
-    }
-
-    private void isolate(ManagedHost host) {
-        partition(1 << host.ordinal());
     }
 
     /** Separates the hosts whose bits are set from the others. */
@@ -206,17 +218,14 @@ final class DeploymentNemesis {
         return !sparesQuorum || host.volume().data().stream().allMatch(deployment.checker()::isSpare);
     }
 
-    private boolean replaceVolume(ManagedHost host, Optional<ManagedMachine> newData) {
-        if (!mayDestroy(host)) return false;
+    private void replaceVolume(ManagedHost host, Optional<ManagedMachine> newData) {
         crash(host);
         scheduler.note("---- " + host + " loses its volume");
         host.volume().data().ifPresent(lostData::add);
         host.volume().replace(newData);
-        return true;
     }
 
     private void corrupt(ManagedHost host) {
-        if (!mayDestroy(host)) return;
         crash(host);
         host.volume().data().ifPresent(data -> {
             scheduler.note("---- " + host + " is corrupt");
@@ -234,7 +243,9 @@ final class DeploymentNemesis {
                             .filter(data -> data.formedCluster() == current.formedCluster())
                             .filter(data -> !data.formedCluster().lists(data.id()))
                             .findFirst();
-            if (stale.isPresent() && replaceVolume(host, stale)) lostData.remove(stale.get());
+            if (stale.isEmpty() || !mayDestroy(host)) return;
+            lostData.remove(stale.get());
+            replaceVolume(host, stale);
         });
     }
 }

@@ -6,6 +6,7 @@ import io.quorate.engine.node.automation.LocalMember;
 import io.quorate.engine.node.automation.MembershipController;
 import io.quorate.engine.node.automation.Origin;
 import io.quorate.engine.node.automation.PeerStatus;
+import io.quorate.engine.simulator.cluster.StepFault.Operation;
 import io.quorate.spi.discovery.DesiredMembership;
 
 import org.jspecify.annotations.Nullable;
@@ -40,18 +41,6 @@ final class ManagedHost {
     DesiredMembership desired;
 
     boolean configurationUnreadable;
-
-    /** What a controller does to its surroundings. */
-    enum Operation {
-        SAVE_TICKET,
-        DELETE_TICKET,
-        STAGE,
-        SET_ASIDE,
-        CREATE,
-        START,
-        STOP,
-        RECORD_RESTORE
-    }
 
     /** Abandons the step of a process that has crashed. */
     private static final class Crash extends RuntimeException {
@@ -119,6 +108,7 @@ final class ManagedHost {
     void crash() {
         controller = null;
         stopMember();
+        volume.discardStagedData();
     }
 
     /** Crashes the host, and sometimes loses its volume. */
@@ -128,26 +118,26 @@ final class ManagedHost {
 
     /** Performs an operation, before and after which a fault may strike. */
     void perform(Operation operation, Runnable action) {
-        reach("before " + operation);
+        reach(operation, false);
         action.run();
-        reach("after " + operation);
+        reach(operation, true);
     }
 
-    private void reach(String point) {
-        cluster.scheduler().note(this + ": " + point);
-        deployment.nemesis().onCrashPoint(this, point);
+    private void reach(Operation operation, boolean after) {
+        if (after) cluster.scheduler().note(this + ": " + operation + " done");
+        deployment.nemesis().onStep(this, operation, after);
         if (!isUp()) throw new Crash();
     }
 
     private Optional<LocalMember> startMember(Optional<Origin> origin) {
         ManagedMachine machine = volume.data().orElseThrow();
         if (machine.corrupt) return Optional.empty();
-        reach("before " + Operation.START);
+        reach(Operation.START, false);
         deployment.checker().onStart(machine);
         cluster.network().place(machine.id(), ordinal);
         LocalMember member = machine.start(() -> perform(Operation.STOP, this::stopMember));
         silentUntil = cluster.scheduler().now() + deployment.nemesis().randomDelay();
-        reach("after " + Operation.START);
+        reach(Operation.START, true);
         return Optional.of(member);
     }
 

@@ -66,7 +66,7 @@ final class SimulatedBackup {
             public void recordRestore(long restoreId, long clusterId) throws IOException {
                 requireReachable();
                 host.perform(
-                        ManagedHost.Operation.RECORD_RESTORE,
+                        StepFault.Operation.RECORD_RESTORE,
                         () -> lastRestoreId = Math.max(lastRestoreId, restoreId));
             }
 

@@ -104,7 +104,7 @@ public final class SimulatedCluster {
             long id = MemberIds.memberId(initialMember.getValue(), "simulation");
             machines.add(new Machine(this, initialMember.getKey(), id, Optional.empty()));
         }
-        this.deployment = machines.isEmpty() ? Optional.of(new Deployment(this)) : Optional.empty();
+        this.deployment = machines.isEmpty() ? Optional.of(new Deployment(this, seed)) : Optional.empty();
     }
 
     /** Returns the hosts of the {@link Scenario#AUTOMATION} scenario. */
@@ -249,7 +249,7 @@ public final class SimulatedCluster {
     /** Runs the given number of events with faults, then requires the cluster to recover. */
     public SimulationResult run(long events) {
         try {
-            if (deployment.isPresent()) return deployment.get().run(seed, events);
+            if (deployment.isPresent()) return deployment.get().run(events);
             machines.forEach(Machine::start);
             registerWorkload.start();
             nemesis.start();

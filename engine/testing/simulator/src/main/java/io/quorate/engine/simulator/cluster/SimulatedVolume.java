@@ -3,7 +3,7 @@ package io.quorate.engine.simulator.cluster;
 import io.quorate.engine.node.automation.Formation;
 import io.quorate.engine.node.automation.Origin;
 import io.quorate.engine.node.automation.Volume;
-import io.quorate.engine.simulator.cluster.ManagedHost.Operation;
+import io.quorate.engine.simulator.cluster.StepFault.Operation;
 import io.quorate.engine.simulator.trace.InvariantViolationError;
 
 import java.util.Optional;
@@ -32,9 +32,13 @@ final class SimulatedVolume implements Volume {
         dropTicket();
     }
 
+    /** Staged data may be incomplete after a crash. */
+    void discardStagedData() {
+        staged = Optional.empty();
+    }
+
     /** Stages the restored data of a formation. */
     void stage(Formation formation) {
-        staged = Optional.empty();
         host.perform(Operation.STAGE, () -> staged = Optional.of(formation));
     }
 
