@@ -215,11 +215,9 @@ final class AutomationChecker {
                         .filter(members -> !members.isEmpty());
         return Stream.concat(Stream.of(formed.members()), lagging).allMatch(members -> {
             List<Member> voters = members.stream().filter(member -> !member.learner()).toList();
-            // A documented limit: the last member crashes before the other's removal is durable.
-            if (voters.size() == 2 && !voters.stream().allMatch(v -> formed.lists(v.id()))) {
-                return false;
-            }
-            return voters.stream().filter(available).filter(v -> !isLost(formed, v)).count()
+            // A documented limit: a removed member stops before its removal is durable everywhere.
+            Stream<Member> counted = voters.stream().filter(voter -> formed.lists(voter.id()));
+            return counted.filter(available).filter(voter -> !isLost(formed, voter)).count()
                     > voters.size() / 2;
         });
     }
