@@ -178,7 +178,8 @@ public final class MembershipController {
         obsolescence = started == null ? Optional.of(Obsolescence.CORRUPT) : Optional.empty();
     }
 
-    private void supervise(Started running, DesiredMembership desired, Map<String, PeerStatus> statuses) {
+    private void supervise(
+            Started running, DesiredMembership desired, Map<String, PeerStatus> statuses) {
         Running own = statusOf(running, 0);
         Peers peers = Peers.of(statuses, own);
         obsolescence = findObsolescence(running.member, own, desired, peers);
@@ -201,7 +202,8 @@ public final class MembershipController {
             return Optional.of(Obsolescence.REMOVED);
         }
         // Once a restored cluster has worked, it is too late to withdraw the request.
-        if (peers.running().anyMatch(peer -> peer.isReady() && peer.restoreId() > own.restoreId())) {
+        if (peers.running()
+                .anyMatch(peer -> peer.isReady() && peer.restoreId() > own.restoreId())) {
             return Optional.of(Obsolescence.SUPERSEDED);
         }
         List<String> urls = desired.desiredUrls();

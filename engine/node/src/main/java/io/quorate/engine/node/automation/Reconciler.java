@@ -140,7 +140,9 @@ final class Reconciler {
         private Plan planForLearner(Member learner) {
             if (isSuperseded(learner)) return remove(learner, "it has lost its data");
             if (!isDesired(learner)) return remove(learner, "it is not desired");
-            if (statusOf(learner).filter(status -> status.appliedIndex() >= catchUpIndex).isPresent()) {
+            if (statusOf(learner)
+                    .filter(status -> status.appliedIndex() >= catchUpIndex)
+                    .isPresent()) {
                 return Plan.propose(
                         ADDING_MEMBER.because("promoting learner %s", describe(learner)),
                         new Command.MemberPromote(learner.id()));
@@ -236,8 +238,7 @@ final class Reconciler {
         }
 
         private Stream<Running> clusterPeers() {
-            return peers.running()
-                    .filter(peer -> peer.clusterId() == own.clusterId());
+            return peers.running().filter(peer -> peer.clusterId() == own.clusterId());
         }
 
         /**

@@ -76,7 +76,8 @@ class CandidacyTest {
     private static Map<String, PeerStatus> leader(boolean askerRemoved) {
         String url = URLS.getLast();
         var cluster = new ExistingCluster(1, List.of());
-        return Map.of(url, new Running(url, 1, cluster, true, 1, 3, Optional.empty(), askerRemoved));
+        return Map.of(
+                url, new Running(url, 1, cluster, true, 1, 3, Optional.empty(), askerRemoved));
     }
 
     private static Candidate identity(Candidacy candidate) {

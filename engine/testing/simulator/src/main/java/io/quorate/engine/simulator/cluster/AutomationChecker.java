@@ -61,7 +61,10 @@ final class AutomationChecker {
         long clusterId = ManagedMachine.clusterOf(origin).clusterId();
         if (origin instanceof Origin.Founded founded) {
             FormedCluster known = clusters.get(clusterId);
-            if (known == null || !known.formation().restorePoint().equals(founded.formation().restorePoint())) {
+            if (known == null
+                    || !known.formation()
+                            .restorePoint()
+                            .equals(founded.formation().restorePoint())) {
                 checkNewCluster(host, origin.restoreId());
                 clusters.put(clusterId, new FormedCluster(founded));
             }
@@ -213,13 +216,17 @@ final class AutomationChecker {
                         .filter(data -> data.isUp() && formed.lists(data.id()))
                         .map(data -> data.incarnation().node().cluster().membership().members())
                         .filter(members -> !members.isEmpty());
-        return Stream.concat(Stream.of(formed.members()), lagging).allMatch(members -> {
-            List<Member> voters = members.stream().filter(member -> !member.learner()).toList();
-            // A documented limit: a removed member stops before its removal is durable everywhere.
-            Stream<Member> counted = voters.stream().filter(voter -> formed.lists(voter.id()));
-            return counted.filter(available).filter(voter -> !isLost(formed, voter)).count()
-                    > voters.size() / 2;
-        });
+        return Stream.concat(Stream.of(formed.members()), lagging)
+                .allMatch(members -> {
+                    List<Member> voters =
+                            members.stream().filter(member -> !member.learner()).toList();
+                    // A documented limit: a removed member stops before its removal is durable
+                    // everywhere.
+                    Stream<Member> counted =
+                            voters.stream().filter(voter -> formed.lists(voter.id()));
+                    return counted.filter(available).filter(voter -> !isLost(formed, voter)).count()
+                            > voters.size() / 2;
+                });
     }
 
     /** Tests whether the hosts that are up cannot be expected to converge by themselves. */
@@ -235,7 +242,8 @@ final class AutomationChecker {
         if (current.isEmpty()) {
             boolean silentFounder =
                     deployment.hosts().stream()
-                            .anyMatch(host -> !host.isUp() && mayHoldCluster(host.volume(), restoreId));
+                            .anyMatch(host ->
+                                    !host.isUp() && mayHoldCluster(host.volume(), restoreId));
             return silentFounder
                     || (restoreId == 0
                             ? backup.holdsHistory()

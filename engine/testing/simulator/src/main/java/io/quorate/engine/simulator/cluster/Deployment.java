@@ -60,7 +60,10 @@ final class Deployment {
         this.uploadsBackups = target.needsRestore() || random.nextBoolean();
         this.replicas = INITIAL_SIZES[random.nextInt(INITIAL_SIZES.length)];
         List<String> urls =
-                IntStream.range(0, HOSTS).mapToObj(ManagedHost::name).map(Machine::peerUrl).toList();
+                IntStream.range(0, HOSTS)
+                        .mapToObj(ManagedHost::name)
+                        .map(Machine::peerUrl)
+                        .toList();
         this.desired = new DesiredMembership(urls, replicas, Optional.empty());
         this.hosts =
                 IntStream.range(0, HOSTS).mapToObj(i -> new ManagedHost(this, cluster, i)).toList();
@@ -166,10 +169,13 @@ final class Deployment {
         scheduler.note("---- replicas " + count);
         replicas = count;
         for (ManagedHost host : hosts) {
-            scheduler.schedule(random.nextLong(SECOND), host + " is scaled", () -> {
-                if (host.ordinal() >= replicas) host.crash();
-                startIfDeployed(host);
-            });
+            scheduler.schedule(
+                    random.nextLong(SECOND),
+                    host + " is scaled",
+                    () -> {
+                        if (host.ordinal() >= replicas) host.crash();
+                        startIfDeployed(host);
+                    });
         }
     }
 
@@ -219,10 +225,12 @@ final class Deployment {
 
     /** Runs events until a condition holds or the operator's patience ends. */
     private boolean runUntil(BooleanSupplier condition) {
-        return cluster.runUntil(PATIENCE_NANOS, () -> {
-            checker.afterEvent();
-            return condition.getAsBoolean();
-        });
+        return cluster.runUntil(
+                PATIENCE_NANOS,
+                () -> {
+                    checker.afterEvent();
+                    return condition.getAsBoolean();
+                });
     }
 
     /** Tests whether exactly the desired hosts vote in one cluster, and no other has a leader. */

@@ -79,11 +79,14 @@ final class DeploymentNemesis {
     }
 
     void start() {
-        scheduler.schedule(random.nextLong(2 * faultIntervalNanos), "---- next fault", () -> {
-            if (stopped) return;
-            inject(randomFault(), randomHost());
-            start();
-        });
+        scheduler.schedule(
+                random.nextLong(2 * faultIntervalNanos),
+                "---- next fault",
+                () -> {
+                    if (stopped) return;
+                    inject(randomFault(), randomHost());
+                    start();
+                });
     }
 
     private Fault randomFault() {
@@ -120,11 +123,14 @@ final class DeploymentNemesis {
     /** Sometimes injects a fault just after a host has begun to do something else. */
     void onProgress(Activity activity) {
         if (!CHANGES.contains(activity) || !happens(changePercent)) return;
-        scheduler.schedule(random.nextLong(100 * MILLI), "---- fault during a change", () -> {
-            for (int i = random.nextInt(2); i >= 0 && !stopped; i--) {
-                inject(randomFault(), randomHost());
-            }
-        });
+        scheduler.schedule(
+                random.nextLong(100 * MILLI),
+                "---- fault during a change",
+                () -> {
+                    for (int i = random.nextInt(2); i >= 0 && !stopped; i--) {
+                        inject(randomFault(), randomHost());
+                    }
+                });
     }
 
     /** Sometimes injects a fault in the middle of a host's step. */
@@ -215,7 +221,8 @@ final class DeploymentNemesis {
     }
 
     private boolean mayDestroy(ManagedHost host) {
-        return !sparesQuorum || host.volume().data().stream().allMatch(deployment.checker()::isSpare);
+        return !sparesQuorum
+                || host.volume().data().stream().allMatch(deployment.checker()::isSpare);
     }
 
     private void replaceVolume(ManagedHost host, Optional<ManagedMachine> newData) {
@@ -227,25 +234,28 @@ final class DeploymentNemesis {
 
     private void corrupt(ManagedHost host) {
         crash(host);
-        host.volume().data().ifPresent(data -> {
-            scheduler.note("---- " + host + " is corrupt");
-            data.corrupt = true;
-            deployment.checker().onDataLost(data);
-        });
+        host.volume()
+                .data()
+                .ifPresent(data -> {
+                    scheduler.note("---- " + host + " is corrupt");
+                    data.corrupt = true;
+                    deployment.checker().onDataLost(data);
+                });
     }
 
     /** Gives a member's host the volume of a predecessor that its cluster has removed. */
     private void remountRemoved(ManagedHost host) {
-        host.member().ifPresent(current -> {
-            Optional<ManagedMachine> stale =
-                    lostData.stream()
-                            .filter(data -> data.host() == host)
-                            .filter(data -> data.formedCluster() == current.formedCluster())
-                            .filter(data -> !data.formedCluster().lists(data.id()))
-                            .findFirst();
-            if (stale.isEmpty() || !mayDestroy(host)) return;
-            lostData.remove(stale.get());
-            replaceVolume(host, stale);
-        });
+        host.member()
+                .ifPresent(current -> {
+                    Optional<ManagedMachine> stale =
+                            lostData.stream()
+                                    .filter(data -> data.host() == host)
+                                    .filter(data -> data.formedCluster() == current.formedCluster())
+                                    .filter(data -> !data.formedCluster().lists(data.id()))
+                                    .findFirst();
+                    if (stale.isEmpty() || !mayDestroy(host)) return;
+                    lostData.remove(stale.get());
+                    replaceVolume(host, stale);
+                });
     }
 }

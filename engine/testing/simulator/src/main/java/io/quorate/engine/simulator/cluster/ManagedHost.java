@@ -214,9 +214,13 @@ final class ManagedHost {
 
     /** Schedules a task that is dropped if the process has crashed. */
     private void schedule(MembershipController process, long nanos, String name, Runnable task) {
-        cluster.scheduler().schedule(nanos, this + ": " + name, () -> {
-            if (controller == process) task.run();
-        });
+        cluster.scheduler()
+                .schedule(
+                        nanos,
+                        this + ": " + name,
+                        () -> {
+                            if (controller == process) task.run();
+                        });
     }
 
     @Override

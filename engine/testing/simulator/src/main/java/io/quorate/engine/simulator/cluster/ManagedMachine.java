@@ -32,7 +32,10 @@ final class ManagedMachine extends Machine {
     boolean corrupt;
 
     ManagedMachine(
-            SimulatedCluster cluster, ManagedHost host, Origin origin, FormedCluster formedCluster) {
+            SimulatedCluster cluster,
+            ManagedHost host,
+            Origin origin,
+            FormedCluster formedCluster) {
         super(cluster, host.name(), idOf(host.name(), origin), clusterToJoin(origin));
         this.cluster = cluster;
         this.host = host;

@@ -104,7 +104,8 @@ public final class SimulatedCluster {
             long id = MemberIds.memberId(initialMember.getValue(), "simulation");
             machines.add(new Machine(this, initialMember.getKey(), id, Optional.empty()));
         }
-        this.deployment = machines.isEmpty() ? Optional.of(new Deployment(this, seed)) : Optional.empty();
+        this.deployment =
+                machines.isEmpty() ? Optional.of(new Deployment(this, seed)) : Optional.empty();
     }
 
     /** Returns the hosts of the {@link Scenario#AUTOMATION} scenario. */

@@ -115,7 +115,10 @@ final class SimulatedLog implements RaftLog {
         CompletableFuture<Void> durable =
                 applyAndWrite(new LogImage.Append(List.copyOf(entries), hardState));
         for (LogEntry entry : entries) {
-            incarnation.machine().checker().onAppend(incarnation, entry, liveImage.term(entry.index() - 1));
+            incarnation
+                    .machine()
+                    .checker()
+                    .onAppend(incarnation, entry, liveImage.term(entry.index() - 1));
             cluster.crashInjector().onAppend(incarnation, entry);
         }
         return durable;

@@ -59,10 +59,12 @@ final class SimulatedVolume implements Volume {
 
     @Override
     public void saveTicket(Ticket newTicket) {
-        host.perform(Operation.SAVE_TICKET, () -> {
-            ticket.ifPresent(old -> checker.onTicketReplaced(old, newTicket));
-            ticket = Optional.of(newTicket);
-        });
+        host.perform(
+                Operation.SAVE_TICKET,
+                () -> {
+                    ticket.ifPresent(old -> checker.onTicketReplaced(old, newTicket));
+                    ticket = Optional.of(newTicket);
+                });
     }
 
     @Override
@@ -78,24 +80,29 @@ final class SimulatedVolume implements Volume {
 
     @Override
     public void setAside(Obsolescence reason) {
-        host.perform(Operation.SET_ASIDE, () -> {
-            checker.onSetAside(data.orElseThrow(), reason);
-            data = Optional.empty();
-        });
+        host.perform(
+                Operation.SET_ASIDE,
+                () -> {
+                    checker.onSetAside(data.orElseThrow(), reason);
+                    data = Optional.empty();
+                });
     }
 
     @Override
     public void create(Origin origin) {
-        if (hasData()) throw new InvariantViolationError("deleted data: " + host + " overwrites it");
+        if (hasData())
+            throw new InvariantViolationError("deleted data: " + host + " overwrites it");
         if (origin instanceof Origin.Founded(Formation formation)
                 && origin.restoreId() > 0
                 && !staged.equals(Optional.of(formation))) {
             throw new InvariantViolationError(
                     "wrong restore: %s founds %s with %s".formatted(host, formation, staged));
         }
-        host.perform(Operation.CREATE, () -> {
-            data = Optional.of(checker.createMember(host, origin));
-            staged = Optional.empty();
-        });
+        host.perform(
+                Operation.CREATE,
+                () -> {
+                    data = Optional.of(checker.createMember(host, origin));
+                    staged = Optional.empty();
+                });
     }
 }

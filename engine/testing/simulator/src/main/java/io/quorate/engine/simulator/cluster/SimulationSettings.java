@@ -13,7 +13,8 @@ import java.util.stream.Stream;
  * The parameters of one run. They are drawn from its seed, so that a condition that is rare in one
  * run is frequent or absent in another.
  *
- * @param initialCluster the peer URLs of the initial members, by name; empty with automatic membership
+ * @param initialCluster the peer URLs of the initial members, by name; empty with automatic
+ *     membership
  * @param snapshotCount the entries between checkpoints
  * @param catchUpEntries the entries retained after a checkpoint
  * @param preVote whether elections use pre-vote
