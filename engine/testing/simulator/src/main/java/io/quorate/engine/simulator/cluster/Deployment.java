@@ -32,7 +32,7 @@ final class Deployment {
     private final SimulatedCluster cluster;
     private final EventScheduler scheduler;
     private final RandomGenerator random;
-    private final SimulatedBackup backup = new SimulatedBackup();
+    private final SimulatedBackup backup;
     private final AutomationChecker checker;
     private final DeploymentNemesis nemesis;
     private final List<ManagedHost> hosts;
@@ -55,6 +55,7 @@ final class Deployment {
         this.cluster = cluster;
         this.scheduler = cluster.scheduler();
         this.random = cluster.random();
+        this.backup = new SimulatedBackup(random);
         this.checker = new AutomationChecker(this, cluster);
         this.nemesis = new DeploymentNemesis(this, cluster, target);
         this.uploadsBackups = target.needsRestore() || random.nextBoolean();
@@ -300,11 +301,6 @@ final class Deployment {
         acknowledgedCount++;
         lastAcknowledgedAt = scheduler.now();
         checker.onAcknowledged(formed, key);
-        if (!uploadsBackups) return;
-        // An upload can arrive after its cluster has stopped, so founders see different backups.
-        long index = formed.raftChecker().committedIndex();
-        backup.begin(formed.id());
-        scheduler.schedule(
-                random.nextLong(4 * SECOND), "upload", () -> backup.extend(formed.id(), index));
+        if (uploadsBackups) backup.begin(formed.id());
     }
 }

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
+import java.util.random.RandomGenerator;
 
 /**
  * The backup store of a {@link Deployment}. A history is only its last index, and a restored
@@ -19,10 +20,15 @@ import java.util.SequencedMap;
  */
 final class SimulatedBackup {
     private final SequencedMap<String, Long> lastIndexByHistory = new LinkedHashMap<>();
+    private final RandomGenerator random;
     private long lastRestoreId;
 
     /** Whether every access by a host fails. */
     boolean unreachable;
+
+    SimulatedBackup(RandomGenerator random) {
+        this.random = random;
+    }
 
     boolean holdsHistory() {
         return !lastIndexByHistory.isEmpty();
@@ -35,12 +41,6 @@ final class SimulatedBackup {
     /** Begins the history of a cluster, unless it has one. */
     void begin(long clusterId) {
         if (!unreachable) lastIndexByHistory.putIfAbsent(Long.toHexString(clusterId), 0L);
-    }
-
-    /** Extends the history of a cluster, if it has one. */
-    void extend(long clusterId, long index) {
-        lastIndexByHistory.computeIfPresent(
-                Long.toHexString(clusterId), (_, last) -> Math.max(last, index));
     }
 
     private void requireReachable() throws IOException {
@@ -77,6 +77,10 @@ final class SimulatedBackup {
                 Map.Entry<String, Long> latest = lastIndexByHistory.lastEntry();
                 var point = new RestorePoint(request.id(), latest.getKey(), latest.getValue(), 1);
                 stage(founders, point);
+                // A late upload makes the next founder restore another point.
+                if (random.nextInt(5) == 0) {
+                    lastIndexByHistory.put(point.history(), point.index() + 1);
+                }
                 return point;
             }
 

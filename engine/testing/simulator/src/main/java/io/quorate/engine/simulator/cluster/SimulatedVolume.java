@@ -90,8 +90,9 @@ final class SimulatedVolume implements Volume {
 
     @Override
     public void create(Origin origin) {
-        if (hasData())
+        if (hasData()) {
             throw new InvariantViolationError("deleted data: " + host + " overwrites it");
+        }
         if (origin instanceof Origin.Founded(Formation formation)
                 && origin.restoreId() > 0
                 && !staged.equals(Optional.of(formation))) {
