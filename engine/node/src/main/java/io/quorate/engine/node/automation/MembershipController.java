@@ -6,6 +6,7 @@ import io.quorate.api.common.LogFields;
 import io.quorate.engine.node.Cluster;
 import io.quorate.engine.node.automation.Activity.Progress;
 import io.quorate.engine.node.automation.PeerStatus.Running;
+import io.quorate.engine.node.automation.PeerStatus.Waiting;
 import io.quorate.engine.node.automation.Volume.Obsolescence;
 import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.spi.discovery.DesiredMembership;
@@ -112,10 +113,13 @@ public final class MembershipController {
                 cluster.membership().isRemoved(askerId));
     }
 
-    /** Returns the ID of the running member, or 0. */
+    /** Returns the ID of the running member, the ID under which a candidate would join, or 0. */
     public long memberId() {
-        Started running = started;
-        return running == null ? 0 : running.member.cluster().memberId();
+        return switch (status(0).orElse(null)) {
+            case Running running -> running.memberId();
+            case Waiting waiting -> waiting.candidate().joiningId();
+            case null -> 0;
+        };
     }
 
     /** Returns the URLs of the peers whose status the next {@link #step} needs. */
@@ -140,26 +144,25 @@ public final class MembershipController {
         desiredSize = desired.size();
         Started running = started;
         if (running != null) {
-            supervise(running, desired, Peers.of(statuses, statusOf(running, 0)));
-        } else if (isStartable() && !isRestorePending(desired)) {
+            supervise(running, desired, statuses);
+        } else if (isStartable() && desired.restoreId() <= volume.restoreId()) {
             start();
         } else {
             standBy(desired, statuses);
         }
     }
 
-    /** Takes a step while the desired membership is unknown: only starts existing data. */
+    /**
+     * Takes a step while the desired membership is unknown: only starts existing data, unless a
+     * ticket shows that it may be waiting for a restore.
+     */
     public void stepWithoutConfiguration() {
         desiredSize = 0;
-        if (started == null && candidacy == null && isStartable()) start();
+        if (started == null && isStartable() && volume.ticket().isEmpty()) start();
     }
 
     private boolean isStartable() {
         return obsolescence.isEmpty() && volume.hasData();
-    }
-
-    private boolean isRestorePending(DesiredMembership desired) {
-        return desired.restoreId() > volume.origin().map(Origin::restoreId).orElse(0L);
     }
 
     private void start() {
@@ -175,9 +178,11 @@ public final class MembershipController {
         obsolescence = started == null ? Optional.of(Obsolescence.CORRUPT) : Optional.empty();
     }
 
-    private void supervise(Started running, DesiredMembership desired, Peers peers) {
+    private void supervise(
+            Started running, DesiredMembership desired, Map<String, PeerStatus> statuses) {
         Running own = statusOf(running, 0);
-        obsolescence = findObsolescence(running.member, desired, peers);
+        Peers peers = Peers.of(statuses, own);
+        obsolescence = findObsolescence(running.member, own, desired, peers);
         if (obsolescence.isPresent() || desired.restoreId() > own.restoreId()) {
             started = null;
             running.member.stop();
@@ -185,42 +190,43 @@ public final class MembershipController {
             return;
         }
         listener.accept(running.reconciler.step(desired, own, peers));
-        if (own.restoreId() > 0 && running.member.isReady()) recordRestore(own);
+        if (own.restoreId() > 0 && own.isReady()) recordRestore(own);
     }
 
     private Optional<Obsolescence> findObsolescence(
-            LocalMember member, DesiredMembership desired, Peers peers) {
-        long clusterId = member.cluster().clusterId();
+            LocalMember member, Running own, DesiredMembership desired, Peers peers) {
+        long clusterId = own.clusterId();
         if (member.isRemoved()
                 || peers.running()
-                        .anyMatch(peer -> clusterIdOf(peer) == clusterId && peer.askerRemoved())) {
+                        .anyMatch(peer -> peer.clusterId() == clusterId && peer.askerRemoved())) {
             return Optional.of(Obsolescence.REMOVED);
+        }
+        // Once a restored cluster has worked, it is too late to withdraw the request.
+        if (peers.running()
+                .anyMatch(peer -> peer.isReady() && peer.restoreId() > own.restoreId())) {
+            return Optional.of(Obsolescence.SUPERSEDED);
         }
         List<String> urls = desired.desiredUrls();
         if (member.cluster().leader() != 0 || !urls.contains(peerUrl)) return Optional.empty();
         // Data that was left behind yields to a working cluster on most of the desired URLs.
         return peers.running()
-                .filter(peer -> peer.leader() && clusterIdOf(peer) != clusterId)
-                .filter(leader -> countMembers(clusterIdOf(leader), urls, peers) > urls.size() / 2)
+                .filter(peer -> peer.leader() && peer.clusterId() != clusterId)
+                .filter(leader -> countMembers(leader.clusterId(), urls, peers) > urls.size() / 2)
                 .findAny()
                 .map(_ -> Obsolescence.SUPERSEDED);
     }
 
     private static long countMembers(long clusterId, List<String> urls, Peers peers) {
         return peers.running()
-                .filter(peer -> clusterIdOf(peer) == clusterId && urls.contains(peer.peerUrl()))
+                .filter(peer -> peer.clusterId() == clusterId && urls.contains(peer.peerUrl()))
                 .count();
-    }
-
-    private static long clusterIdOf(Running peer) {
-        return peer.cluster().clusterId();
     }
 
     /** Keeps the same request from being carried out again if all volumes are lost. */
     private void recordRestore(Running own) {
         if (restoreRecorded || recordBackoff.skip()) return;
         try {
-            backups.recordRestore(own.restoreId(), clusterIdOf(own));
+            backups.recordRestore(own.restoreId(), own.clusterId());
             restoreRecorded = true;
         } catch (IOException e) {
             recordBackoff.start();

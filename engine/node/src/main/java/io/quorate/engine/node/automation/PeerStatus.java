@@ -1,7 +1,9 @@
 package io.quorate.engine.node.automation;
 
 import io.quorate.engine.node.membership.ExistingCluster;
+import io.quorate.engine.state.model.Member;
 
+import java.util.List;
 import java.util.Optional;
 
 /** What a process with automatic membership tells its peers about itself. Immutable. */
@@ -12,7 +14,8 @@ public sealed interface PeerStatus {
     /**
      * A process that runs no member.
      *
-     * @param empty whether its volume holds no member's data, not even unusable data
+     * @param empty whether its volume holds no member's data, not even unusable data, apart from
+     *     what the requested restore replaces
      * @param restoreId the highest restore that it has been asked for, or 0
      * @param proposal the cluster that it agrees to found, if any
      */
@@ -32,7 +35,7 @@ public sealed interface PeerStatus {
      * @param appliedIndex its applied index once it has caught up after its start, and 0 before
      * @param desiredSize the size that it has last read; 0 if that failed
      * @param origin empty if its data predates automatic membership
-     * @param askerRemoved whether the member that asked for the status has been removed
+     * @param askerRemoved whether the ID with which the status was requested has been removed
      */
     record Running(
             String peerUrl,
@@ -45,12 +48,32 @@ public sealed interface PeerStatus {
             boolean askerRemoved)
             implements PeerStatus {
 
+        long clusterId() {
+            return cluster.clusterId();
+        }
+
+        boolean isReady() {
+            return appliedIndex > 0;
+        }
+
         long restoreId() {
             return origin.map(Origin::restoreId).orElse(0L);
         }
 
+        /** Returns the origin of this member if the candidate is a founder of its cluster. */
+        Optional<Origin.Founded> foundedWith(Candidate candidate) {
+            return origin.orElse(null) instanceof Origin.Founded founded
+                            && founded.formation().founders().contains(candidate)
+                    ? Optional.of(founded)
+                    : Optional.empty();
+        }
+
+        List<Long> memberIds() {
+            return cluster.members().stream().map(Member::id).toList();
+        }
+
         boolean lists(long id) {
-            return cluster.members().stream().anyMatch(member -> member.id() == id);
+            return memberIds().contains(id);
         }
     }
 }

@@ -7,12 +7,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /**
  * The parameters of one run. They are drawn from its seed, so that a condition that is rare in one
  * run is frequent or absent in another.
  *
- * @param initialCluster the peer URLs of the initial members, by name
+ * @param initialCluster the peer URLs of the initial members, by name; empty with automatic
+ *     membership
  * @param snapshotCount the entries between checkpoints
  * @param catchUpEntries the entries retained after a checkpoint
  * @param preVote whether elections use pre-vote
@@ -74,6 +76,7 @@ public record SimulationSettings(
                 generalSettings.faultWeights.put(Nemesis.Fault.LOSE_VOLUME, 400);
                 yield generalSettings;
             }
+            case AUTOMATION -> generalSettings.withAutomaticMembership(random);
             case RELIABLE -> generalSettings.withReliableNetwork(3);
         };
     }
@@ -113,6 +116,40 @@ public record SimulationSettings(
                 2 + random.nextInt(10),
                 1 + random.nextInt(40),
                 1 << random.nextInt(7));
+    }
+
+    /** Leaves crashes, partitions and the membership to the {@link Deployment}. */
+    private SimulationSettings withAutomaticMembership(RandomGenerator random) {
+        Map<Nemesis.Fault, Integer> weights = new TreeMap<>();
+        Stream.of(
+                        Nemesis.Fault.PAUSE,
+                        Nemesis.Fault.DISK_STALL,
+                        Nemesis.Fault.GRAY_FAILURE,
+                        Nemesis.Fault.TRANSFER,
+                        Nemesis.Fault.FALSE_DOWN_REPORTS)
+                .forEach(fault -> weights.put(fault, fault.weight()));
+        return new SimulationSettings(
+                Map.of(),
+                snapshotCount,
+                catchUpEntries,
+                preVote,
+                strictReconfigCheck,
+                0,
+                0,
+                0,
+                lossPercent,
+                duplicatePercent,
+                latencyNanos,
+                stragglerPercent,
+                4 * faultIntervalNanos,
+                backlogNanos,
+                inlineRunPercent,
+                stallAfterElectionPercent,
+                weights,
+                0,
+                random.nextInt(2) * random.nextInt(8),
+                0,
+                commitsPerFlush);
     }
 
     /** Returns settings for scripted faults: no message is lost, and no snapshot is needed. */

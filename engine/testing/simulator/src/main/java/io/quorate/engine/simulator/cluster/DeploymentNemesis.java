@@ -1,0 +1,261 @@
+package io.quorate.engine.simulator.cluster;
+
+import io.quorate.engine.node.automation.Activity;
+import io.quorate.engine.simulator.cluster.StepFault.Kind;
+import io.quorate.engine.simulator.cluster.StepFault.Operation;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.random.RandomGenerator;
+
+/** Injects the faults of hosts and volumes into a {@link Deployment}, and changes its settings. */
+final class DeploymentNemesis {
+    private static final long MILLI = 1_000_000;
+
+    private static final Set<Activity> CHANGES =
+            Set.of(
+                    Activity.WAITING_FOR_PEERS,
+                    Activity.RESTORING,
+                    Activity.ADDING_MEMBER,
+                    Activity.REMOVING_MEMBER);
+
+    private final Deployment deployment;
+    private final EventScheduler scheduler;
+    private final SimulatedNetwork network;
+    private final RandomGenerator random;
+    private final StepFault target;
+
+    // As in SimulationSettings, these are drawn from the seed.
+    private final List<Fault> faults = new ArrayList<>();
+    private final long faultIntervalNanos;
+    private final int stepPercent;
+    private final int changePercent;
+    private final int slowPercent;
+    private final int lossPercent;
+    private final boolean sparesQuorum;
+
+    private final List<ManagedMachine> lostData = new ArrayList<>();
+    private final Set<StepFault> struck = new HashSet<>();
+    private boolean stopped;
+
+    private enum Fault {
+        CRASH,
+        CRASH_ALL,
+        PARTITION,
+        LOSE_VOLUME,
+        CORRUPT,
+        DESTROY_ALL,
+        REMOUNT_REMOVED,
+        RESIZE,
+        RESTORE,
+        WITHDRAW_RESTORE,
+        UNREACHABLE_BACKUP,
+        UNREADABLE_CONFIGURATION
+    }
+
+    /** Creates a nemesis that aims at one fault, and injects the others at random. */
+    DeploymentNemesis(Deployment deployment, SimulatedCluster cluster, StepFault target) {
+        this.target = target;
+        this.deployment = deployment;
+        this.scheduler = cluster.scheduler();
+        this.network = cluster.network();
+        this.random = cluster.random();
+        for (Fault fault : Fault.values()) {
+            int weight = random.nextInt(3) * random.nextInt(fault == Fault.RESIZE ? 8 : 4);
+            for (int i = 0; i < weight; i++) faults.add(fault);
+        }
+        faults.add(Fault.LOSE_VOLUME);
+        if (target.needsRestore()) faults.addAll(Collections.nCopies(5, Fault.RESTORE));
+        this.faultIntervalNanos = (1000 + random.nextInt(7000)) * MILLI;
+        this.stepPercent = random.nextInt(3) * random.nextInt(5);
+        this.changePercent = random.nextInt(3) * random.nextInt(5);
+        this.slowPercent = random.nextInt(3) * random.nextInt(20);
+        this.lossPercent = random.nextInt(3) * random.nextInt(8);
+        this.sparesQuorum = random.nextInt(3) > 0;
+    }
+
+    void start() {
+        scheduler.schedule(
+                random.nextLong(2 * faultIntervalNanos),
+                "---- next fault",
+                () -> {
+                    if (stopped) return;
+                    inject(randomFault(), randomHost());
+                    start();
+                });
+    }
+
+    private Fault randomFault() {
+        return faults.get(random.nextInt(faults.size()));
+    }
+
+    /** Returns any host, but usually a desired one. */
+    private ManagedHost randomHost() {
+        int limit = happens(75) ? deployment.desired().size() : deployment.hosts().size();
+        return deployment.hosts().get(random.nextInt(limit));
+    }
+
+    void stop() {
+        stopped = true;
+    }
+
+    Set<StepFault> struck() {
+        return struck;
+    }
+
+    /** Returns how long a round or a start takes: at most the three seconds of a request. */
+    long randomDelay() {
+        return MILLI + random.nextLong((happens(slowPercent) ? 3000 : 20) * MILLI);
+    }
+
+    boolean losesStatus() {
+        return happens(lossPercent);
+    }
+
+    private boolean happens(int percent) {
+        return !stopped && random.nextInt(100) < percent;
+    }
+
+    /** Sometimes injects a fault just after a host has begun to do something else. */
+    void onProgress(Activity activity) {
+        if (!CHANGES.contains(activity) || !happens(changePercent)) return;
+        scheduler.schedule(
+                random.nextLong(100 * MILLI),
+                "---- fault during a change",
+                () -> {
+                    for (int i = random.nextInt(2); i >= 0 && !stopped; i--) {
+                        inject(randomFault(), randomHost());
+                    }
+                });
+    }
+
+    /** Sometimes injects a fault in the middle of a host's step. */
+    void onStep(ManagedHost host, Operation operation, boolean after) {
+        boolean atTarget = operation == target.operation() && after == target.after();
+        if (atTarget && !struck.contains(target) && happens(50)) {
+            strike(host, target);
+        } else if (happens(stepPercent)) {
+            Kind kind = Kind.values()[random.nextInt(Kind.values().length)];
+            if (kind != Kind.VOLUME_LOSS || mayDestroy(host)) {
+                strike(host, new StepFault(kind, operation, after));
+            }
+        } else if (happens(stepPercent)) {
+            inject(randomFault(), host);
+        }
+    }
+
+    private void strike(ManagedHost host, StepFault fault) {
+        struck.add(fault);
+        switch (fault.kind()) {
+            case CRASH -> crash(host);
+            case PARTITION -> partition(1 << host.ordinal());
+            case VOLUME_LOSS -> replaceVolume(host, Optional.empty());
+        }
+    }
+
+    private void inject(Fault fault, ManagedHost victim) {
+        List<ManagedHost> hosts = deployment.hosts();
+        switch (fault) {
+            case CRASH -> crash(victim);
+            case CRASH_ALL -> hosts.forEach(this::crash);
+            case PARTITION -> partition(random.nextInt(1 << hosts.size()));
+            case LOSE_VOLUME -> {
+                if (mayDestroy(victim)) replaceVolume(victim, Optional.empty());
+            }
+            case CORRUPT -> {
+                if (mayDestroy(victim)) corrupt(victim);
+            }
+            case DESTROY_ALL -> {
+                for (ManagedHost host : hosts) {
+                    if (random.nextInt(4) == 0) corrupt(host);
+                    else replaceVolume(host, Optional.empty());
+                }
+            }
+            case REMOUNT_REMOVED -> remountRemoved(victim);
+            case RESIZE -> deployment.resize(1 + random.nextInt(hosts.size()));
+            case RESTORE -> {
+                if (deployment.backup().holdsHistory() || happens(10)) deployment.requestRestore();
+            }
+            case WITHDRAW_RESTORE -> deployment.withdrawRestore();
+            case UNREACHABLE_BACKUP -> {
+                deployment.backup().unreachable = true;
+                later("the backup is reachable", () -> deployment.backup().unreachable = false);
+            }
+            case UNREADABLE_CONFIGURATION -> {
+                victim.configurationUnreadable = true;
+                later(victim + " can read again", () -> victim.configurationUnreadable = false);
+            }
+        }
+    }
+
+    private void later(String description, Runnable task) {
+        long millis = 10 + random.nextInt(random.nextBoolean() ? 500 : 8000);
+        scheduler.schedule(millis * MILLI, "---- " + description, task);
+    }
+
+    /** Crashes a host, and sometimes loses its volume. */
+    void fail(ManagedHost host) {
+        if (happens(20) && mayDestroy(host)) replaceVolume(host, Optional.empty());
+        else crash(host);
+    }
+
+    private void crash(ManagedHost host) {
+        scheduler.note("---- " + host + " crashes");
+        host.crash();
+        later(host + " restarts", () -> deployment.startIfDeployed(host));
+    }
+
+    /** Separates the hosts whose bits are set from the others. */
+    private void partition(int side) {
+        scheduler.note("---- partition " + Integer.toBinaryString(side));
+        for (int from = 0; from < deployment.hosts().size(); from++) {
+            for (int to = 0; to < deployment.hosts().size(); to++) {
+                if ((side >> from & 1) != (side >> to & 1)) network.cut(from, to);
+            }
+        }
+        later("heal the network", network::heal);
+    }
+
+    private boolean mayDestroy(ManagedHost host) {
+        return !sparesQuorum
+                || host.volume().data().stream().allMatch(deployment.checker()::isSpare);
+    }
+
+    private void replaceVolume(ManagedHost host, Optional<ManagedMachine> newData) {
+        crash(host);
+        scheduler.note("---- " + host + " loses its volume");
+        host.volume().data().ifPresent(lostData::add);
+        host.volume().replace(newData);
+    }
+
+    private void corrupt(ManagedHost host) {
+        crash(host);
+        host.volume()
+                .data()
+                .ifPresent(data -> {
+                    scheduler.note("---- " + host + " is corrupt");
+                    data.corrupt = true;
+                    deployment.checker().onDataLost(data);
+                });
+    }
+
+    /** Gives a member's host the volume of a predecessor that its cluster has removed. */
+    private void remountRemoved(ManagedHost host) {
+        host.member()
+                .ifPresent(current -> {
+                    Optional<ManagedMachine> stale =
+                            lostData.stream()
+                                    .filter(data -> data.host() == host)
+                                    .filter(data -> data.formedCluster() == current.formedCluster())
+                                    .filter(data -> !data.formedCluster().lists(data.id()))
+                                    .findFirst();
+                    if (stale.isEmpty() || !mayDestroy(host)) return;
+                    lostData.remove(stale.get());
+                    replaceVolume(host, stale);
+                });
+    }
+}
