@@ -47,6 +47,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 
@@ -227,9 +228,17 @@ public final class Launcher {
     }
 
     private int runServer(ServerConfig config) {
+        var hookAdded = new CompletableFuture<Void>();
         Server server;
         try {
-            server = ManagedServer.start(config, HeapTrimmer::trim);
+            server =
+                    ManagedServer.start(
+                            config,
+                            node -> {
+                                HeapTrimmer.trim(node);
+                                // A signal that follows the ready message must stop it gracefully.
+                                hookAdded.join();
+                            });
         } catch (StartException | StorageException e) {
             // Operators need only the message; the stack trace is logged at debug level.
             Object error = log.isEnabled(Log.Level.DEBUG) ? e : String.valueOf(e.getMessage());
@@ -241,6 +250,7 @@ public final class Launcher {
             return EXIT_FAILURE;
         }
         Runtime.getRuntime().addShutdownHook(new Thread(() -> stopOnSignal(server), "shutdown"));
+        hookAdded.complete(null);
         try {
             server.ready().thenRun(this::notifySystemd);
             if (usesTls(config)) server.ready().thenRun(this::startCipherWarmup);
