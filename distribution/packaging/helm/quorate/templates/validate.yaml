@@ -21,6 +21,11 @@
     {{- fail (printf "extraArgs contains %s, but the chart manages addresses, directories and membership; remove it" .) }}
   {{- end }}
 {{- end }}
+{{- range .Values.extraEnv }}
+  {{- if eq .name "ETCD_FORCE_NEW_CLUSTER" }}
+    {{- fail "ETCD_FORCE_NEW_CLUSTER would give each pod a cluster of its own; remove it from extraEnv" }}
+  {{- end }}
+{{- end }}
 
 {{- range $port, $tls := .Values.tls }}
   {{- if and $tls.existingSecret $tls.issuerRef }}

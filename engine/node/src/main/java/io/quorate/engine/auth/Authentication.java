@@ -403,12 +403,25 @@ public final class Authentication {
         }
         // Sync even while auth is disabled: a login may follow "auth enable" within one tick.
         long syncInterval = tokenProvider.syncIntervalNanos().orElse(Long.MAX_VALUE);
-        if (!syncInProgress && (hasWaiters || now - syncPointNanos.get() > syncInterval)) {
+        if (!syncInProgress
+                && (hasOverdueWaiter(now) || now - syncPointNanos.get() > syncInterval)) {
             syncInProgress = true;
             var _ =
                     runAndRecordSyncPoint(readIndex)
                             .thenRun(() -> releaseWaitersFromBefore(now))
                             .whenComplete((done, failure) -> syncInProgress = false);
+        }
+    }
+
+    /** Tests whether a caller has waited longer than a lagging member normally needs. */
+    private boolean isOverdue(Waiter waiter, long now) {
+        return now - waiter.startNanos > maxWaitNanos / 3;
+    }
+
+    private boolean hasOverdueWaiter(long now) {
+        if (!hasWaiters) return false;
+        synchronized (waiters) {
+            return waiters.stream().anyMatch(waiter -> isOverdue(waiter, now));
         }
     }
 
@@ -418,7 +431,7 @@ public final class Authentication {
      * request waited, a client with a short timeout would never learn that it has to log in again.
      */
     private void releaseWaitersFromBefore(long syncPoint) {
-        removeWaiters(waiter -> syncPoint - waiter.startNanos > 0)
+        removeWaiters(waiter -> isOverdue(waiter, syncPoint))
                 .forEach(waiter -> waiter.future.complete(null));
     }
 

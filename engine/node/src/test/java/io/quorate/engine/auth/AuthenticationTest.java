@@ -203,7 +203,7 @@ class AuthenticationTest {
         enableAuth();
         readIndexResult = new CompletableFuture<>();
         CompletableFuture<Caller> stale = authentication.resolveCaller("abc.1000000");
-        nowNanos++;
+        nowNanos += MAX_WAIT_NANOS / 2;
         authentication.tick();
         assertFalse(stale.isDone());
         // The ReadIndex request that has started says nothing about this later login.

@@ -207,7 +207,7 @@ final class RaftLogView {
     void commitTo(long index) {
         if (index <= committed) return;
         if (index > lastIndex()) {
-            throw new IllegalStateException(
+            throw new LostEntriesException(
                     "tocommit(%d) is out of range [lastIndex(%d)]. Was the raft log corrupted,"
                                     .formatted(index, lastIndex())
                             + " truncated, or lost? This member lacks entries that it had"

@@ -14,6 +14,7 @@ import io.quorate.engine.node.automation.Activity;
 import io.quorate.engine.node.automation.LocalMember;
 import io.quorate.engine.node.automation.MembershipController;
 import io.quorate.engine.node.automation.Origin;
+import io.quorate.engine.raft.LostEntriesException;
 import io.quorate.engine.server.automation.AutomationConfig;
 import io.quorate.engine.server.automation.FileVolume;
 import io.quorate.engine.server.automation.ProgressReporter;
@@ -153,8 +154,9 @@ public final class ManagedServer implements Server {
      * An entry that this release cannot apply is reported like corruption, but the data is intact.
      */
     private static boolean isCorruption(@Nullable Throwable failure) {
-        return failure instanceof StorageException.CorruptionException
-                && !(failure.getCause() instanceof UnsupportedEntryException);
+        return failure instanceof LostEntriesException
+                || (failure instanceof StorageException.CorruptionException
+                        && !(failure.getCause() instanceof UnsupportedEntryException));
     }
 
     @Override

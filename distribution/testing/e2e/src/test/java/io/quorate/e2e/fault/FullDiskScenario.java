@@ -66,10 +66,7 @@ public final class FullDiskScenario {
                         "writes must be rejected until the alarm is cleared"
                                 + member.diagnostics());
                 Cluster.await(
-                        () -> {
-                            listOrClearAlarms(client, AlarmAction.DEACTIVATE);
-                            return !isRejectedForSpace(client, seed);
-                        },
+                        () -> tryClearAlarms(client) && !isRejectedForSpace(client, seed),
                         member::diagnostics);
                 put(client, acknowledgedPuts, seed);
                 acknowledgedPuts++;
@@ -126,6 +123,17 @@ public final class FullDiskScenario {
         } catch (StatusRuntimeException e) {
             return "etcdserver: mvcc: database space exceeded"
                     .equals(e.getStatus().getDescription());
+        }
+    }
+
+    /** Returns false after a timeout, which is possible while the member writes its backlog. */
+    private static boolean tryClearAlarms(EtcdClient client) {
+        try {
+            listOrClearAlarms(client, AlarmAction.DEACTIVATE);
+            return true;
+        } catch (RuntimeException e) {
+            if (String.valueOf(e.getMessage()).contains("request timed out")) return false;
+            throw e;
         }
     }
 

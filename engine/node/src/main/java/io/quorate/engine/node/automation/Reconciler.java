@@ -220,7 +220,9 @@ final class Reconciler {
             List<String> missing =
                     desired.desiredUrls().stream()
                             .filter(url ->
-                                    clusterPeers().noneMatch(peer -> peer.peerUrl().equals(url)))
+                                    clusterPeers()
+                                            .filter(Running::isReady)
+                                            .noneMatch(peer -> peer.peerUrl().equals(url)))
                             .toList();
             if (!missing.isEmpty()) {
                 return Plan.await(WAITING_FOR_PEERS.because("waiting for %s", missing));

@@ -188,7 +188,8 @@ public final class SecuritySettings {
                     .help("Idle time after which a simple token expires, in seconds.");
 
     public static final Setting<Optional<Path>> ROOT_PASSWORD_FILE =
-            ROOT_ACCOUNT.path("root-password-file")
+            ROOT_ACCOUNT
+                    .path("root-password-file")
                     .help(
                             "Path of a file with the initial password of the user root. If"
                                     + " authentication is disabled, the member enables it before"

@@ -8,6 +8,7 @@ import io.quorate.api.common.LogFields;
 import io.quorate.engine.node.automation.Origin;
 import io.quorate.engine.node.automation.Volume;
 import io.quorate.engine.server.storage.DataDirectory;
+import io.quorate.engine.server.storage.MemberDescriptor;
 import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.engine.server.storage.StagedDataDirectory;
 import io.quorate.spi.storage.StorageException;
@@ -81,12 +82,25 @@ public final class FileVolume implements Volume {
         }
         boolean hasOrigin = origin().isPresent();
         if (!hasOrigin && Files.exists(originFile)) throw corruption(originFile + " is corrupt");
+        boolean hasIdentity = Files.exists(layout.memberDir().resolve("identity"));
+        // The descriptor is written after the identity. Peers would ignore a new identity.
+        if (hasDescriptor() && hasOrigin && !hasIdentity) {
+            throw corruption("the identity is missing from " + layout.memberDir());
+        }
         // Only a member that has never run may start without stores.
-        boolean mayBeEmpty = hasOrigin && !Files.exists(layout.memberDir().resolve("identity"));
+        boolean mayBeEmpty = hasOrigin && !hasIdentity;
         if (layout.isEmpty()
                 && !mayBeEmpty
                 && !StagedDataDirectory.isIncomplete(layout.dataDir())) {
             throw corruption("the log and the state store are missing from " + layout.memberDir());
+        }
+    }
+
+    private boolean hasDescriptor() {
+        try {
+            return MemberDescriptor.read(layout).isPresent();
+        } catch (MemberDescriptor.CorruptDescriptorException e) {
+            throw corruption(String.valueOf(e.getMessage()));
         }
     }
 

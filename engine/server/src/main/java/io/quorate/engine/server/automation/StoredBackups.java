@@ -182,9 +182,13 @@ public final class StoredBackups implements Backups {
             return access.apply(backups);
         } catch (IOException | ConfigException | StorageException e) {
             // The messages name the options of etcdutl.
-            String cause = String.valueOf(e.getMessage()).replace("--history", "restore-history");
+            String cause =
+                    String.valueOf(e.getMessage())
+                            .replaceAll("--(?:to-)?(history|revision|time)\\b", "restore-$1");
             throw new IOException(
-                    "cannot restore; correct the request, or withdraw restore-id: " + cause, e);
+                    "cannot restore; correct the request, choose a restore-history, or withdraw restore-id: "
+                            + cause,
+                    e);
         }
     }
 }

@@ -173,9 +173,18 @@ public record MemberDescriptor(String log, String state, String transport) {
     }
 
     static ConfigException corrupt(MemberLayout layout, String key) {
-        return new ConfigException(
+        return new CorruptDescriptorException(
                 ("%s is corrupt: it has no valid \"%s\"; delete the file, and start the member"
                                 + " with its --transport")
                         .formatted(file(layout.memberDir()), key));
+    }
+
+    /** Thrown if the descriptor is corrupt, as opposed to unreadable or of a newer format. */
+    public static final class CorruptDescriptorException extends ConfigException {
+        private static final long serialVersionUID = 1;
+
+        private CorruptDescriptorException(String message) {
+            super(message);
+        }
     }
 }

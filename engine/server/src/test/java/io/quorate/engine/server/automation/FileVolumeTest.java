@@ -142,6 +142,26 @@ class FileVolumeTest {
     }
 
     @Test
+    void memberThatHasLostItsIdentityIsCorrupt() throws IOException {
+        volume().create(FOUNDED);
+        write("member/state/data", "data");
+        volume().checkIntegrity();
+        write(
+                "member/descriptor",
+                "format=2\nstorage-log=file\nstorage-state=file\ntransport=tcp\n");
+
+        assertCorrupt("the identity is missing");
+    }
+
+    @Test
+    void malformedDescriptorIsCorrupt() throws IOException {
+        write("member/state/data", "data");
+        write("member/descriptor", "");
+
+        assertCorrupt("descriptor is corrupt");
+    }
+
+    @Test
     void malformedOriginIsCorrupt() throws IOException {
         write("member/state/data", "data");
         write("member/origin", "{");

@@ -43,7 +43,7 @@ final class ManagedHost {
     boolean configurationUnreadable;
 
     /** Abandons the step of a process that has crashed. */
-    private static final class Crash extends RuntimeException {
+    private static final class CrashException extends RuntimeException {
         private static final long serialVersionUID = 1;
     }
 
@@ -126,7 +126,7 @@ final class ManagedHost {
     private void reach(Operation operation, boolean after) {
         if (after) cluster.scheduler().note(this + ": " + operation + " done");
         deployment.nemesis().onStep(this, operation, after);
-        if (!isUp()) throw new Crash();
+        if (!isUp()) throw new CrashException();
     }
 
     private Optional<LocalMember> startMember(Optional<Origin> origin) {
@@ -205,7 +205,7 @@ final class ManagedHost {
     private void step(MembershipController process, Runnable step) {
         try {
             step.run();
-        } catch (Crash _) {
+        } catch (CrashException _) {
             return;
         }
         member().ifPresent(machine -> machine.incarnation().scheduleReadyLoops());
