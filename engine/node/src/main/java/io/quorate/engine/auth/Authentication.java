@@ -408,7 +408,7 @@ public final class Authentication {
             syncInProgress = true;
             var _ =
                     runAndRecordSyncPoint(readIndex)
-                            .thenRun(() -> releaseWaitersFromBefore(now))
+                            .thenRun(() -> releaseOverdueWaiters(now))
                             .whenComplete((done, failure) -> syncInProgress = false);
         }
     }
@@ -430,7 +430,7 @@ public final class Authentication {
      * before a restore names an index that the new log may not reach for a long time. If its
      * request waited, a client with a short timeout would never learn that it has to log in again.
      */
-    private void releaseWaitersFromBefore(long syncPoint) {
+    private void releaseOverdueWaiters(long syncPoint) {
         removeWaiters(waiter -> isOverdue(waiter, syncPoint))
                 .forEach(waiter -> waiter.future.complete(null));
     }

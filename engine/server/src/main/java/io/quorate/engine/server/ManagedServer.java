@@ -134,8 +134,7 @@ public final class ManagedServer implements Server {
 
     private void reportUnknownConfiguration(DiscoveryException e) {
         progress.setDesiredSize(0);
-        progress.report(
-                Activity.WAITING_FOR_CONFIGURATION.because("%s", String.valueOf(e.getMessage())));
+        progress.report(Activity.WAITING_FOR_CONFIGURATION.because(String.valueOf(e.getMessage())));
     }
 
     /** Waits for the next round, and returns whether there is one. */

@@ -118,7 +118,7 @@ final class AutomaticMembershipIT {
         awaitActivity("waiting_for_configuration", a, b);
         initial.get(2).kill();
         publishAddresses(0, 1, 3);
-        write("wrong-secret", "a secret that nobody else knows");
+        write("wrong-secret", "a secret of another cluster");
         Member d = automate(create(3), name);
         d.addFlags("--membership-secret-file=" + files.resolve("wrong-secret")).launch();
         a.awaitLog("wrong signature");

@@ -32,10 +32,9 @@ public enum Activity {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** Returns this activity with a description, which is formatted as by {@link String#format}. */
-    @SuppressWarnings("AnnotateFormatMethod") // The annotation is not a dependency.
-    public Progress because(String format, Object... arguments) {
-        return new Progress(this, format.formatted(arguments));
+    /** Returns this activity with a description for the operator. */
+    public Progress because(String description) {
+        return new Progress(this, description);
     }
 
     /**

@@ -92,7 +92,7 @@ final class Candidacy {
             return origin.isPresent() ? origin : formCluster(desired, peers);
         } catch (IOException e) {
             backupBackoff.start();
-            listener.accept(WAITING_FOR_BACKUP.because("%s", String.valueOf(e.getMessage())));
+            listener.accept(WAITING_FOR_BACKUP.because(String.valueOf(e.getMessage())));
             return withdraw(desired);
         }
     }
@@ -150,7 +150,8 @@ final class Candidacy {
 
     private void beginRestore(long restoreId) {
         prepared = null;
-        listener.accept(RESTORING.because("restoring the backup for restore-id %d", restoreId));
+        listener.accept(
+                RESTORING.because("restoring the backup for restore-id %d".formatted(restoreId)));
     }
 
     /** Proposes a new cluster if nothing speaks against it, and founds it once all agree. */
@@ -193,8 +194,8 @@ final class Candidacy {
         if (!urls.contains(status.peerUrl())) {
             return Optional.of(
                     NOT_DESIRED.because(
-                            "%s is not among the %d desired members; stop it, or raise the size",
-                            status.peerUrl(), urls.size()));
+                            "%s is not among the %d desired members; stop it, or raise the size"
+                                    .formatted(status.peerUrl(), urls.size())));
         }
         if (peers.running().anyMatch(peer -> peer.restoreId() < desired.restoreId())) {
             return Optional.of(
@@ -212,7 +213,8 @@ final class Candidacy {
         if (!dissenting.isEmpty()) {
             return Optional.of(
                     WAITING_FOR_PEERS.because(
-                            "waiting for %s to read the same size and restore-id", dissenting));
+                            "waiting for %s to read the same size and restore-id"
+                                    .formatted(dissenting)));
         }
         if (peers.running().findAny().isPresent() || !peers.waiting().allMatch(Waiting::empty)) {
             return Optional.of(Reconciler.NO_QUORUM);
@@ -221,8 +223,8 @@ final class Candidacy {
         if (!silent.isEmpty()) {
             return Optional.of(
                     WAITING_FOR_PEERS.because(
-                            "a cluster is formed only when all members respond; waiting for %s",
-                            silent));
+                            "a cluster is formed only when all members respond; waiting for %s"
+                                    .formatted(silent)));
         }
         List<String> names =
                 peers.waitingAt(urls).stream().map(peer -> peer.candidate().name()).toList();

@@ -16,7 +16,7 @@ public sealed interface PeerStatus {
      *
      * @param empty whether its volume holds no member's data, not even unusable data, apart from
      *     what the requested restore replaces
-     * @param restoreId the highest restore that it has been asked for, or 0
+     * @param restoreId the ID of the restore in its desired membership, or 0
      * @param proposal the cluster that it agrees to found, if any
      */
     record Waiting(Candidate candidate, boolean empty, long restoreId, Optional<Formation> proposal)

@@ -26,20 +26,21 @@ import java.util.stream.Stream;
 
 /**
  * Moves a running cluster toward the desired membership, one change at a time. Every member works
- * out the next change in order to report it, and the leader makes it. Nothing is remembered, so a
- * new leader continues where the previous one stopped. Not thread-safe.
+ * out the next change in order to report it, and the leader makes it. No plan is stored, so a new
+ * leader continues where the previous one stopped. Not thread-safe.
  *
  * <p>The first matching row decides:
  *
  * <pre>
- * condition                                             change
- * ----------------------------------------------------  ---------------------------------------
- * there is a learner                                    remove it if it has been superseded or is
- *                                                       not desired; promote it when it is ready
- * a candidate responds at a voter's URL                 remove the voter
- * all desired URLs respond, and a surplus voter does not  remove it
- * a candidate responds at a desired URL                 add it as a learner
- * all desired members vote, and there is a surplus one  remove it
+ * condition                                        change
+ * -----------------------------------------------  --------------------------------------------
+ * there is a learner                               remove it if it has been superseded or is
+ *                                                  not desired; promote it when it is ready
+ * a candidate responds at a voter's URL            remove the voter
+ * all desired URLs respond, but a surplus voter    remove it
+ * does not
+ * a candidate responds at a desired URL            add it as a learner
+ * all desired members vote, and another remains    remove it
  * </pre>
  *
  * <p>A voter is thus removed because it says that it has lost its data, or because it is not
@@ -144,11 +145,12 @@ final class Reconciler {
                     .filter(status -> status.appliedIndex() >= catchUpIndex)
                     .isPresent()) {
                 return Plan.propose(
-                        ADDING_MEMBER.because("promoting learner %s", describe(learner)),
+                        ADDING_MEMBER.because("promoting learner %s".formatted(describe(learner))),
                         new Command.MemberPromote(learner.id()));
             }
             return Plan.await(
-                    ADDING_MEMBER.because("waiting for learner %s to catch up", describe(learner)));
+                    ADDING_MEMBER.because(
+                            "waiting for learner %s to catch up".formatted(describe(learner))));
         }
 
         private Optional<Plan> removeSuperseded() {
@@ -165,7 +167,8 @@ final class Reconciler {
                     .map(candidate ->
                             Plan.propose(
                                     ADDING_MEMBER.because(
-                                            "adding learner %s", describe(candidate.asLearner())),
+                                            "adding learner %s"
+                                                    .formatted(describe(candidate.asLearner()))),
                                     new Command.MemberAdd(candidate.asLearner())));
         }
 
@@ -198,7 +201,8 @@ final class Reconciler {
 
         private Plan transferLeadership(Running target) {
             return new Plan(
-                    REMOVING_MEMBER.because("transferring leadership to %s", target.peerUrl()),
+                    REMOVING_MEMBER.because(
+                            "transferring leadership to %s".formatted(target.peerUrl())),
                     Optional.of(cluster -> cluster.moveLeader(target.memberId())));
         }
 
@@ -209,10 +213,12 @@ final class Reconciler {
             if (!member.learner() && responding <= voters.size() / 2) {
                 return Plan.await(
                         WAITING_FOR_PEERS.because(
-                                "too few members respond to remove member %s", describe(member)));
+                                "too few members respond to remove member %s"
+                                        .formatted(describe(member))));
             }
             return Plan.propose(
-                    REMOVING_MEMBER.because("removing member %s: %s", describe(member), reason),
+                    REMOVING_MEMBER.because(
+                            "removing member %s: %s".formatted(describe(member), reason)),
                     new Command.MemberRemove(member.id()));
         }
 
@@ -225,14 +231,16 @@ final class Reconciler {
                                             .noneMatch(peer -> peer.peerUrl().equals(url)))
                             .toList();
             if (!missing.isEmpty()) {
-                return Plan.await(WAITING_FOR_PEERS.because("waiting for %s", missing));
+                return Plan.await(WAITING_FOR_PEERS.because("waiting for %s".formatted(missing)));
             }
             return Plan.await(
                     members().allMatch(this::isDesired)
-                            ? STABLE.because("the cluster has the desired size, %d", desired.size())
+                            ? STABLE.because(
+                                    "the cluster has the desired size, %d"
+                                            .formatted(desired.size()))
                             : WAITING_FOR_PEERS.because(
-                                    "waiting for all members to be ready for a size of %d",
-                                    desired.size()));
+                                    "waiting for all members to be ready for a size of %d"
+                                            .formatted(desired.size())));
         }
 
         private Stream<Member> members() {

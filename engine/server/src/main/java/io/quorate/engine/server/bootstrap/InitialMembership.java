@@ -66,17 +66,10 @@ public final class InitialMembership {
 
     /** Returns a cluster of only the configured member. */
     public static InitialMembership alone(ServerConfig config) {
-        return of(
-                config.get(NAME),
-                config.get(INITIAL_ADVERTISE_PEER_URLS),
-                config.get(INITIAL_CLUSTER_TOKEN));
-    }
-
-    /** Returns a single-member cluster. */
-    static InitialMembership of(String name, List<MemberUrl> urls, String token) {
+        String name = config.get(NAME);
         TreeMap<String, List<MemberUrl>> members = new TreeMap<>();
-        members.put(name, urls);
-        return new InitialMembership(members, token, name, true);
+        members.put(name, config.get(INITIAL_ADVERTISE_PEER_URLS));
+        return new InitialMembership(members, config.get(INITIAL_CLUSTER_TOKEN), name, true);
     }
 
     /** Returns the token that distinguishes clusters with the same members. */
