@@ -1,0 +1,187 @@
+#!/usr/bin/env bash
+# Runs etcd's own test suites against an installation of Quorate, and compares the outcomes with
+# docs/reference/upstream-tests.md. Needs root, Go, and the programs that real-etcd.sh builds.
+#
+#   upstream-tests.sh INSTALLATION RESULTS [REGEX]
+#
+# INSTALLATION has bin/etcd, or is "etcd" for a control run against etcd itself. REGEX selects tests by SUITE/NAME, for
+# example '^e2e/TestCtlV3Lock'. RESULTS receives SUITE/NAME.log and SUITE/NAME.outcome. A test that has an outcome there
+# is not run again, so the same command resumes an interrupted run. Environment variables:
+#
+# JOBS      number of tests that run at once (default 2)
+# TIMEOUT   seconds after which a test fails (default 300)
+# ATTEMPTS  how often a test runs before an unexpected failure counts (default 3); many allow a request only 1 second
+set -euo pipefail
+
+version=3.7.3
+here=$(cd "$(dirname "$0")" && pwd)
+page=$here/../../../../../../docs/reference/upstream-tests.md
+reference=$HOME/.cache/quorate/etcd-$version
+build=$HOME/.cache/quorate/etcd-tests-$version
+client_suites=(clientv3 clientv3/{concurrency,connectivity,examples,experimental/recipes,lease,naming,watch})
+
+fail() {
+  echo "upstream-tests: $*" >&2
+  exit 1
+}
+
+# Prints the directory of a suite in etcd's module.
+directory_of() {
+  case $1 in clientv3*) echo "integration/$1" ;; *) echo "$1" ;; esac
+}
+
+# Compiles each suite to $build/source/DIRECTORY/suite, unless that is current. No test file is changed.
+compile() {
+  local source=$build/source replacement=$here/../go/upstream modules file suite directory overlay
+  if [ ! -d "$source" ]; then
+    mkdir -p "$build"
+    modules=$(go env GOMODCACHE)/go.etcd.io/etcd
+    go -C "$build" mod download go.etcd.io/etcd/{,tests/}v3@v$version
+    cp --no-preserve=mode "$modules/v3@v$version/etcd.conf.yml.sample" "$build"
+    rm -rf "$source.new"
+    cp -r --no-preserve=mode "$modules/tests/v3@v$version" "$source.new"
+    # The module refers to its sibling directories in etcd's repository. Use their releases instead.
+    sed -i '/^replace (/,/^)/d; /^toolchain /d' "$source.new/go.mod"
+    mv "$source.new" "$source"
+  fi
+  overlay='"framework/integration/integration.go": ""'
+  for file in "$replacement"/*.go; do overlay+=", \"framework/integration/${file##*/}\": \"$file\""; done
+  echo "{\"Replace\": {$overlay}}" >"$build/overlay.json"
+  for suite in e2e common "${client_suites[@]}"; do
+    directory=$(directory_of "$suite")
+    case $suite in
+      clientv3*) set -- -overlay="$build/overlay.json" && cat "$replacement"/*.go ;;
+      *) set -- -tags=e2e ;;
+    esac >"$build/inputs"
+    ! cmp -s "$build/inputs" "$source/$directory/suite.inputs" || continue
+    go -C "$source" test -c -mod=mod -vet=off -ldflags='-s -w' "$@" -o "$directory/suite" "./$directory"
+    mv "$build/inputs" "$source/$directory/suite.inputs"
+  done
+}
+
+# Prints SUITE/NAME for each top-level test and example.
+list_tests() {
+  local suite
+  for suite in e2e common "${client_suites[@]}"; do
+    "$build/source/$(directory_of "$suite")/suite" -test.list='^(Test|Example)' 2>/dev/null | sed "s|^|$suite/|"
+  done
+}
+
+# Prints "SUITE/NAME OUTCOME" for each test that the page lists as failed or skipped.
+list_expected() {
+  awk -F'|' '
+    /^## / { outcome = /Failed/ ? "failed" : /Skipped/ ? "skipped" : "" }
+    outcome && $2 ~ /`/ {
+      gsub(/[` ]/, "", $2)
+      for (i = split($3, names, "`") - 1; i > 0; i -= 2) print $2 "/" names[i], outcome
+    }' "$page"
+}
+
+# Creates the two directories of programs for the tests, which differ in whose etcdctl they have.
+install_programs() {
+  local program directory
+  rm -rf "$results/bin"
+  mkdir -p "$results"/bin/{own,reference}-etcdctl
+  for directory in "$results"/bin/*; do
+    for program in etcd etcdctl etcdutl; do
+      if [ "$installation" = etcd ] || [[ $program = etcdctl && $directory = */reference-etcdctl ]]; then
+        ln -s "$reference/$program" "$directory"
+        continue
+      fi
+      # The tests clear the environment. They also ask for the version before each start, which need not cost a JVM.
+      {
+        echo '#!/bin/sh'
+        [ $program != etcd ] || echo "[ \"\$*\" != --version ] || exec cat '$results/bin/version'"
+        echo "JAVA_HOME='${JAVA_HOME-}' QUORATE_JAVA_OPTS=-XX:TieredStopAtLevel=1 exec '$installation/bin/$program' \"\$@\""
+      } >"$directory/$program"
+      chmod +x "$directory/$program"
+    done
+  done
+  [ "$installation" = etcd ] || "$installation/bin/etcd" --version >"$results/bin/version"
+}
+
+# Runs one test. The caller provides new namespaces, because the ports are fixed and failed tests leave processes behind.
+run_isolated() {
+  local suite=${1%/*} name=${1##*/} programs=$results/bin/reference-etcdctl directory
+  directory=$(directory_of "$suite")
+  [[ $name != TestCtl* ]] || programs=$results/bin/own-etcdctl
+  export TMPDIR=/dev/shm SERVER=$programs/etcd E2E_TEST_MINIMAL=true
+  ip link set lo up
+  # One test needs the source address of the default route to differ from 127.0.0.1.
+  ip address add 192.0.2.1/32 dev lo
+  ip route add default dev lo src 192.0.2.1
+  mount -t tmpfs tmpfs $TMPDIR
+  mkdir -p "$TMPDIR/tests/$directory" $TMPDIR/tests/integration
+  cp "$build/etcd.conf.yml.sample" $TMPDIR
+  cp -r "$build/source/fixtures" $TMPDIR/tests
+  cp -r "$build/source/integration/fixtures-expired" $TMPDIR/tests/integration
+  cd "$TMPDIR/tests/$directory"
+  set -- -test.v -test.run="^$name\$" -test.timeout="${TIMEOUT:-300}s"
+  [[ $suite = clientv3* ]] || set -- "$@" -bin-dir="$programs"
+  "$build/source/$directory/suite" "$@"
+}
+
+# Runs one test, repeats it after an unexpected failure, and records "OUTCOME ATTEMPTS SECONDS".
+run_test() {
+  local test=$1 log=$results/$1.log attempt outcome
+  mkdir -p "${log%/*}"
+  for ((attempt = 1; ; attempt++)); do
+    SECONDS=0 outcome=failed
+    if unshare --net --mount-proc --pid --kill-child bash -ec 'run_isolated "$0"' "$test" >"$log" 2>&1 </dev/null; then
+      ! grep -aq "^--- PASS: ${test##*/} " "$log" || outcome=passed
+      ! grep -aq "^--- SKIP: ${test##*/} " "$log" || outcome=skipped
+    fi
+    [ $outcome = failed ] && [ $attempt -lt "${ATTEMPTS:-3}" ] && ! grep -qx "$test failed" "$results/expected" || break
+    mv "$log" "$log.$attempt"
+  done
+  echo "$outcome $attempt $SECONDS" >"$results/$test.outcome"
+  echo "$test: $outcome (attempt $attempt, $SECONDS s)"
+}
+
+# Prints the counts as rows of the page's table, and each difference from the page. Fails if there is one.
+compare() {
+  local test
+  while read -r test; do echo "$test $(cat "$results/$test.outcome")"; done <"$results/selected" |
+    awk -v page="$page" -v complete="$complete" '
+      function differs(message) { print message; status = 1 }
+      FILENAME == page { published[$0]; next }
+      FILENAME != "-" { expected[$1] = $2; next }
+      {
+        wanted = $1 in expected ? expected[$1] : "passed"
+        delete expected[$1]
+        if ($2 != wanted) differs("unexpected: " $1 " " $2 ", but is listed as " wanted)
+        else if ($3 > 1) print "unstable: " $1 " " $2 " in attempt " $3
+        suite = $1
+        sub(/\/[^\/]*$/, "", suite)
+        if (!total[suite]++) suites[++n] = suite
+        count[suite, $2]++
+      }
+      END {
+        for (i = 1; i <= n; i++) {
+          s = suites[i]
+          row = sprintf("| `%s` | %d | %d | %d | %d |", s, total[s], count[s, "passed"], count[s, "failed"], count[s, "skipped"])
+          print row
+          if (complete && !(row in published)) differs("unexpected: the page has other counts for " s)
+        }
+        if (complete) for (test in expected) differs("unexpected: " test " is listed, but does not exist")
+        exit status
+      }' "$page" "$results/expected" -
+}
+
+[ $# = 2 ] || [ $# = 3 ] || fail "usage: upstream-tests.sh INSTALLATION RESULTS [REGEX]"
+[ "$(id -u)" = 0 ] || fail "each test runs in its own namespaces; run this script as root"
+installation=$1 results=$(realpath -m "$2") complete=$(($# == 2))
+if [ "$installation" != etcd ]; then
+  [ -x "$installation/bin/etcd" ] || fail "$installation/bin/etcd not found; build or unpack the tarball first"
+  installation=$(realpath "$installation")
+fi
+"$here/real-etcd.sh" >/dev/null
+compile
+install_programs
+list_expected >"$results/expected"
+list_tests | grep -E "${3-.}" >"$results/selected" || fail "no test matches ${3-.}"
+export build results
+export -f directory_of run_isolated run_test
+while read -r test; do [ -f "$results/$test.outcome" ] || echo "$test"; done <"$results/selected" |
+  xargs -r -n 1 -P "${JOBS:-2}" bash -c 'run_test "$0"'
+compare || fail "the outcomes differ from docs/reference/upstream-tests.md; the logs are in $results"
