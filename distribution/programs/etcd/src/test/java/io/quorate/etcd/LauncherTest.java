@@ -101,6 +101,9 @@ class LauncherTest {
                 "foo | \\\"foo\\\" is not a valid flag",
                 "--listen-client-urls http://127.0.0.1:1 | --advertise-client-urls is required when"
                         + " --listen-client-urls is set explicitly",
+                "--discovery-plugin acme --listen-client-urls http://127.0.0.1:1 |"
+                        + " --advertise-client-urls is required when --listen-client-urls is set"
+                        + " explicitly",
                 "--listen-client-urls http://foo.example:1 --advertise-client-urls"
                         + " http://127.0.0.1:1 | expected IP in URL for binding (http://foo.example:1)",
                 "--advertise-client-urls http://:1 | --advertise-client-urls \\\"http://:1\\\" must"

@@ -80,11 +80,11 @@ public final class EtcdServer implements Server {
      *     request; if it throws, the member fails
      */
     public static EtcdServer start(ServerConfig config, Consumer<Node> beforeServing) {
-        return start(config, Optional.empty(), beforeServing);
+        return start(config, new ManualStart(config, Optional.empty()), beforeServing);
     }
 
     static EtcdServer start(
-            ServerConfig config, Optional<ManagedStart> managed, Consumer<Node> beforeServing) {
+            ServerConfig config, StartMode mode, Consumer<Node> beforeServing) {
         config.settings().validateAll();
         MemoryBudget memory = MemoryBudget.ofMemberHeap(Runtime.getRuntime().maxMemory());
         StartException.runWrappingConfigErrors(
@@ -93,7 +93,7 @@ public final class EtcdServer implements Server {
                 StartException.wrapConfigErrors(() -> RootAccount.read(config));
         MemberLayout layout = MemberLayout.of(config);
         try (var _ = StartException.wrapConfigErrors(() -> MemberLock.await(layout))) {
-            EtcdServer server = new Startup(config, memory, managed).run();
+            EtcdServer server = new Startup(config, memory, mode).run();
             server.node
                     .ready()
                     .whenComplete((_, failure) -> server.onNodeReady(failure, root, beforeServing));

@@ -98,7 +98,10 @@ public final class ManagedServer implements Server {
         PluginRegistry plugins =
                 wrapConfigErrors(() -> PluginRegistry.load(config.get(PLUGINS_DIR)));
         Optional<MembershipSource> source = MembershipDiscovery.openSource(named, plugins);
-        if (source.isEmpty()) return EtcdServer.start(config, beforeServing);
+        if (source.isEmpty()) {
+            var mode = new ManualStart(config, Optional.of(plugins));
+            return EtcdServer.start(config, mode, beforeServing);
+        }
         ManagedServer server =
                 wrapConfigErrors(
                         () -> new ManagedServer(named, plugins, source.get(), beforeServing));
@@ -227,9 +230,8 @@ public final class ManagedServer implements Server {
             try {
                 volume.checkIntegrity();
                 standby.closePeerPorts();
-                var managed =
-                        new ManagedStart(plugins, origin, endpoint, progress, standby::closeProbes);
-                server = EtcdServer.start(config, Optional.of(managed), beforeServing);
+                var mode = new ManagedStart(config, plugins, origin, endpoint, progress, standby);
+                server = EtcdServer.start(config, mode, beforeServing);
             } catch (StorageException e) {
                 if (!isCorruption(e)) throw e;
                 LOG.log(

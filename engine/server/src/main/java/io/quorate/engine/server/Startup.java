@@ -107,7 +107,7 @@ final class Startup {
     private final MetricRegistry metrics = new MetricRegistry();
     private final ServerConfig config;
     private final MemoryBudget memory;
-    private final Optional<ManagedStart> managed;
+    private final StartMode mode;
     private final DataDirectory directory;
     private final ServerTls tls;
     private final PluginRegistry plugins;
@@ -117,8 +117,8 @@ final class Startup {
     private record Cluster(InitialMembership membership, Optional<ExistingCluster> existing) {}
 
     /** Checks the data directory, the certificates, the listen addresses and the plugins. */
-    Startup(ServerConfig config, MemoryBudget memory, Optional<ManagedStart> managed) {
-        this.managed = managed;
+    Startup(ServerConfig config, MemoryBudget memory, StartMode mode) {
+        this.mode = mode;
         this.config = config;
         this.memory = memory;
         this.directory = wrapConfigErrors(() -> DataDirectory.inspect(config));
@@ -142,7 +142,7 @@ final class Startup {
 
     private EtcdServer runSteps() {
         // 1. Find the cluster.
-        InitialMembership membership = discover(directory.isNew());
+        InitialMembership membership = mode.discover(plugins, directory.isNew());
         ConfigLogFields.logStartup(config, directory.isNew(), membership);
         ConfigLogFields.logMemoryBudget(config, memory);
         Cluster cluster =
@@ -152,7 +152,7 @@ final class Startup {
 
         // 2. Open the plugins, which may still reject their settings.
         registerFeatureGauges();
-        managed.ifPresent(present -> present.progress().register(metrics));
+        mode.register(metrics);
         long auxiliaryBytes = memory.auxiliaryBytes();
         RequestPolicies policies =
                 wrapConfigErrors(() ->
@@ -225,9 +225,9 @@ final class Startup {
                                 memory));
         // Only plugins that have accepted their settings are remembered.
         if (isDurable()) MemberDescriptor.of(config).update(MemberLayout.of(config));
-        peerHttp.start(routes, managed.map(ManagedStart::peerEndpoint));
+        peerHttp.start(routes, mode.peerEndpoint());
         logServing(node, network);
-        managed.ifPresent(present -> present.releaseMetricsUrls().run());
+        mode.metricsUrlsRelease().ifPresent(Runnable::run);
         listeners.start(sockets);
         backup.ifPresent(present -> present.start(node, stores.log()));
         return new EtcdServer(config, lifecycle, resources, node, listeners);
@@ -247,16 +247,14 @@ final class Startup {
                 LogFields.of(
                         "listen-client-urls", MemberUrl.toStrings(config.get(LISTEN_CLIENT_URLS))));
         HttpListener.checkBindable(config.allClientListenUrls(), reusePort);
-        if (managed.isEmpty()) {
+        if (mode.metricsUrlsRelease().isEmpty()) {
             HttpListener.checkBindable(config.get(LISTEN_METRICS_URLS), reusePort);
         }
         HttpListener.checkBindable(config.get(LISTEN_EXTENSION_URLS), reusePort);
     }
 
     private PluginRegistry loadPlugins() {
-        PluginRegistry registry =
-                managed.map(ManagedStart::plugins)
-                        .orElseGet(() -> PluginRegistry.load(config.get(PLUGINS_DIR)));
+        PluginRegistry registry = mode.plugins();
         registry.requireInstalled(config.get(PLUGINS));
         for (StoragePlugin plugin : registry.storagePlugins()) {
             LOG.log(
@@ -276,30 +274,9 @@ final class Startup {
         return registry;
     }
 
-    /** Returns the initial members, or only this member if they are not needed. */
-    private InitialMembership discover(boolean isFirstStart) {
-        if (managed.isEmpty()) return MembershipDiscovery.discover(config, plugins, isFirstStart);
-        Optional<Origin> origin = managed.get().origin();
-        if (isFirstStart && origin.isEmpty()) {
-            throw new StorageException.CorruptionException(
-                    config.memberDir() + " holds neither a member's data nor its origin", null);
-        }
-        return origin.orElse(null) instanceof Origin.Founded(Formation formation)
-                ? InitialMembership.of(
-                        Formation.initialCluster(formation.founders()), config.get(NAME))
-                : InitialMembership.alone(config);
-    }
-
     private Cluster probeCluster(
             InitialMembership membership, Optional<LogIdentity> storedIdentity) {
-        if (managed.isPresent()) {
-            return managed.get().origin().orElse(null) instanceof Origin.Joined joined
-                    ? new Cluster(membership, Optional.of(joined.cluster()))
-                    : new Cluster(membership, Optional.empty());
-        }
-        return new Cluster(
-                membership,
-                ClusterJoiner.findRunningCluster(config, membership, tls, storedIdentity));
+        return new Cluster(membership, mode.findRunningCluster(membership, tls, storedIdentity));
     }
 
     private void registerFeatureGauges() {
@@ -353,7 +330,7 @@ final class Startup {
             Cluster cluster =
                     !directory.isNew() && stores.isUninitialized()
                             ? probeCluster(
-                                    discover(true), Optional.ofNullable(stores.log().identity()))
+                                    mode.discover(plugins, true), Optional.ofNullable(stores.log().identity()))
                             : found;
             var environment =
                     new ClusterEnvironment(

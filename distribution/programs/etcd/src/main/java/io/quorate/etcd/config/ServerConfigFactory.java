@@ -134,9 +134,9 @@ public final class ServerConfigFactory {
         checkAddresses();
         DiscoverySelection.validateFlags(values);
         values.validate(HEARTBEAT_INTERVAL, ELECTION_TIMEOUT, SNAPSHOT_COUNT);
-        // A configuration file may set only the listen URLs, and a plugin may supply the others.
+        // A configuration file may set only the listen URLs.
         if (!fromFile
-                && !values.hasValue(DISCOVERY_PLUGIN)
+                && !hasAutomaticMembership()
                 && values.isSet(LISTEN_CLIENT_URLS)
                 && !values.isSet(ADVERTISE_CLIENT_URLS)) {
             throw new ConfigException(
@@ -238,8 +238,12 @@ public final class ServerConfigFactory {
         }
     }
 
+    private boolean hasAutomaticMembership() {
+        return values.text(DISCOVERY_PLUGIN).equals(DiscoverySelection.AUTOMATIC);
+    }
+
     private void warnIfDefaultName() {
-        if (isChanged(NAME) || values.hasValue(DISCOVERY_PLUGIN)) return;
+        if (isChanged(NAME) || hasAutomaticMembership()) return;
         log.warn(
                 "it isn't recommended to use default name, please set a value for --name. Note that"
                         + " etcd might run into issue when multiple members have the same default"

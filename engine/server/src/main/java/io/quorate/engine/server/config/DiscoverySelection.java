@@ -47,6 +47,9 @@ public record DiscoverySelection(String plugin, Map<String, String> settings) {
     /** The discovery plugin for a static member list. */
     public static final String STATIC = "static";
 
+    /** The built-in plugin for automatic membership, which derives a member's name and URLs. */
+    public static final String AUTOMATIC = "auto";
+
     /**
      * etcd's bootstrap methods, each with the flag that selects it, the plugin that implements it,
      * and the flags that become settings of that plugin.

@@ -42,8 +42,8 @@ public record IdentityFile(Path memberDir) implements IdentityStore {
         }
         throw new StorageException.CorruptionException(
                 path()
-                        + " is corrupt; remove this member from the cluster and add it again, or"
-                        + " stop all members and delete this file on each",
+                        + " is corrupt; replace this member. If no quorum is left and membership is"
+                        + " not automatic, stop all members and delete this file on each",
                 null);
     }
 
