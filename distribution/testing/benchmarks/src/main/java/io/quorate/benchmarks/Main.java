@@ -1,6 +1,7 @@
 package io.quorate.benchmarks;
 
 import io.quorate.benchmarks.config.BenchmarkOptions;
+import io.quorate.benchmarks.report.Publication;
 import io.quorate.benchmarks.report.Report;
 import io.quorate.benchmarks.scenario.FailoverScenario;
 import io.quorate.benchmarks.scenario.LoadScenario;
@@ -11,6 +12,7 @@ import io.quorate.benchmarks.scenario.ScaleScenario;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Runs a scenario against each server in alternating rounds, so that drift in machine performance
@@ -27,6 +29,10 @@ alternates between rounds and the first is compared with the second. A LIST is c
 and every combination is measured. Defaults are in parentheses.
 
 Scenarios:
+compare     the published comparison of Quorate (the first server) with etcd: parts of the
+            scenarios below, with fixed options
+  --publish DIR       write the results into the documentation of this source tree, from
+                      which the server must have been built
 production  a Kubernetes-style workload on --keys (60000) objects of 2 to 6 kB, through
             etcd's Go client and mutual TLS; requires go and openssl
 load        throughput and latency of unary requests
@@ -55,7 +61,8 @@ scale       operations on --keys (1000000) keys with --value-bytes (100); requir
 
 Options of all scenarios:
   --members N         cluster size (3, but 1 for load and for scale without churn or replace)
-  --rounds N          times each server is started (1 for failover and overload, otherwise 3)
+  --rounds N          times each server is started (5 for compare, 1 for failover and
+                      overload, otherwise 3)
   --server-flag FLAG  flag passed to every server, such as --memory-limit=512MiB; repeatable
   --dir DIR           parent of the data directories (the system's temporary directory)
   --json FILE         also write the results as JSON
@@ -82,23 +89,38 @@ Options of all scenarios:
     }
 
     private static void run(BenchmarkOptions options) throws IOException {
+        Map<String, String> metadata = RunMetadata.of(options);
         Report report = new Report(options.serverNames());
         for (int round = 0; round < options.rounds(); round++) {
+            System.err.printf("round %d of %d%n", round + 1, options.rounds());
+            if (options.scenario() == BenchmarkOptions.Scenario.COMPARE) {
+                Comparison.measureRound(options, round, report);
+                continue;
+            }
             for (BenchmarkOptions.Server server : options.serversInRound(round)) {
-                System.err.printf(
-                        "round %d of %d, %s%n", round + 1, options.rounds(), server.name());
-                switch (options.scenario()) {
-                    case PRODUCTION -> ProductionScenario.measure(options, server, report);
-                    case LOAD -> LoadScenario.measure(options, server, report);
-                    case FAILOVER -> FailoverScenario.measure(options, server, report);
-                    case OVERLOAD -> OverloadScenario.measure(options, server, report);
-                    case SCALE -> ScaleScenario.measure(options, server, report);
-                }
+                System.err.println(server.name());
+                measure(options, server, report);
             }
         }
         System.out.print(report.toTextTable());
         if (options.jsonFile().isPresent()) {
-            Files.writeString(options.jsonFile().get(), report.json(RunMetadata.of(options)));
+            Files.writeString(options.jsonFile().get(), report.json(metadata));
+        }
+        if (options.publicationRoot().isPresent()) {
+            Publication.write(options.publicationRoot().get(), report, metadata);
+        }
+    }
+
+    /** Measures one server once. */
+    static void measure(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
+            throws IOException {
+        switch (options.scenario()) {
+            case PRODUCTION -> ProductionScenario.measure(options, server, report);
+            case LOAD -> LoadScenario.measure(options, server, report);
+            case FAILOVER -> FailoverScenario.measure(options, server, report);
+            case OVERLOAD -> OverloadScenario.measure(options, server, report);
+            case SCALE -> ScaleScenario.measure(options, server, report);
+            case COMPARE -> throw new IllegalStateException("compare consists of other scenarios");
         }
     }
 }

@@ -21,6 +21,9 @@ final class RunMetadata {
     static Map<String, String> of(BenchmarkOptions options) throws IOException {
         Map<String, String> metadata = new LinkedHashMap<>();
         metadata.put("command", options.commandLine());
+        if (options.publicationRoot().isPresent()) {
+            metadata.put("commit", readCommit(options.publicationRoot().get()));
+        }
         metadata.put("date", LocalDate.now(ZoneOffset.UTC).toString());
         metadata.put("machine", describeMachine());
         metadata.put(
@@ -29,6 +32,14 @@ final class RunMetadata {
             metadata.put("server " + server.name(), readServerVersion(server));
         }
         return metadata;
+    }
+
+    private static String readCommit(Path root) throws IOException {
+        String tree = root.toString();
+        if (!Commands.run(List.of("git", "-C", tree, "status", "--porcelain")).isBlank()) {
+            throw new IOException(tree + " has uncommitted changes; commit them and build again");
+        }
+        return Commands.run(List.of("git", "-C", tree, "rev-parse", "--short", "HEAD")).strip();
     }
 
     private static String describeMachine() throws IOException {

@@ -17,6 +17,7 @@ import java.util.stream.Stream;
 public final class BenchmarkOptions {
     /** The scenarios, with their individual defaults. */
     public enum Scenario {
+        COMPARE(5, 3, 10_000, 1, 1),
         PRODUCTION(3, 3, 60_000, 3, 1),
         LOAD(3, 1, 10_000, 5, 10),
         FAILOVER(1, 3, 10_000, 2, 1),
@@ -99,6 +100,7 @@ public final class BenchmarkOptions {
                     "--phases",
                     "--compaction-interval",
                     "--dir",
+                    "--publish",
                     "--json");
 
     private BenchmarkOptions(List<String> args) {
@@ -120,6 +122,12 @@ public final class BenchmarkOptions {
         }
         if (servers.size() == 2 && servers.get(0).name().equals(servers.get(1).name())) {
             throw new IllegalArgumentException("both servers are named " + servers.get(0).name());
+        }
+        if (scenario == Scenario.COMPARE && servers.size() != 2) {
+            throw new IllegalArgumentException("compare requires two servers");
+        }
+        if (scenario != Scenario.COMPARE && publicationRoot().isPresent()) {
+            throw new IllegalArgumentException("only the results of compare can be published");
         }
         phases =
                 listOption("--phases", "load,kill,read,compact,snapshot,join")
@@ -247,6 +255,11 @@ public final class BenchmarkOptions {
         return lastValue("--json").map(Path::of);
     }
 
+    /** Returns the source tree whose documentation receives the results. */
+    public Optional<Path> publicationRoot() {
+        return lastValue("--publish").map(Path::of);
+    }
+
     /** Returns the servers in their order for a round. The order is reversed in odd rounds. */
     public List<Server> serversInRound(int round) {
         return round % 2 == 0 ? servers : servers.reversed();
@@ -257,7 +270,7 @@ public final class BenchmarkOptions {
         List<String> parts = new ArrayList<>(List.of(args.getFirst()));
         for (int i = 1; i < args.size(); i += 2) {
             String option = args.get(i);
-            if (option.equals("--dir") || option.equals("--json")) continue;
+            if (List.of("--dir", "--json", "--publish").contains(option)) continue;
             parts.add(option);
             parts.add(
                     option.equals("--server")

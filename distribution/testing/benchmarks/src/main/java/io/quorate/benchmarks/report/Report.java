@@ -67,6 +67,15 @@ public final class Report {
         }
     }
 
+    /** The values of two servers for one row, and their ratios, by round. */
+    record Comparison(
+            String operation,
+            String load,
+            Metric metric,
+            List<Double> first,
+            List<Double> second,
+            List<Double> ratios) {}
+
     private final List<String> servers;
     private final Map<RowKey, Map<String, List<Double>>> rows = new LinkedHashMap<>();
 
@@ -82,6 +91,40 @@ public final class Report {
                                 _ -> new LinkedHashMap<>())
                         .computeIfAbsent(server, _ -> new ArrayList<>())
                         .add(value);
+    }
+
+    /**
+     * Returns the first server's latest value of an operation, under the last of its load profiles.
+     *
+     * @throws IllegalArgumentException if there is none
+     */
+    public double lastValue(String operation, Metric metric) {
+        return rows.entrySet().stream()
+                .filter(row -> row.getKey().operation.equals(operation))
+                .filter(row -> row.getKey().metric == metric)
+                .flatMap(row -> valuesOf(0, row.getValue()).stream())
+                .reduce((_, later) -> later)
+                .orElseThrow(() ->
+                        new IllegalArgumentException("no %s of %s".formatted(metric, operation)));
+    }
+
+    /** Returns all rows. There must be two servers. */
+    List<Comparison> comparisons() {
+        List<Comparison> comparisons = new ArrayList<>();
+        rows.forEach((row, values) ->
+                comparisons.add(
+                        new Comparison(
+                                row.operation,
+                                row.loadLabel,
+                                row.metric,
+                                valuesOf(0, values),
+                                valuesOf(1, values),
+                                ratios(values))));
+        return comparisons;
+    }
+
+    private List<Double> valuesOf(int server, Map<String, List<Double>> values) {
+        return values.getOrDefault(servers.get(server), List.of());
     }
 
     /** Returns a text table with the median, minimum and maximum of each metric. */
@@ -161,8 +204,8 @@ public final class Report {
      */
     private List<Double> ratios(Map<String, List<Double>> values) {
         if (servers.size() < 2) return List.of();
-        List<Double> first = values.getOrDefault(servers.get(0), List.of());
-        List<Double> second = values.getOrDefault(servers.get(1), List.of());
+        List<Double> first = valuesOf(0, values);
+        List<Double> second = valuesOf(1, values);
         List<Double> ratios = new ArrayList<>();
         for (int i = 0; i < Math.min(first.size(), second.size()); i++) {
             if (second.get(i) != 0) ratios.add(first.get(i) / second.get(i));
@@ -170,7 +213,7 @@ public final class Report {
         return ratios;
     }
 
-    private static double median(List<Double> values) {
+    static double median(List<Double> values) {
         List<Double> sorted = values.stream().sorted().toList();
         int middle = sorted.size() / 2;
         if (sorted.size() % 2 == 1) return sorted.get(middle);

@@ -1,4 +1,4 @@
-/** Collects benchmark results, and renders them as a text table or as JSON. */
+/** Collects benchmark results, and renders them as text, as JSON or for the documentation. */
 @NullMarked
 package io.quorate.benchmarks.report;
 

@@ -1,0 +1,120 @@
+package io.quorate.benchmarks;
+
+import static io.quorate.benchmarks.report.Report.Metric.ANONYMOUS;
+import static io.quorate.benchmarks.report.Report.Metric.CPU_PER_REQUEST;
+import static io.quorate.benchmarks.report.Report.Metric.DISK_WRITES;
+import static io.quorate.benchmarks.report.Report.Metric.MILLIS;
+import static io.quorate.benchmarks.report.Report.Metric.P50;
+import static io.quorate.benchmarks.report.Report.Metric.P99;
+import static io.quorate.benchmarks.report.Report.Metric.PEAK_RSS;
+import static io.quorate.benchmarks.report.Report.Metric.RSS;
+
+import io.quorate.benchmarks.config.BenchmarkOptions;
+import io.quorate.benchmarks.report.Report;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The published comparison with etcd: a fixed selection from the results of other scenarios. The
+ * first server must be Quorate. Less is better in every row.
+ */
+final class Comparison {
+    /**
+     * A run of another scenario.
+     *
+     * @param arguments its command line, without the servers
+     * @param quorateArguments additional arguments for the first server
+     */
+    private record Part(String title, String arguments, String quorateArguments, List<Row> rows) {
+        Part(String title, String arguments, String quorateArguments, Row... rows) {
+            this(title, arguments, quorateArguments, List.of(rows));
+        }
+    }
+
+    private record Row(String label, String operation, Report.Metric metric) {}
+
+    private static final List<Part> PARTS =
+            List.of(
+                    new Part(
+                            "Kubernetes workload",
+                            "production",
+                            "",
+                            new Row("100 new TLS connections", "new connection", MILLIS),
+                            new Row("60,000 creates", "create", MILLIS),
+                            new Row("Create latency, p99", "create", P99),
+                            new Row("30,000 updates", "read-modify-write", MILLIS),
+                            new Row("30,000 gets", "get", MILLIS),
+                            new Row("3 paginated lists", "paginated list", MILLIS),
+                            new Row("2 unpaginated lists", "unpaginated list", MILLIS),
+                            new Row("Watch of 20,000 past revisions", "watch history", MILLIS),
+                            new Row("Snapshot", "snapshot", MILLIS),
+                            new Row("Compaction", "compaction", MILLIS),
+                            new Row("Peak RSS per member", "per member", PEAK_RSS),
+                            new Row("Written per member", "per member", DISK_WRITES)),
+                    new Part(
+                            "Kubernetes workload on xodus",
+                            "production",
+                            "--server-flag --storage-log=xodus --server-flag --storage-state=xodus",
+                            new Row("60,000 creates", "create", MILLIS),
+                            new Row("30,000 updates", "read-modify-write", MILLIS),
+                            new Row("30,000 gets", "get", MILLIS),
+                            new Row("3 paginated lists", "paginated list", MILLIS)),
+                    new Part(
+                            "Light load",
+                            "load --members 3 --workloads put --rate 100 --keys 1000",
+                            "",
+                            new Row("Put latency, median", "put", P50),
+                            new Row("Put latency, p99", "put", P99),
+                            new Row("CPU time per put", "put", CPU_PER_REQUEST),
+                            new Row("RSS of three members", "put", RSS)),
+                    new Part(
+                            "Failover",
+                            "failover --kills 1",
+                            "",
+                            new Row(
+                                    "First put after the leader is killed",
+                                    "failover, first put",
+                                    MILLIS)),
+                    new Part(
+                            "One million keys",
+                            "scale --phases load,kill,compact,join",
+                            "",
+                            new Row("Restart after SIGKILL", "start after SIGKILL", MILLIS),
+                            new Row("Anonymous memory after it", "start after SIGKILL", ANONYMOUS),
+                            new Row("Compaction of 100,000 versions", "compaction of 10%", MILLIS),
+                            new Row(
+                                    "Put latency meanwhile, p99",
+                                    "put during compaction of 10%",
+                                    P99),
+                            new Row("New member caught up", "join", MILLIS)));
+
+    private Comparison() {}
+
+    /** Measures one round. The servers alternate within it, so that ratios see the same machine. */
+    static void measureRound(BenchmarkOptions options, int round, Report report)
+            throws IOException {
+        for (Part part : PARTS) {
+            for (BenchmarkOptions.Server server : options.serversInRound(round)) {
+                System.err.printf("%s, %s%n", part.title, server.name());
+                Report results = new Report(List.of(server.name()));
+                Main.measure(optionsOf(part, options, server), server, results);
+                for (Row row : part.rows) {
+                    report.resultsOf(server.name(), row.label, part.title)
+                            .add(row.metric, results.lastValue(row.operation, row.metric));
+                }
+            }
+        }
+    }
+
+    private static BenchmarkOptions optionsOf(
+            Part part, BenchmarkOptions options, BenchmarkOptions.Server server) {
+        boolean isQuorate = server.equals(options.servers().getFirst());
+        String arguments = part.arguments + " " + (isQuorate ? part.quorateArguments : "");
+        List<String> args = new ArrayList<>(List.of(arguments.split(" ")));
+        args.addAll(List.of("--server", server.name() + "=" + server.executable()));
+        args.addAll(List.of("--dir", options.directory().toString()));
+        return BenchmarkOptions.parse(args);
+    }
+}
