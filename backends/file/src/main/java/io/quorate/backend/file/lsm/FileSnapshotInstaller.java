@@ -19,7 +19,10 @@ import java.util.concurrent.Semaphore;
  * deleted at the next open.
  */
 final class FileSnapshotInstaller implements SnapshotInstaller {
-    private static final int MAX_PENDING_CHUNKS = 4;
+    private static final int MAX_PENDING_CHUNKS = 8;
+
+    /** Longer than for other tables, because the Raft log is idle while a snapshot is installed. */
+    private static final int SYNC_INTERVAL_BYTES = 16 << 20;
 
     private final FileStateStore store;
     private final SsTableFiles files;
@@ -52,7 +55,8 @@ final class FileSnapshotInstaller implements SnapshotInstaller {
         byte[] storedValue = value == MemTable.TOMBSTONE ? new byte[0] : value;
         try {
             if (pendingTable == null) {
-                ioThread.call(() -> runIo(() -> pendingTable = files.createPendingTable()));
+                ioThread.call(() ->
+                        runIo(() -> pendingTable = files.createPendingTable(SYNC_INTERVAL_BYTES)));
                 writer = Objects.requireNonNull(pendingTable).writer(this::submitChunk);
             }
             writer.add(keyspace.id(), key, storedValue);

@@ -19,6 +19,12 @@ import java.util.function.Consumer;
  * threads.
  */
 final class SsTableFiles {
+    /**
+     * A table is synced incrementally, because a single fsync of the whole file would keep the disk
+     * busy and delay the fsyncs of the Raft log.
+     */
+    private static final int SYNC_INTERVAL_BYTES = 1 << 20;
+
     private final FileIo io;
     private final Path directory;
     private final LsmSettings settings;
@@ -62,7 +68,7 @@ final class SsTableFiles {
      * would be empty.
      */
     @Nullable SsTable write(TableContent content) throws IOException {
-        PendingTable pendingTable = createPendingTable();
+        PendingTable pendingTable = createPendingTable(SYNC_INTERVAL_BYTES);
         boolean success = false;
         try {
             SsTableWriter writer = pendingTable.writer();
@@ -75,28 +81,25 @@ final class SsTableFiles {
         }
     }
 
-    PendingTable createPendingTable() throws IOException {
+    PendingTable createPendingTable(int syncIntervalBytes) throws IOException {
         long id = nextId.getAndIncrement();
         Path path = directory.resolve(SsTable.fileName(id));
-        return new PendingTable(id, path, io.open(path, FileIo.Mode.CREATE_NEW));
+        return new PendingTable(id, path, io.open(path, FileIo.Mode.CREATE_NEW), syncIntervalBytes);
     }
 
-    /**
-     * An SSTable that is being written. It is synced incrementally, because a single fsync of the
-     * whole file would keep the disk busy and delay the fsyncs of the Raft log.
-     */
+    /** An SSTable that is being written. */
     final class PendingTable implements SsTableWriter.Sink {
-        private static final int SYNC_INTERVAL_BYTES = 1 << 20;
-
         private final long id;
         private final Path path;
         private final FileIo.Channel channel;
+        private final int syncIntervalBytes;
         private int unsyncedBytes;
 
-        private PendingTable(long id, Path path, FileIo.Channel channel) {
+        private PendingTable(long id, Path path, FileIo.Channel channel, int syncIntervalBytes) {
             this.id = id;
             this.path = path;
             this.channel = channel;
+            this.syncIntervalBytes = syncIntervalBytes;
         }
 
         /** Returns a writer that writes to this file on the calling thread. */
@@ -112,7 +115,7 @@ final class SsTableFiles {
         public void write(ByteBuffer bytes, long offset) throws IOException {
             unsyncedBytes += bytes.remaining();
             channel.write(bytes, offset);
-            if (unsyncedBytes < SYNC_INTERVAL_BYTES) return;
+            if (unsyncedBytes < syncIntervalBytes) return;
             sync(false);
             unsyncedBytes = 0;
         }
