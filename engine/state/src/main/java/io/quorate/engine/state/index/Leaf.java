@@ -101,18 +101,21 @@ final class Leaf extends Node {
     /** Returns the lowest revision at which a compaction removes the oldest version of a slot. */
     private long garbageRevision(byte[] data, int index, int offset) {
         History history = overflow.history(index);
-        VersionCodec oldest = null;
+        boolean isTombstone = false;
+        long oldestRevision = KeyIndex.NO_GARBAGE;
         long successorRevision = KeyIndex.NO_GARBAGE;
         // The two oldest versions are in the last two blocks. Block -1 is the one in the page.
         for (int i = Math.max(-1, history.blockCount() - 2); i < history.blockCount(); i++) {
             byte[] block = i < 0 ? data : history.block(i);
             int end = i < 0 ? next(data, offset) : block.length;
-            for (int at = i < 0 ? versions(data, offset) : 0; at < end; at = oldest.end) {
-                if (oldest != null) successorRevision = oldest.mainRevision;
-                oldest = new VersionCodec(block, at);
+            int start = i < 0 ? versions(data, offset) : 0;
+            for (int at = start; at < end; at = VersionCodec.end(block, at)) {
+                successorRevision = oldestRevision;
+                oldestRevision = VersionCodec.mainRevision(block, at);
+                isTombstone = VersionCodec.isTombstone(block, at);
             }
         }
-        return requireNonNull(oldest).tombstone ? oldest.mainRevision : successorRevision;
+        return isTombstone ? oldestRevision : successorRevision;
     }
 
     /** Returns the first key with garbage at a revision, which must exist. */

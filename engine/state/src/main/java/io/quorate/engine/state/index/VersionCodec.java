@@ -59,6 +59,30 @@ final class VersionCodec {
         lease = (flags & HAS_LEASE) != 0 ? readVarint() : 0;
     }
 
+    // Compaction scans a whole page for each key that it changes, so these three do not allocate.
+
+    static boolean isTombstone(byte[] bytes, int offset) {
+        return (bytes[offset] & TOMBSTONE) != 0;
+    }
+
+    static long mainRevision(byte[] bytes, int offset) {
+        long revision = bytes[offset] & LOW_MASK;
+        for (int at = offset + 1, shift = LOW_BITS; ; at++, shift += 7) {
+            revision |= (bytes[at] & 0x7fL) << shift;
+            if (bytes[at] >= 0) return revision;
+        }
+    }
+
+    /** Returns the offset that follows the version at an offset. */
+    static int end(byte[] bytes, int offset) {
+        int flags = bytes[offset];
+        int varints = 1 + Integer.bitCount(flags & (HAS_SUB_REVISION | HAS_LEASE));
+        if ((flags & TOMBSTONE) == 0) varints += (flags & UPDATE) == 0 ? 1 : 3;
+        int at = offset + 1;
+        while (varints > 0) if (bytes[at++] >= 0) varints--;
+        return at;
+    }
+
     static byte[] encode(IndexEntry entry) {
         byte[] bytes = new byte[MAX_BYTES];
         int flags = (int) entry.mainRevision & LOW_MASK;

@@ -9,8 +9,6 @@ import io.quorate.engine.state.schema.RevisionKey;
 
 import org.jspecify.annotations.Nullable;
 
-import java.util.Arrays;
-import java.util.Comparator;
 import java.util.PriorityQueue;
 
 /**
@@ -22,8 +20,7 @@ final class GarbageQueue {
     private static final int CAPACITY_BYTES = 2 << 20;
 
     private final KeyIndex index;
-    private final PriorityQueue<Item> items =
-            new PriorityQueue<>(Comparator.comparing(Item::revisionKey, Arrays::compareUnsigned));
+    private final PriorityQueue<Item> items = new PriorityQueue<>();
 
     /** The bytes that were added since the queue was last empty. */
     private long filledBytes;
@@ -39,8 +36,20 @@ final class GarbageQueue {
      *
      * @param tombstone the record, if it is a tombstone
      */
-    record Item(byte[] revisionKey, byte @Nullable [] tombstone) {
-        private static final int OVERHEAD_BYTES = 72;
+    record Item(long mainRevision, int subRevision, byte @Nullable [] tombstone)
+            implements Comparable<Item> {
+        private static final int OVERHEAD_BYTES = 56;
+
+        byte[] revisionKey() {
+            return RevisionKey.of(mainRevision, subRevision, tombstone != null);
+        }
+
+        @Override
+        public int compareTo(Item other) {
+            return mainRevision == other.mainRevision
+                    ? Integer.compare(subRevision, other.subRevision)
+                    : Long.compare(mainRevision, other.mainRevision);
+        }
 
         int heapBytes() {
             return OVERHEAD_BYTES + (tombstone == null ? 0 : tombstone.length);
@@ -83,7 +92,7 @@ final class GarbageQueue {
 
     private void add(IndexEntry version) {
         byte[] tombstone = version.tombstone() ? KeyValueCodec.encodeTombstone(version.key) : null;
-        var item = new Item(RevisionKey.of(version), tombstone);
+        var item = new Item(version.mainRevision, version.subRevision(), tombstone);
         items.add(item);
         filledBytes += item.heapBytes();
     }
