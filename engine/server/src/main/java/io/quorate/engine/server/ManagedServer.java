@@ -11,6 +11,7 @@ import io.quorate.api.common.MemberUrl;
 import io.quorate.engine.node.Cluster;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.automation.Activity;
+import io.quorate.engine.node.automation.Activity.Progress;
 import io.quorate.engine.node.automation.LocalMember;
 import io.quorate.engine.node.automation.MembershipController;
 import io.quorate.engine.node.automation.Origin;
@@ -52,6 +53,7 @@ import java.util.function.Consumer;
 public final class ManagedServer implements Server {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
 
+    private static final Duration MIN_INTERVAL = Duration.ofMillis(25);
     private static final Duration ACTIVE_INTERVAL = Duration.ofMillis(200);
     private static final Duration STABLE_INTERVAL = Duration.ofSeconds(1);
 
@@ -68,6 +70,10 @@ public final class ManagedServer implements Server {
     private final AtomicBoolean closing = new AtomicBoolean();
 
     private volatile @Nullable EtcdServer current;
+
+    // Used only by the membership thread.
+    private @Nullable Progress lastProgress;
+    private long intervalNanos;
 
     private ManagedServer(
             ServerConfig config,
@@ -140,10 +146,19 @@ public final class ManagedServer implements Server {
         progress.report(Activity.WAITING_FOR_CONFIGURATION.because(String.valueOf(e.getMessage())));
     }
 
-    /** Waits for the next round, and returns whether there is one. */
+    /**
+     * Waits for the next round, and returns whether there is one. One step usually enables the
+     * next, so the wait is short after a change and doubles from then on.
+     */
     private boolean pause() {
-        boolean stable = progress.current().activity() == Activity.STABLE;
-        LockSupport.parkNanos((stable ? STABLE_INTERVAL : ACTIVE_INTERVAL).toNanos());
+        Progress now = progress.current();
+        Duration max = now.activity() == Activity.STABLE ? STABLE_INTERVAL : ACTIVE_INTERVAL;
+        intervalNanos =
+                now.equals(lastProgress)
+                        ? Math.min(2 * intervalNanos, max.toNanos())
+                        : MIN_INTERVAL.toNanos();
+        lastProgress = now;
+        LockSupport.parkNanos(intervalNanos);
         return !closing.get() && !terminated.isDone();
     }
 
