@@ -121,16 +121,26 @@ run_isolated() {
   "$build/source/$directory/suite" "$@"
 }
 
+# Prints the outcome in a test's log. A test whose subtests were all skipped counts as skipped. The exit status is no
+# guide, because it also reports the suite's own goroutines, which some tests leave behind when they run last.
+outcome_of() {
+  awk '
+    /^--- (PASS|SKIP): / { verdict = $2 }
+    /^ +--- (PASS|SKIP): / { subtests[$2]++ }
+    END {
+      if (verdict == "PASS:" && (subtests["PASS:"] || !subtests["SKIP:"])) print "passed"
+      else print verdict ? "skipped" : "failed"
+    }' "$1"
+}
+
 # Runs one test, repeats it after an unexpected failure, and records "OUTCOME ATTEMPTS SECONDS".
 run_test() {
   local test=$1 log=$results/$1.log attempt outcome
   mkdir -p "${log%/*}"
   for ((attempt = 1; ; attempt++)); do
-    SECONDS=0 outcome=failed
-    if unshare --net --mount-proc --pid --kill-child bash -ec 'run_isolated "$0"' "$test" >"$log" 2>&1 </dev/null; then
-      ! grep -aq "^--- PASS: ${test##*/} " "$log" || outcome=passed
-      ! grep -aq "^--- SKIP: ${test##*/} " "$log" || outcome=skipped
-    fi
+    SECONDS=0
+    unshare --net --mount-proc --pid --kill-child bash -ec 'run_isolated "$0"' "$test" >"$log" 2>&1 </dev/null
+    outcome=$(outcome_of "$log")
     [ $outcome = failed ] && [ $attempt -lt "${ATTEMPTS:-3}" ] && ! grep -qx "$test failed" "$results/expected" || break
     mv "$log" "$log.$attempt"
   done
@@ -181,7 +191,7 @@ install_programs
 list_expected >"$results/expected"
 list_tests | grep -E "${3-.}" >"$results/selected" || fail "no test matches ${3-.}"
 export build results
-export -f directory_of run_isolated run_test
+export -f directory_of outcome_of run_isolated run_test
 while read -r test; do [ -f "$results/$test.outcome" ] || echo "$test"; done <"$results/selected" |
   xargs -r -n 1 -P "${JOBS:-2}" bash -c 'run_test "$0"'
 compare || fail "the outcomes differ from docs/reference/upstream-tests.md; the logs are in $results"

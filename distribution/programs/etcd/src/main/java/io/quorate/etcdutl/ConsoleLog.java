@@ -9,6 +9,7 @@ import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
@@ -43,8 +44,13 @@ record ConsoleLog(Terminal terminal, Clock clock, String caller)
     }
 
     private static String formatValue(Object value) {
-        return value instanceof Number
-                ? value.toString()
-                : GoFormat.quote(Latin1Strings.encodeUtf8(value.toString()));
+        return switch (value) {
+            case Number number -> number.toString();
+            case List<?> list ->
+                    list.stream()
+                            .map(ConsoleLog::formatValue)
+                            .collect(Collectors.joining(", ", "[", "]"));
+            default -> GoFormat.quote(Latin1Strings.encodeUtf8(value.toString()));
+        };
     }
 }

@@ -1,9 +1,13 @@
 package io.quorate.etcdutl;
 
+import io.quorate.api.common.LogFields;
 import io.quorate.cli.Command;
 import io.quorate.cli.Invocation;
 import io.quorate.cli.flag.Flag;
 import io.quorate.engine.server.offline.OfflineState;
+import io.quorate.spi.storage.StateStore;
+
+import java.time.Clock;
 
 /** The {@code defrag} command. */
 final class DefragCommand {
@@ -33,7 +37,21 @@ final class DefragCommand {
                                     invocation.flags(),
                                     installation)) {
                         state.store().defragment();
+                        logResult(invocation, dataDir, state.store());
                     }
                 });
+    }
+
+    private static void logResult(Invocation invocation, String dataDir, StateStore store) {
+        new ConsoleLog(invocation.terminal(), Clock.systemUTC(), "etcdutl/defrag")
+                .accept(
+                        "finished defragmenting directory",
+                        LogFields.of(
+                                "path",
+                                dataDir,
+                                "current-db-size-bytes",
+                                store.sizeOnDisk(),
+                                "current-db-size-in-use-bytes",
+                                store.sizeInUse()));
     }
 }

@@ -1,5 +1,6 @@
 package io.quorate.etcdutl;
 
+import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.Latin1Strings;
 import io.quorate.cli.Command;
 import io.quorate.cli.Invocation;
@@ -179,20 +180,19 @@ final class MigrateCommand {
                     "wrong target version format, expected \"X.Y\", got \"" + targetVersion + "\"");
         }
         String[] parts = targetVersion.split("\\.", -1);
-        int major = parseVersionPart(parts[0], targetVersion);
-        int minor = parseVersionPart(parts[1], targetVersion);
+        long major = parseVersionPart(parts[0]);
+        long minor = parseVersionPart(parts[1]);
         if (major < 3 || major == 3 && minor < 5) {
             throw ExitException.badArguments(
                     "target version \"" + targetVersion + "\" not supported. Minimal \"3.5\"");
         }
     }
 
-    private static int parseVersionPart(String part, String targetVersion) {
+    private static long parseVersionPart(String part) {
         try {
-            return Integer.parseUnsignedInt(part);
+            return GoFormat.parseInt(part, 10);
         } catch (NumberFormatException e) {
-            throw ExitException.badArguments(
-                    "failed to parse target version: " + targetVersion + " is not a valid version");
+            throw ExitException.badArguments("failed to parse target version: " + e.getMessage());
         }
     }
 

@@ -106,9 +106,12 @@ class EtcdutlTest {
         String hash = out();
         assertEquals(0, restore(dataDir));
         assertTrue(err().contains("\trestored snapshot\t{\"path\": \"" + snapshot), err());
+        assertTrue(err().contains("\tadded member\t{\"cluster-id\": \""), err());
+        assertTrue(err().contains("\"added-peer-peer-urls\": [\"" + PEER_URL + "\"]}"), err());
         assertEquals(0, run("hashkv", dataDir.toString()));
         assertEquals(hash, out());
         assertEquals(0, run("defrag", "--data-dir", dataDir.toString()));
+        assertTrue(err().contains("\tfinished defragmenting directory\t"), err());
         assertEquals(0, run("hashkv", dataDir.toString()));
         assertEquals(hash, out());
         assertEquals(
@@ -119,6 +122,15 @@ class EtcdutlTest {
         assertTrue(err().contains("cannot migrate storage version \"3.7.0\""), err());
         assertEquals(1, run("hashkv", dataDir.toString(), "--rev", "7"));
         assertEquals("Error: mvcc: required revision is a future revision\n", err());
+    }
+
+    @Test
+    void malformedTargetVersionIsRejectedWithEtcdsMessage() {
+        assertEquals(128, run("migrate", "--data-dir", "d", "--target-version", "3.a"));
+        assertEquals(
+                "Error: failed to parse target version: strconv.ParseInt: parsing \"a\": invalid"
+                        + " syntax\n",
+                err());
     }
 
     @Test

@@ -67,6 +67,9 @@ final class EtcdctlTest {
                 "put a b --lease=zz|128|bad lease ID (strconv.ParseInt: parsing \"zz\": invalid"
                         + " syntax), expecting ID in Hex",
                 "put a b -w xml|4|unsupported output format",
+                "put a b --dial-timeout=0s -w xml|4|unsupported output format",
+                "put a b --keepalive-time=-1s --keepalive-timeout=-1s -w xml|4|unsupported output"
+                        + " format",
                 "put a b --cert=|128|empty string is passed to --cert option",
                 "put a b --cert=/nowhere|128|KeyFile and CertFile must both be present[key: , cert:"
                         + " /nowhere]",

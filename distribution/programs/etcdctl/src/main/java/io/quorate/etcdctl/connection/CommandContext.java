@@ -37,6 +37,9 @@ public final class CommandContext {
     private static final int DEFAULT_MAX_SEND_BYTES = 2 << 20;
     private static final Duration RETRY_BACKOFF = Duration.ofMillis(50);
 
+    /** gRPC's limit for a connection attempt and for a ping, which applies if a flag sets none. */
+    private static final Duration GRPC_TIMEOUT = Duration.ofSeconds(20);
+
     /** Variables that {@code watch} reads itself, so they must not be reported as unrecognized. */
     private static final Set<String> WATCH_VARIABLES =
             Set.of("ETCDCTL_WATCH_KEY", "ETCDCTL_WATCH_RANGE_END");
@@ -115,8 +118,12 @@ public final class CommandContext {
      * and "no timeout" to the client library.
      */
     public Duration timeout() {
-        Duration value = flags.getDuration("command-timeout");
-        return value.isPositive() ? value : Duration.ofNanos(1);
+        return positiveOr(flags, "command-timeout", Duration.ofNanos(1));
+    }
+
+    private static Duration positiveOr(FlagValues flags, String name, Duration otherwise) {
+        Duration value = flags.getDuration(name);
+        return value.isPositive() ? value : otherwise;
     }
 
     /** Sends one idempotent request with {@code --command-timeout}, on a new client. */
@@ -225,9 +232,10 @@ public final class CommandContext {
     /** Returns the limits and timeouts, with a placeholder for the endpoints. */
     private static ClientConfig baseConfig(FlagValues flags) {
         return ClientConfig.of("127.0.0.1:2379")
-                .withTimeouts(flags.getDuration("dial-timeout"), Duration.ZERO)
+                .withTimeouts(positiveOr(flags, "dial-timeout", GRPC_TIMEOUT), Duration.ZERO)
                 .withKeepAlive(
-                        flags.getDuration("keepalive-time"), flags.getDuration("keepalive-timeout"))
+                        positiveOr(flags, "keepalive-time", Duration.ZERO),
+                        positiveOr(flags, "keepalive-timeout", GRPC_TIMEOUT))
                 .withMaxMessageBytes(
                         limitOrDefault(flags.getLong("max-request-bytes"), DEFAULT_MAX_SEND_BYTES),
                         limitOrDefault(flags.getLong("max-recv-bytes"), Integer.MAX_VALUE))

@@ -23,6 +23,7 @@ import io.quorate.api.proto.health.HealthGrpc;
 
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -107,7 +108,14 @@ public final class Upstream implements AutoCloseable {
         while (true) {
             try {
                 Thread.sleep(interval);
+                List<String> previous = client.endpoints();
                 client.cluster().syncEndpoints();
+                if (!client.endpoints().equals(previous)) {
+                    LOG.log(
+                            Level.INFO,
+                            "updated endpoints from the member list",
+                            LogFields.of("endpoints", client.endpoints()));
+                }
             } catch (InterruptedException closed) {
                 return;
             } catch (StatusRuntimeException e) {

@@ -176,6 +176,20 @@ final class RestoredMemberWriter {
                 installer.commit();
             }
         }
+        members.forEach(this::logAdded);
+    }
+
+    /** Logs the IDs, by which an operator can check that all members were restored alike. */
+    private void logAdded(Member member) {
+        log.accept(
+                "added member",
+                LogFields.of(
+                        "cluster-id",
+                        Long.toHexString(logIdentity().clusterId()),
+                        "added-peer-id",
+                        Long.toHexString(member.id()),
+                        "added-peer-peer-urls",
+                        member.peerUrls()));
     }
 
     private static List<LogEntry> toLogEntries(long baseIndex, List<byte[]> unappliedRequests) {
