@@ -1,6 +1,7 @@
 package io.quorate.etcdutl;
 
 import io.quorate.api.common.GoFormat;
+import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.Latin1Strings;
 import io.quorate.cli.Command;
 import io.quorate.cli.Invocation;
@@ -191,7 +192,7 @@ final class MigrateCommand {
     private static long parseVersionPart(String part) {
         try {
             return GoFormat.parseInt(part, 10);
-        } catch (NumberFormatException e) {
+        } catch (InvalidValueException e) {
             throw ExitException.badArguments("failed to parse target version: " + e.getMessage());
         }
     }
