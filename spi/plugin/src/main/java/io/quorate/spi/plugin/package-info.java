@@ -4,7 +4,7 @@
  * <p>Each SPI has its own {@code MAJOR.MINOR} version, declared by the constants {@code SPI_MAJOR}
  * and {@code SPI_MINOR} of its provider interface. The SPI version describes what plugins can rely
  * on. It is independent of the release version that the artifacts carry, and many releases share
- * one SPI version. The first release provides version 1.0 of each SPI. An addition to this package
+ * one SPI version; {@code docs/reference/versions.md} lists them. An addition to this package
  * counts as an addition to every SPI. {@code spi/toolkit} is versioned with the storage SPI, and
  * {@code transports/common} with the transport SPI.
  *

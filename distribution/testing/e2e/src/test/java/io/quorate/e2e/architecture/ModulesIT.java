@@ -226,7 +226,7 @@ class ModulesIT {
                         System.getProperty("quorate.base", ""),
                         "docs/getting-started/quickstart.md");
         String text = Files.readString(readme);
-        assertTrue(text.contains("/bin/etcd plugins\n" + expectedOutput + "```"), expectedOutput);
+        assertTrue(text.contains("$ etcd plugins\n" + expectedOutput + "```"), expectedOutput);
     }
 
     private static void assertCommandSucceeds(Path directory, String... command) throws Exception {

@@ -64,7 +64,7 @@ final class ReadmeClusterIT {
     void documentedCommandsFormClusterThatSurvivesLeaderKill() throws IOException {
         directory = members.newDirectory("readme");
         List<String> blocks = readShellBlocks();
-        String[] startCommands = blocks.get(0).split("(?m)^(?=bin/etcd )");
+        String[] startCommands = blocks.get(0).split("(?m)^(?=etcd )");
         assertEquals(4, startCommands.length, blocks.get(0));
         for (int i = 1; i < startCommands.length; i++) {
             startMember(startCommands[0] + "exec " + startCommands[i]);
@@ -123,7 +123,7 @@ final class ReadmeClusterIT {
     }
 
     private void startMember(String script) throws IOException {
-        String resolvedScript = script.replace("exec bin/etcd", "exec " + Binaries.quorate());
+        String resolvedScript = script.replace("exec etcd", "exec " + Binaries.quorate());
         ProcessBuilder builder = new ProcessBuilder("sh", "-ec", resolvedScript);
         builder.environment().keySet().removeIf(key -> key.startsWith("ETCD"));
         builder.environment().put("JAVA_HOME", System.getProperty("java.home"));

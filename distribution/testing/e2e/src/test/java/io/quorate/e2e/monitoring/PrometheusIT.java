@@ -146,7 +146,7 @@ final class PrometheusIT {
         ServiceHost host =
                 new ServiceHost(MEMBERS, name, Binaries.quorate(), certificates)
                         .withEnv("METRICS_URL", "http://" + target)
-                        .withEnv("DOCS_URL", "https://git.example.com/quorate")
+                        .withEnv("DOCS_URL", "https://docs.example.com/quorate")
                         .withEnv("REFERENCE_ETCDCTL", Binaries.etcdctl37().toString());
         Files.createDirectories(host.file("/etc/prometheus"));
         Files.createDirectories(host.file("/var/log/etcd"));
