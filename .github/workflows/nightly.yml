@@ -17,7 +17,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [tests, versions, upstream, fuzz]
+        part: [tests, versions, upstream, soak, fuzz]
     runs-on: ubuntu-24.04
     # As in test.yml.
     container:
@@ -38,4 +38,5 @@ jobs:
           path: |
             **/target/*-reports
             **/target/fuzz
+            **/target/soak/*.txt
           retention-days: 14

@@ -1,5 +1,4 @@
-# Tests a tag, and builds its signed release and documentation site as workflow artifacts. Publishes nothing.
-# See docs/releasing.md.
+# Tests a tag, and builds its signed release as a workflow artifact. Publishes nothing. See docs/releasing.md.
 name: Release
 
 on:
@@ -10,6 +9,7 @@ permissions:
   contents: read
 
 jobs:
+  # Also builds the documentation site.
   test:
     uses: ./.github/workflows/test.yml
 
@@ -26,7 +26,6 @@ jobs:
           persist-credentials: false
       - uses: ./.github/actions/debian
       - run: .ci/install-tools release
-      - run: .ci/site target/site
       - run: .ci/release "${GITHUB_REF_NAME#v}" target/release
         env:
           MAVEN_GPG_KEY: ${{ secrets.MAVEN_GPG_KEY }}
@@ -35,9 +34,4 @@ jobs:
         with:
           name: release
           path: target/release
-          if-no-files-found: error
-      - uses: actions/upload-artifact@v6
-        with:
-          name: site
-          path: target/site
           if-no-files-found: error

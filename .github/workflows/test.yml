@@ -1,4 +1,4 @@
-# The first two test tiers (docs/CONTRIBUTING.md).
+# The first two test tiers (docs/CONTRIBUTING.md), and the documentation site.
 name: Test
 
 on:
@@ -54,6 +54,12 @@ jobs:
             /root/.m2/repository
           key: tier-2-${{ hashFiles('pom.xml', '.ci/install-tools', 'distribution/testing/e2e/src/test/sh/real-etcd.sh') }}
       - run: .ci/run
+      - run: .ci/site target/site
+      - uses: actions/upload-artifact@v6
+        with:
+          name: site
+          path: target/site
+          if-no-files-found: error
       - if: failure()
         uses: actions/upload-artifact@v6
         with:
