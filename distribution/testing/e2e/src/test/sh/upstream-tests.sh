@@ -10,7 +10,7 @@
 #
 # JOBS      number of tests that run at once (default 2)
 # TIMEOUT   seconds after which a test fails (default 300)
-# ATTEMPTS  how often a test runs before an unexpected failure counts (default 3); many allow a request only 1 second
+# ATTEMPTS  how often a test runs before an unexpected outcome counts (default 3); many allow a request only 1 second
 set -euo pipefail
 
 version=3.7.3
@@ -133,15 +133,16 @@ outcome_of() {
     }' "$1"
 }
 
-# Runs one test, repeats it after an unexpected failure, and records "OUTCOME ATTEMPTS SECONDS".
+# Runs one test, repeats it after an unexpected outcome, and records "OUTCOME ATTEMPTS SECONDS".
 run_test() {
-  local test=$1 log=$results/$1.log attempt outcome
+  local test=$1 log=$results/$1.log expected attempt outcome
+  expected=$(sed -n "s|^$test ||p" "$results/expected")
   mkdir -p "${log%/*}"
   for ((attempt = 1; ; attempt++)); do
     SECONDS=0
     unshare --net --mount-proc --pid --kill-child bash -ec 'run_isolated "$0"' "$test" >"$log" 2>&1 </dev/null
     outcome=$(outcome_of "$log")
-    [ $outcome = failed ] && [ $attempt -lt "${ATTEMPTS:-3}" ] && ! grep -qx "$test failed" "$results/expected" || break
+    [ "$outcome" != "${expected:-passed}" ] && [ $attempt -lt "${ATTEMPTS:-3}" ] || break
     mv "$log" "$log.$attempt"
   done
   echo "$outcome $attempt $SECONDS" >"$results/$test.outcome"
@@ -169,7 +170,7 @@ compare() {
       END {
         for (i = 1; i <= n; i++) {
           s = suites[i]
-          row = sprintf("| `%s` | %d | %d | %d | %d |", s, total[s], count[s, "passed"], count[s, "failed"], count[s, "skipped"])
+          row = sprintf("| `%s` | %d | %d | %d | %d | 0 |", s, total[s], count[s, "passed"], count[s, "failed"], count[s, "skipped"])
           print row
           if (complete && !(row in published)) differs("unexpected: the page has other counts for " s)
         }
