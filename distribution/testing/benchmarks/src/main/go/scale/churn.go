@@ -24,7 +24,7 @@ func churn() {
 	requireLoaded()
 	term := must(first.Status(ctx, first.clientURL)).RaftTerm
 	for _, m := range cluster {
-		m.resetPeakResident()
+		m.ResetPeakResident()
 	}
 	var slowestCompaction time.Duration
 	measureWithPuts("churn", func() {
@@ -39,7 +39,7 @@ func churn() {
 			slowestCompaction = max(slowestCompaction, elapsed)
 			requireHealthy(term)
 			log.Printf("compacted to revision %d in %v; %.0f MiB of anonymous memory",
-				revision, elapsed.Round(time.Millisecond), first.anonymousMiB())
+				revision, elapsed.Round(time.Millisecond), first.AnonymousMiB())
 		}
 		writers.Wait()
 	})
@@ -47,7 +47,7 @@ func churn() {
 	requireEqualHashes()
 	var peakResident, anonymous float64
 	for _, m := range cluster {
-		peakResident, anonymous = max(peakResident, m.peakResidentMiB()), max(anonymous, m.anonymousMiB())
+		peakResident, anonymous = max(peakResident, m.PeakResidentMiB()), max(anonymous, m.AnonymousMiB())
 	}
 	report("slowest compaction in churn", "MILLIS", slowestCompaction.Seconds()*1000)
 	report("churn", "PEAK_RSS", peakResident)

@@ -112,10 +112,10 @@ func reportLatencies(operation string, latencies []time.Duration) {
 
 // measure reports the duration of work, and the CPU time that the first member used meanwhile.
 func measure(operation string, work func()) {
-	cpu, start := first.cpuMillis(), time.Now()
+	cpu, start := first.CPUMillis(), time.Now()
 	work()
 	report(operation, "MILLIS", time.Since(start).Seconds()*1000)
-	report(operation, "SERVER_CPU", first.cpuMillis()-cpu)
+	report(operation, "SERVER_CPU", first.CPUMillis()-cpu)
 }
 
 // measureWithPuts is like measure, and also reports the latency of a small put every 10 ms on another connection.

@@ -39,10 +39,10 @@ func requireLoaded() {
 }
 
 func load() {
-	written := first.writtenMiB()
+	written := first.WrittenMiB()
 	measure("load", func() { write(*keys) })
-	report("load", "DISK_WRITES", first.writtenMiB()-written)
-	report("load", "ANONYMOUS", first.anonymousMiB())
+	report("load", "DISK_WRITES", first.WrittenMiB()-written)
+	report("load", "ANONYMOUS", first.AnonymousMiB())
 	requireLoaded()
 }
 
@@ -51,7 +51,7 @@ func restart(operation string) {
 	first.start(cluster)
 	measure(operation, func() { first.awaitRead() })
 	time.Sleep(time.Second) // The JVM returns memory asynchronously.
-	report(operation, "ANONYMOUS", first.anonymousMiB())
+	report(operation, "ANONYMOUS", first.AnonymousMiB())
 }
 
 func read() {
@@ -73,7 +73,7 @@ func read() {
 // list reads all keys and values in one response.
 func list() {
 	requireLoaded()
-	first.resetPeakResident()
+	first.ResetPeakResident()
 	measureWithPuts("list", func() {
 		response := must(first.Get(ctx, prefix, clientv3.WithPrefix()))
 		expect("keys listed", len(response.Kvs), *keys)
@@ -81,7 +81,7 @@ func list() {
 			expect("value size", len(kv.Value), *valueBytes)
 		}
 	})
-	report("list", "PEAK_RSS", first.peakResidentMiB())
+	report("list", "PEAK_RSS", first.PeakResidentMiB())
 }
 
 // compact measures a compaction with much garbage, and what one costs regardless of its garbage.
@@ -131,8 +131,8 @@ func join() {
 			}
 		}
 	})
-	report("new member", "ANONYMOUS", learner.anonymousMiB())
-	report("new member", "DISK_WRITES", learner.writtenMiB())
+	report("new member", "ANONYMOUS", learner.AnonymousMiB())
+	report("new member", "DISK_WRITES", learner.WrittenMiB())
 	learner.stop(syscall.SIGKILL)
 	retry(func() error {
 		_, err := first.MemberRemove(ctx, added.Member.ID)
@@ -182,7 +182,7 @@ func watchers() {
 			check(created.Err())
 		})
 	})
-	report("watch creation", "ANONYMOUS", first.anonymousMiB())
+	report("watch creation", "ANONYMOUS", first.AnonymousMiB())
 	measure("watch delivery", func() {
 		write(*keys)
 		for i, channel := range channels {

@@ -20,6 +20,7 @@ public final class Main {
     private static final String USAGE =
 """
 Usage: run SCENARIO --server NAME=FILE [--server NAME=FILE] [options]
+       run soak [options of the soak test]
        run jmh [JMH options]
 
 In every round, each server starts on a fresh data directory. With two servers, the order

@@ -1,0 +1,171 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"sync"
+	"time"
+
+	"benchmarks/internal/process"
+)
+
+const (
+	apiServerPort = 6543
+	namespace     = "soak"
+)
+
+// A resource is a kind of Kubernetes object.
+type resource struct{ group, name string }
+
+var (
+	configMaps = resource{"/api/v1", "configmaps"}
+	leases     = resource{"/apis/coordination.k8s.io/v1", "leases"}
+	events     = resource{"/api/v1", "events"} // not cached by the API server, so a watch goes to the store
+)
+
+func (r resource) keyPrefix() string { return "/registry/" + r.name + "/" + namespace + "/" }
+
+// eventTTL is well below the time between leader changes, each of which renews all leases.
+func eventTTL() time.Duration { return (*killInterval / 10).Truncate(time.Second) }
+
+// An object has the fields of Kubernetes objects that the test uses.
+type object struct {
+	Metadata struct {
+		Name            string            `json:"name"`
+		ResourceVersion int64             `json:"resourceVersion,string,omitempty"`
+		Annotations     map[string]string `json:"annotations,omitempty"`
+	} `json:"metadata"`
+	InvolvedObject map[string]string `json:"involvedObject,omitempty"`
+	Message        string            `json:"message,omitempty"` // of the status that ends a watch
+}
+
+type apiServer struct {
+	*process.Process
+	*network
+}
+
+func startAPIServer(n *network, c *cluster) *apiServer {
+	var endpoints []string
+	for _, m := range c.members {
+		endpoints = append(endpoints, m.clientURL)
+	}
+	a := &apiServer{network: n, Process: process.Start(path("kube-apiserver.log"), *kubeAPIServer,
+		"--etcd-servers="+strings.Join(endpoints, ","),
+		"--etcd-cafile="+n.certFile, "--etcd-certfile="+n.certFile, "--etcd-keyfile="+n.keyFile,
+		fmt.Sprint("--etcd-compaction-interval=", *killInterval), fmt.Sprint("--event-ttl=", eventTTL()),
+		"--bind-address="+n.host, "--advertise-address="+n.host, fmt.Sprint("--secure-port=", apiServerPort),
+		"--tls-cert-file="+n.certFile, "--tls-private-key-file="+n.keyFile, "--client-ca-file="+n.certFile,
+		"--service-account-issuer=https://localhost", "--service-account-key-file="+n.certFile,
+		"--service-account-signing-key-file="+n.keyFile,
+		"--endpoint-reconciler-type=none", "--service-cluster-ip-range=10.0.0.0/24")}
+	a.get(a.url(apiServerPort) + "/readyz")
+	must(a.send(ctx, "POST", a.url(apiServerPort)+"/api/v1/namespaces", []byte(`{"metadata":{"name":"`+namespace+`"}}`)))
+	return a
+}
+
+func (a *apiServer) urlOf(r resource) string {
+	return a.url(apiServerPort) + r.group + "/namespaces/" + namespace + "/" + r.name
+}
+
+var endedWatchPattern = regexp.MustCompile(`.*(watch chan error|Terminating all watchers|watch ended with error).*`)
+
+// checkOwnWatches checks the API server's watches on the store, as far as its metrics and its log show them.
+func (a *apiServer) checkOwnWatches() {
+	// Each resource has a cache, which is initialized again if its watch fails.
+	const name = "apiserver_watch_cache_initializations_total{"
+	metrics := string(a.get(a.url(apiServerPort) + "/metrics"))
+	caches := strings.Count(metrics, name)
+	initializations, _ := process.Sum(metrics, name)
+	cacheWatches.notef("%d watch caches, %.0f initializations", caches, initializations)
+	if caches == 0 || initializations != float64(caches) {
+		cacheWatches.failf("%s", cacheWatches.evidence)
+	}
+	for _, line := range endedWatchPattern.FindAll(must(os.ReadFile(path("kube-apiserver.log"))), -1) {
+		cacheWatches.failf("%s", line)
+	}
+}
+
+// A kubeWatch is one watch request for a resource, which is never resumed.
+type kubeWatch struct {
+	resource
+	mutex    sync.Mutex
+	received []change // without checksums and write IDs
+	err      error    // why it has ended
+}
+
+// watch starts to watch a resource that has no objects yet.
+func (a *apiServer) watch(r resource) *kubeWatch {
+	var list object
+	check(json.Unmarshal(a.get(a.urlOf(r)), &list))
+	response := must(a.http.Get(fmt.Sprintf("%s?watch=1&resourceVersion=%d&timeoutSeconds=%.0f",
+		a.urlOf(r), list.Metadata.ResourceVersion, (*duration + time.Hour).Seconds())))
+	w := &kubeWatch{resource: r}
+	go func() {
+		defer response.Body.Close()
+		for decoder := json.NewDecoder(response.Body); w.receive(decoder); {
+		}
+	}()
+	return w
+}
+
+// receive records the next event, and reports whether the watch continues.
+func (w *kubeWatch) receive(decoder *json.Decoder) bool {
+	var event struct {
+		Type   string
+		Object object
+	}
+	err := decoder.Decode(&event)
+	w.mutex.Lock()
+	defer w.mutex.Unlock()
+	if metadata := event.Object.Metadata; metadata.Name == "" {
+		w.err = fmt.Errorf("the watch of %s ended at %s: %v %s", w.name, time.Now().Format(time.TimeOnly), err, event.Object.Message)
+	} else {
+		w.received = append(w.received,
+			change{key: w.keyPrefix() + metadata.Name, revision: metadata.ResourceVersion, deleted: event.Type == "DELETED"})
+	}
+	return w.err == nil
+}
+
+// compareWith checks that the watch has received exactly the changes of its resource, in order.
+func (w *kubeWatch) compareWith(revisions []revision) error {
+	w.mutex.Lock()
+	defer w.mutex.Unlock()
+	if w.err != nil {
+		return w.err
+	}
+	rest := w.received
+	for _, r := range revisions {
+		for _, c := range r.changes {
+			if !strings.HasPrefix(c.key, w.keyPrefix()) {
+				continue
+			}
+			if len(rest) == 0 || rest[0] != (change{key: c.key, revision: c.revision, deleted: c.deleted}) {
+				return fmt.Errorf("expected %+v, but got %+v", c, rest[:min(1, len(rest))])
+			}
+			rest = rest[1:]
+		}
+	}
+	if len(rest) > 0 {
+		return fmt.Errorf("got %+v, which is not in the history", rest[0])
+	}
+	return nil
+}
+
+// checkKubeWatches must be called when the objects no longer change.
+func checkKubeWatches(watches []*kubeWatch, h *history) {
+	kubeWatches.require(retry(func(context.Context) error {
+		var counts []string
+		for _, w := range watches {
+			if err := w.compareWith(h.snapshot()); err != nil {
+				return err
+			}
+			counts = append(counts, fmt.Sprintf("%d of %s", len(w.received), w.name))
+		}
+		kubeWatches.notef("changes: %s", strings.Join(counts, ", "))
+		return nil
+	}))
+}

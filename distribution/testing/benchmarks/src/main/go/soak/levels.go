@@ -1,0 +1,161 @@
+package main
+
+import (
+	"fmt"
+	"io/fs"
+	"log"
+	"os"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"time"
+
+	"benchmarks/internal/process"
+)
+
+const (
+	samplesPerKill = 60
+	mebibyte       = 1 << 20
+)
+
+// A gauge is a kind of resource usage. It is level if it rises by at most the larger of its tolerances.
+type gauge struct {
+	name               string
+	relative, absolute float64
+	// Whether a restart resets it, so that only the survivor shows a leak.
+	perProcess bool
+}
+
+var (
+	anonymous   = gauge{name: "anonymous MiB", relative: 0.05, perProcess: true}
+	heap        = gauge{name: "heap MiB", relative: 0.1, perProcess: true}
+	reserved    = gauge{name: "reserved MiB", relative: 0.1, perProcess: true}
+	threads     = gauge{name: "threads", absolute: 2, perProcess: true}
+	descriptors = gauge{name: "file descriptors", absolute: 2, perProcess: true}
+	disk        = gauge{name: "disk MiB", relative: 0.1}
+)
+
+// A series is a gauge of a member or of the backup.
+type series struct {
+	subject string
+	gauge
+}
+
+type sample struct {
+	series
+	elapsed time.Duration
+	value   float64
+}
+
+// recordSamples samples the resource usage until the churn ends, and also writes it to samples.csv.
+func recordSamples(c *cluster, begin time.Time) (samples []sample) {
+	file := must(os.Create(path("samples.csv")))
+	defer file.Close()
+	must(fmt.Fprintln(file, "seconds,subject,gauge,value"))
+	ticker := time.NewTicker(*killInterval / samplesPerKill)
+	defer ticker.Stop()
+	for ; time.Since(begin) < *duration; <-ticker.C {
+		elapsed := time.Since(begin)
+		record := func(subject string, g gauge, value float64) {
+			samples = append(samples, sample{series{subject, g}, elapsed, value})
+			must(fmt.Fprintf(file, "%.1f,%s,%s,%.2f\n", elapsed.Seconds(), subject, g.name, value))
+		}
+		for _, m := range c.members {
+			c.sample(m, func(g gauge, value float64) { record(m.name, g, value) })
+		}
+		if c.isQuorate {
+			record("backup", disk, diskMiB(path("backup")))
+		}
+	}
+	return samples
+}
+
+func (c *cluster) sample(m *member, record func(gauge, float64)) {
+	record(disk, diskMiB(path(m.name)))
+	m.mutex.Lock()
+	defer m.mutex.Unlock()
+	if m.process == nil {
+		return
+	}
+	record(anonymous, m.process.AnonymousMiB())
+	record(threads, m.process.Threads())
+	record(descriptors, m.process.FileDescriptors())
+	metrics := string(c.network.get(m.clientURL + "/metrics"))
+	metric := func(prefix string) float64 {
+		value, found := process.Sum(metrics, prefix)
+		if !found {
+			log.Fatalf("%s does not report %s", m.name, prefix)
+		}
+		return value
+	}
+	if !c.isQuorate {
+		record(heap, metric("go_memstats_heap_alloc_bytes ")/mebibyte)
+		return
+	}
+	record(heap, metric(`jvm_memory_used_bytes{area="heap"}`)/mebibyte)
+	record(reserved, metric("quorate_memory_used_bytes{")/mebibyte)
+	if metric("quorate_backup_gaps_total ") > 0 {
+		backupMatches.failf("%s reports a gap in the backup", m.name)
+	}
+}
+
+// diskMiB returns the space that is allocated to the files in a directory. It skips files that disappear meanwhile.
+func diskMiB(directory string) (total float64) {
+	check(filepath.Walk(directory, func(_ string, info fs.FileInfo, err error) error {
+		if err == nil {
+			total += float64(info.Sys().(*syscall.Stat_t).Blocks) * 512 / mebibyte
+		} else if os.IsNotExist(err) {
+			return nil
+		}
+		return err
+	}))
+	return total
+}
+
+// checkLevels compares the last quarter of the run with the one before it.
+func checkLevels(samples []sample, survivor string) {
+	var order []series
+	third, fourth := map[series][]float64{}, map[series][]float64{}
+	for _, s := range samples {
+		if s.perProcess && s.subject != survivor {
+			continue
+		}
+		if !slices.Contains(order, s.series) {
+			order = append(order, s.series)
+		}
+		switch 4 * s.elapsed / *duration {
+		case 2:
+			third[s.series] = append(third[s.series], s.value)
+		case 3:
+			fourth[s.series] = append(fourth[s.series], s.value)
+		}
+	}
+	for _, s := range order {
+		v := newVerdict(fmt.Sprintf("%s: %s stay level", s.subject, s.name))
+		if min(len(third[s]), len(fourth[s])) < samplesPerKill/2 {
+			v.failf("too few samples")
+			continue
+		}
+		before, after := bandOf(third[s]), bandOf(fourth[s])
+		v.notef("%v, then %v", before, after)
+		if s.hasRisen(before, after) {
+			v.failf("%s", v.evidence)
+		}
+	}
+}
+
+// A band is the range of a gauge without its outliers: the 10th to the 90th percentile.
+type band struct{ low, high float64 }
+
+func bandOf(values []float64) band {
+	sorted := slices.Sorted(slices.Values(values))
+	return band{sorted[len(sorted)/10], sorted[len(sorted)*9/10]}
+}
+
+func (b band) String() string { return fmt.Sprintf("%.1f to %.1f", b.low, b.high) }
+
+// hasRisen reports whether both ends of the band have risen, as they do with a leak. A sawtooth keeps its band, and one
+// whose period does not divide the window moves only one end much.
+func (g gauge) hasRisen(before, after band) bool {
+	return min(after.low-before.low, after.high-before.high) > max(g.absolute, g.relative*before.low)
+}
