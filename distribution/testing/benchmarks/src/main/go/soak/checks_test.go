@@ -103,8 +103,8 @@ func TestLeakIsDetectedUnderSawtooth(t *testing.T) {
 			for i := range 2 * quarter {
 				values = append(values, 200+100*math.Mod(float64(i), period)/period+leak*float64(i)/quarter)
 			}
-			if disk.hasRisen(bandOf(values[:quarter]), bandOf(values[quarter:])) != (leak > 0) {
-				t.Errorf("period %v, leak %v: %v, then %v", period, leak, bandOf(values[:quarter]), bandOf(values[quarter:]))
+			if disk.hasRisen(levelOf(values[:quarter]), levelOf(values[quarter:])) != (leak > 0) {
+				t.Errorf("period %v, leak %v: %v, then %v", period, leak, levelOf(values[:quarter]), levelOf(values[quarter:]))
 			}
 		}
 	}

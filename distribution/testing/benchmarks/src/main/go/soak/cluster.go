@@ -17,9 +17,16 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/backoff"
 
 	"benchmarks/internal/process"
 )
+
+// With gRPC's default backoff, a watch could resume so late that its revision has been compacted.
+var reconnectEverySecond = grpc.WithConnectParams(grpc.ConnectParams{
+	Backoff: backoff.Config{BaseDelay: time.Second, MaxDelay: time.Second}, MinConnectTimeout: 20 * time.Second,
+})
 
 // A member is a server, and a client that connects only to it and outlives its restarts.
 type member struct {
@@ -68,7 +75,8 @@ func backupURL() string { return "file://" + path("backup") }
 func (c *cluster) newMember(name string, index int) *member {
 	n := c.network
 	m := &member{name: name, clientURL: n.url(2479 + 100*index), peerURL: n.url(2480 + 100*index)}
-	m.Client = must(clientv3.New(clientv3.Config{Endpoints: []string{m.clientURL}, TLS: n.tls, Logger: zap.NewNop()}))
+	m.Client = must(clientv3.New(clientv3.Config{Endpoints: []string{m.clientURL}, TLS: n.tls, Logger: zap.NewNop(),
+		DialOptions: []grpc.DialOption{reconnectEverySecond}}))
 	m.flags = []string{
 		"--name=" + name, "--data-dir=" + path(name),
 		"--listen-client-urls=" + m.clientURL, "--advertise-client-urls=" + m.clientURL,
@@ -119,6 +127,10 @@ func (m *member) read(key string, options ...clientv3.OpOption) (response *clien
 func (c *cluster) killLeaders(begin time.Time) (kills int) {
 	survivor := c.members[0]
 	for ; kills < int(*duration / *killInterval); kills++ {
+		if time.Since(begin) > *duration {
+			churnRuns.failf("the restarts were so slow that there was time for only %d kills", kills)
+			break
+		}
 		victim := c.members[1+kills%2]
 		c.makeLeader(victim)
 		time.Sleep(time.Until(begin.Add(time.Duration(kills)**killInterval + *killInterval/2)))

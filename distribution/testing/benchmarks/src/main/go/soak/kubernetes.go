@@ -1,8 +1,10 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"regexp"
@@ -46,6 +48,7 @@ type object struct {
 type apiServer struct {
 	*process.Process
 	*network
+	duplicateCaches int // A resource can have more than one watch cache.
 }
 
 func startAPIServer(n *network, c *cluster) *apiServer {
@@ -64,6 +67,7 @@ func startAPIServer(n *network, c *cluster) *apiServer {
 		"--endpoint-reconciler-type=none", "--service-cluster-ip-range=10.0.0.0/24")}
 	a.get(a.url(apiServerPort) + "/readyz")
 	must(a.send(ctx, "POST", a.url(apiServerPort)+"/api/v1/namespaces", []byte(`{"metadata":{"name":"`+namespace+`"}}`)))
+	_, a.duplicateCaches = a.cacheInitializations()
 	return a
 }
 
@@ -71,23 +75,31 @@ func (a *apiServer) urlOf(r resource) string {
 	return a.url(apiServerPort) + r.group + "/namespaces/" + namespace + "/" + r.name
 }
 
+// cacheInitializations returns the number of resources with a watch cache, and that of the initializations beyond one
+// for each. A cache is initialized again if its watch on the store fails.
+func (a *apiServer) cacheInitializations() (resources, repeated int) {
+	const name = "apiserver_watch_cache_initializations_total{"
+	metrics := string(a.get(a.url(apiServerPort) + "/metrics"))
+	total, _ := process.Sum(metrics, name)
+	resources = strings.Count(metrics, name)
+	return resources, int(total) - resources
+}
+
 var endedWatchPattern = regexp.MustCompile(`.*(watch chan error|Terminating all watchers|watch ended with error).*`)
 
 // checkOwnWatches checks the API server's watches on the store, as far as its metrics and its log show them.
 func (a *apiServer) checkOwnWatches() {
-	// Each resource has a cache, which is initialized again if its watch fails.
-	const name = "apiserver_watch_cache_initializations_total{"
-	metrics := string(a.get(a.url(apiServerPort) + "/metrics"))
-	caches := strings.Count(metrics, name)
-	initializations, _ := process.Sum(metrics, name)
-	cacheWatches.notef("%d watch caches, %.0f initializations", caches, initializations)
-	if caches == 0 || initializations != float64(caches) {
+	resources, repeated := a.cacheInitializations()
+	cacheWatches.notef("watch caches of %d resources, %d initialized again", resources, repeated-a.duplicateCaches)
+	if resources == 0 || repeated != a.duplicateCaches {
 		cacheWatches.failf("%s", cacheWatches.evidence)
 	}
 	for _, line := range endedWatchPattern.FindAll(must(os.ReadFile(path("kube-apiserver.log"))), -1) {
 		cacheWatches.failf("%s", line)
 	}
 }
+
+var errWatchEnded = errors.New("the watch ended")
 
 // A kubeWatch is one watch request for a resource, which is never resumed.
 type kubeWatch struct {
@@ -122,7 +134,8 @@ func (w *kubeWatch) receive(decoder *json.Decoder) bool {
 	w.mutex.Lock()
 	defer w.mutex.Unlock()
 	if metadata := event.Object.Metadata; metadata.Name == "" {
-		w.err = fmt.Errorf("the watch of %s ended at %s: %v %s", w.name, time.Now().Format(time.TimeOnly), err, event.Object.Message)
+		w.err = fmt.Errorf("%s: %w at %s: %v", w.name, errWatchEnded, time.Now().Format(time.TimeOnly),
+			cmp.Or(event.Object.Message, fmt.Sprint(err)))
 	} else {
 		w.received = append(w.received,
 			change{key: w.keyPrefix() + metadata.Name, revision: metadata.ResourceVersion, deleted: event.Type == "DELETED"})
@@ -160,7 +173,9 @@ func checkKubeWatches(watches []*kubeWatch, h *history) {
 	kubeWatches.require(retry(func(context.Context) error {
 		var counts []string
 		for _, w := range watches {
-			if err := w.compareWith(h.snapshot()); err != nil {
+			if err := w.compareWith(h.snapshot()); errors.Is(err, errWatchEnded) {
+				kubeWatches.require(err)
+			} else if err != nil {
 				return err
 			}
 			counts = append(counts, fmt.Sprintf("%d of %s", len(w.received), w.name))

@@ -31,7 +31,7 @@ var (
 	heap        = gauge{name: "heap MiB", relative: 0.1, perProcess: true}
 	reserved    = gauge{name: "reserved MiB", relative: 0.1, perProcess: true}
 	threads     = gauge{name: "threads", absolute: 2, perProcess: true}
-	descriptors = gauge{name: "file descriptors", absolute: 2, perProcess: true}
+	descriptors = gauge{name: "file descriptors", relative: 0.05, perProcess: true}
 	disk        = gauge{name: "disk MiB", relative: 0.1}
 )
 
@@ -131,31 +131,29 @@ func checkLevels(samples []sample, survivor string) {
 		}
 	}
 	for _, s := range order {
-		v := newVerdict(fmt.Sprintf("%s: %s stay level", s.subject, s.name))
-		if min(len(third[s]), len(fourth[s])) < samplesPerKill/2 {
+		v := newVerdict(fmt.Sprintf("%s: level %s", s.subject, s.name))
+		if min(len(third[s]), len(fourth[s])) < 10 {
 			v.failf("too few samples")
 			continue
 		}
-		before, after := bandOf(third[s]), bandOf(fourth[s])
-		v.notef("%v, then %v", before, after)
+		before, after := levelOf(third[s]), levelOf(fourth[s])
+		v.notef("floor %.1f, then %.1f; median %.1f, then %.1f", before.floor, after.floor, before.median, after.median)
 		if s.hasRisen(before, after) {
 			v.failf("%s", v.evidence)
 		}
 	}
 }
 
-// A band is the range of a gauge without its outliers: the 10th to the 90th percentile.
-type band struct{ low, high float64 }
+// A level summarizes a gauge over a period. The floor is the 10th percentile, which ignores brief dips.
+type level struct{ floor, median float64 }
 
-func bandOf(values []float64) band {
+func levelOf(values []float64) level {
 	sorted := slices.Sorted(slices.Values(values))
-	return band{sorted[len(sorted)/10], sorted[len(sorted)*9/10]}
+	return level{sorted[len(sorted)/10], sorted[len(sorted)/2]}
 }
 
-func (b band) String() string { return fmt.Sprintf("%.1f to %.1f", b.low, b.high) }
-
-// hasRisen reports whether both ends of the band have risen, as they do with a leak. A sawtooth keeps its band, and one
-// whose period does not divide the window moves only one end much.
-func (g gauge) hasRisen(before, after band) bool {
-	return min(after.low-before.low, after.high-before.high) > max(g.absolute, g.relative*before.low)
+// hasRisen reports whether both the floor and the median have risen, as they do with a leak. The phase of a sawtooth
+// moves only its median much, and spikes move neither.
+func (g gauge) hasRisen(before, after level) bool {
+	return min(after.floor-before.floor, after.median-before.median) > max(g.absolute, g.relative*before.floor)
 }

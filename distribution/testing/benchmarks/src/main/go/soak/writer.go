@@ -144,11 +144,12 @@ func checkWrites(writers []*writer, revisions []revision) {
 	writesSurvive.notef("%d acknowledged, %d not", count, len(writes)-count)
 	if float64(count) < minAcknowledged*scheduled {
 		churnRuns.failf("%d of %.0f writes were acknowledged", count, scheduled)
-		return
 	}
-	slices.Sort(latencies)
-	churnRuns.notef("%.1f per second; median %v, p99 %v, maximum %v",
-		float64(count)/duration.Seconds(), latencies[count/2], latencies[count*99/100], latencies[count-1])
+	if count > 0 {
+		slices.Sort(latencies)
+		churnRuns.notef("%.1f per second; median %v, p99 %v, maximum %v",
+			float64(count)/duration.Seconds(), latencies[count/2], latencies[count*99/100], latencies[count-1])
+	}
 }
 
 // compareWrites checks that the history contains every acknowledged write, each put at the acknowledged revision. It
