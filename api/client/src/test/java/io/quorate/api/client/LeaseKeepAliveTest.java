@@ -11,7 +11,6 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -107,7 +106,6 @@ final class LeaseKeepAliveTest {
     }
 
     @Test
-    @Tag("LE-07")
     void lostLeaseFailsWithoutAffectingOthers() throws Exception {
         cluster.ttlSeconds = 600;
         createLease(7);

@@ -10,7 +10,6 @@ import io.quorate.api.proto.WatchResponse;
 import io.quorate.api.proto.mvcc.Event;
 
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -80,7 +79,6 @@ final class WatchTest {
      * thousand bytes.
      */
     @ParameterizedTest
-    @Tag("WA-21")
     @ValueSource(booleans = {false, true})
     void deliversEachRevisionExactlyOnceAcrossReconnects(boolean fragment) throws Exception {
         System.out.println("seed " + seed);
@@ -140,7 +138,6 @@ final class WatchTest {
     }
 
     @Test
-    @Tag("WA-26")
     void progressNotificationAdvancesResumeRevision() throws IOException {
         var member = cluster.startMember();
         ResettingProxy proxy = closeLater(new ResettingProxy(member.port()));
@@ -163,8 +160,6 @@ final class WatchTest {
     }
 
     @Test
-    @Tag("WA-10")
-    @Tag("WA-11")
     void compactedRevisionCancelsWatchWithCompactRevision() throws IOException {
         for (int i = 0; i < 9; i++) {
             cluster.put("x", "a");

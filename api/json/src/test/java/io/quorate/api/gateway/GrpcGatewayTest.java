@@ -131,6 +131,7 @@ final class GrpcGatewayTest {
 
     @Test
     @Tag("GW-22")
+    @Tag("KV-31")
     void everyMethodExceptRangeStreamHasRoute() {
         Set<String> methods = new TreeSet<>();
         for (var service :

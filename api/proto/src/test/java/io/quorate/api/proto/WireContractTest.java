@@ -56,14 +56,12 @@ class WireContractTest {
 
     @Test
     @Tag("KV-01")
-    @Tag("KV-25")
     @Tag("KV-32")
     @Tag("KV-38")
     @Tag("KV-40")
     @Tag("TX-01")
     @Tag("TX-09")
     @Tag("TX-10")
-    @Tag("WA-01")
     @Tag("WA-02")
     @Tag("MA-04")
     void namesNumbersAndTypesMatchEtcd() throws IOException {

@@ -50,6 +50,7 @@ final class ClusterIT {
     @Tag("RA-04")
     @Tag("RA-03")
     @Tag("SE-22")
+    @Tag("SE-20")
     @Tag("T12")
     void partitionedLeaderServesNeitherReadsNorWrites() {
         try (TestCluster cluster = TestCluster.of(3)) {
@@ -141,7 +142,6 @@ final class ClusterIT {
     }
 
     @Test
-    @Tag("SE-20")
     void readQueuedDuringRoundStartsNextRoundImmediately() {
         try (TestCluster cluster = TestCluster.of(3)) {
             Replica follower = cluster.followers().getFirst();
@@ -249,7 +249,7 @@ final class ClusterIT {
     }
 
     @Test
-    @Tag("SE-23")
+    @Tag("SE-25")
     void writesWithoutAMajorityTimeOut() {
         try (TestCluster cluster = TestCluster.of(3)) {
             Replica leader = cluster.leader();
@@ -263,7 +263,8 @@ final class ClusterIT {
 
     @Test
     @Tag("RA-07")
-    @Tag("MA-19")
+    @Tag("MA-18")
+    @Tag("ER-45")
     void moveLeaderTransfersToRequestedMember() {
         try (TestCluster cluster = TestCluster.of(3)) {
             Replica oldLeader = cluster.leader();

@@ -80,7 +80,6 @@ class CompactionPauseTest {
     }
 
     @Test
-    @Tag("SE-12")
     void backloggedCompactionDoesNotPause() throws InterruptedException {
         start(PAUSE);
         CompletableFuture<Result> compaction = compactWhileWriting();

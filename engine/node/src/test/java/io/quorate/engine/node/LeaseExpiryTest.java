@@ -238,6 +238,7 @@ class LeaseExpiryTest {
     @Test
     @Tag("SE-24")
     @Tag("SE-77")
+    @Tag("ER-52")
     void leaseRequestsTimeOutAfterOneSecondOfSlowApply() {
         grant(7, 10);
         long slowReadsBefore = slowReadCount(); // Startup may have caused a slow read.

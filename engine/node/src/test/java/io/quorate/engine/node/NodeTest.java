@@ -192,6 +192,7 @@ class NodeTest {
 
     @Test
     @Tag("SE-26")
+    @Tag("ER-26")
     void applyBacklogRejectsProposals() {
         member.awaitReady();
         await(member.put("k", "v"));
@@ -216,6 +217,8 @@ class NodeTest {
 
     @Test
     @Tag("SE-23")
+    @Tag("SE-33")
+    @Tag("ER-49")
     void timedOutWriteMayStillBeAppliedOnce() {
         member.awaitReady();
         // The member is ready just before its start-up proposals complete; they must not time out.
@@ -241,8 +244,8 @@ class NodeTest {
     }
 
     @Test
-    @Tag("SE-21")
     @Tag("SE-23")
+    @Tag("SE-20")
     @Tag("ME-05")
     void readTimesOutWhileApplyIsBlocked() {
         member.awaitReady();

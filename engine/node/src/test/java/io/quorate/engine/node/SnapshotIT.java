@@ -475,7 +475,6 @@ final class SnapshotIT {
     }
 
     @Test
-    @Tag("LE-05")
     void leasesFromSnapshotExpireWhenReceiverBecomesLeader() {
         try (TestCluster cluster = TestCluster.of(3, SNAPSHOT_COUNT)) {
             Replica leader = cluster.leader();

@@ -226,10 +226,10 @@ final class ClusterMembershipIT extends ClusterTestBase {
     @Tag("CL-02")
     @Tag("CL-03")
     @Tag("CL-04")
-    @Tag("CL-07")
     @Tag("RC-02")
     @Tag("ER-18")
     @Tag("ER-19")
+    @Tag("ER-17")
     void unsafeChangesAreRejectedWithEtcdErrors() throws Exception {
         EtcdServer first = bootstrap("a").getFirst();
         for (String invalidUrl : List.of("127.0.0.1:1", "ftp://a:1", "http://a", "http://a:1/x")) {

@@ -74,7 +74,6 @@ class ModelTest {
     @ParameterizedTest
     @EnumSource
     @Tag("KV-07")
-    @Tag("KV-16")
     @Tag("TX-16")
     @Tag("SE-10")
     @Tag("T8")

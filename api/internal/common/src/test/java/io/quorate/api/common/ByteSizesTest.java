@@ -2,13 +2,11 @@ package io.quorate.api.common;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 final class ByteSizesTest {
     @ParameterizedTest
-    @Tag("SE-51")
     @CsvSource({
         "0,0 B",
         "9,9 B",

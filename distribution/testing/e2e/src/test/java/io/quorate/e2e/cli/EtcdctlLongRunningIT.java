@@ -258,7 +258,6 @@ final class EtcdctlLongRunningIT {
     @Test
     @Tag("CT-39")
     @Tag("CT-48")
-    @Tag("SE-80")
     void membershipCommandsTakeHexIds() {
         List<String> outputs = new ArrayList<>();
         for (Path etcdctlBinary : etcdctlBinaries()) {

@@ -223,9 +223,6 @@ final class EtcdctlSessionIT {
         @Tag("CT-08")
         @Tag("CT-14")
         @Tag("CT-17")
-        @Tag("TX-27")
-        @Tag("KV-08")
-        @Tag("KV-41")
         void outputMatchesReference(String name, String format) throws Exception {
             SessionScript session = SessionScript.read(name);
             List<Pairing> pairings = pairings(session);

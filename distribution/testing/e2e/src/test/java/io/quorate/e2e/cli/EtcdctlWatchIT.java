@@ -73,7 +73,6 @@ final class EtcdctlWatchIT {
         "quorate, fields"
     })
     @Tag("CT-27")
-    @Tag("WA-01")
     @Tag("WA-15")
     @Tag("SD-27")
     void watchOutputMatchesReference(String version, String format) throws Exception {

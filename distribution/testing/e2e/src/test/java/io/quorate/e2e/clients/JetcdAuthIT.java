@@ -30,17 +30,13 @@ final class JetcdAuthIT {
     @RegisterExtension final Members members = Members.perTest();
 
     @Test
-    @Tag("GS-18")
     @Tag("AU-01")
     @Tag("AU-02")
-    @Tag("AU-04")
     @Tag("AU-05")
     @Tag("AU-07")
     @Tag("AU-08")
-    @Tag("AU-10")
     @Tag("AU-11")
     @Tag("AU-12")
-    @Tag("AU-13")
     @Tag("AU-14")
     @Tag("AU-16")
     @Tag("AU-18")

@@ -32,7 +32,6 @@ public final class JetcdConcurrencyIT {
     @RegisterExtension final Members members = Members.perTest();
 
     @Test
-    @Tag("GS-18")
     @Tag("LK-01")
     @Tag("LK-02")
     @Tag("LK-03")

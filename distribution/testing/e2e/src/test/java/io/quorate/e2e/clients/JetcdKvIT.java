@@ -56,7 +56,6 @@ public final class JetcdKvIT {
     @Tag("KV-38")
     @Tag("KV-40")
     @Tag("TX-01")
-    @Tag("GS-18")
     void kvAndTxnResponsesMatchEtcd() {
         Member quorate = members.start("quorate", Binaries.quorate());
         Member etcd = members.start("etcd", Binaries.etcd37());

@@ -36,7 +36,6 @@ public final class JetcdLeaseIT {
     @RegisterExtension final Members members = Members.perTest();
 
     @Test
-    @Tag("GS-18")
     @Tag("LE-01")
     @Tag("LE-04")
     @Tag("LE-05")
@@ -106,7 +105,7 @@ public final class JetcdLeaseIT {
     @Test
     @Tag("LE-07")
     @Tag("LE-10")
-    @Tag("WA-01")
+    @Tag("WA-18")
     void leaseExpiresOnlyAfterKeepAliveStops() throws Exception {
         JetcdScenario.assertTranscript(
                 members,

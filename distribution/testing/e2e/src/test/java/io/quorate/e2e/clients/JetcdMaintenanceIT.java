@@ -37,13 +37,11 @@ final class JetcdMaintenanceIT {
     @RegisterExtension final Members members = Members.perTest();
 
     @Test
-    @Tag("GS-18")
     @Tag("MA-05")
     @Tag("MA-06")
     @Tag("MA-10")
     @Tag("MA-12")
     @Tag("MA-13")
-    @Tag("MA-14")
     @Tag("MA-16")
     @Tag("MA-18")
     void maintenanceResponsesMatchEtcd() throws Exception {
@@ -141,9 +139,8 @@ final class JetcdMaintenanceIT {
     @Test
     @Tag("MA-01")
     @Tag("MA-03")
-    @Tag("MA-04")
     @Tag("MA-08")
-    @Tag("MA-10")
+    @Tag("SE-49")
     void noSpaceAlarmRejectsWritesUntilDisarmed() throws Exception {
         JetcdScenario.assertTranscript(
                 members,
@@ -228,6 +225,7 @@ final class JetcdMaintenanceIT {
     @Tag("CL-09")
     @Tag("CL-11")
     @Tag("CL-14")
+    @Tag("ER-22")
     void learnerMembershipChangesMatchEtcd() throws Exception {
         JetcdScenario.assertTranscript(
                 members,

@@ -33,8 +33,6 @@ public final class JetcdWatchIT {
     @RegisterExtension final Members members = Members.perTest();
 
     @Test
-    @Tag("GS-18")
-    @Tag("WA-01")
     @Tag("WA-10")
     @Tag("WA-14")
     @Tag("WA-15")

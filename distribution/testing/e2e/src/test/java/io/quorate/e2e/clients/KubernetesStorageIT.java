@@ -32,7 +32,7 @@ final class KubernetesStorageIT {
     @Test
     @Tag("GP-05")
     @Tag("WA-25")
-    @Tag("WA-26")
+    @Tag("WA-35")
     @Tag("SD-92")
     void consistentListsAreServedFromWatchCacheAlsoThroughProxy() {
         Path testProgram = Binaries.kubernetesStorage();

@@ -29,17 +29,12 @@ final class NodeClientIT {
     @RegisterExtension final Members members = Members.perTest();
 
     @Test
-    @Tag("GS-18")
-    @Tag("KV-32")
     @Tag("TX-01")
-    @Tag("WA-01")
     @Tag("WA-14")
     @Tag("WA-15")
-    @Tag("LE-01")
     @Tag("LE-07")
     @Tag("LE-10")
-    @Tag("MA-10")
-    @Tag("MA-14")
+    @Tag("MA-16")
     void nodeClientOutputMatchesEtcd() {
         Path directory = installClient();
         String expected = runSession(directory, members.start("etcd", Binaries.etcd37()));

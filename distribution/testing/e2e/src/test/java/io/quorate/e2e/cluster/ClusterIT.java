@@ -49,8 +49,6 @@ final class ClusterIT {
 
     @Test
     @Tag("CS-01")
-    @Tag("CL-09")
-    @Tag("CL-11")
     @Tag("RC-09")
     @Tag("RC-11")
     @Tag("EX-03")
@@ -146,7 +144,6 @@ final class ClusterIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"http2", "tcp"})
-    @Tag("SE-23")
     @Tag("SE-25")
     @Tag("RA-03")
     @Tag("T12")

@@ -23,7 +23,6 @@ final class LeaseFailoverIT {
     @ParameterizedTest(name = "{0} storage, {1} tokens, {2} the leader")
     @CsvSource({"file, simple, kill", "xodus, jwt, pause"})
     @Tag("LE-09")
-    @Tag("LE-11")
     void leasesSurviveLeaderChanges(String storage, String tokenType, String fault)
             throws Exception {
         Certificates certificates =

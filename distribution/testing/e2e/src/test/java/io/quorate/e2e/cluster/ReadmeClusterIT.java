@@ -58,7 +58,6 @@ final class ReadmeClusterIT {
 
     @Test
     @Tag("CS-01")
-    @Tag("CL-09")
     @Tag("PK-24")
     @Tag("SD-22")
     void documentedCommandsFormClusterThatSurvivesLeaderKill() throws IOException {

@@ -72,7 +72,6 @@ final class Http2StreamIT {
     }
 
     @Test
-    @Tag("GS-08")
     void thousandConcurrentCallsShareOneConnection() throws Exception {
         for (int round = 0; round < 3; round++) {
             List<ListenableFuture<RangeResponse>> calls = new ArrayList<>();
@@ -82,7 +81,6 @@ final class Http2StreamIT {
     }
 
     @Test
-    @Tag("GS-05")
     void largeResponsesShareFlowControlWindow() throws Exception {
         long rssBefore = member.residentBytes();
         for (int round = 0; round < 5; round++) {
@@ -96,7 +94,6 @@ final class Http2StreamIT {
     }
 
     @Test
-    @Tag("GS-04")
     void largeRequestsShareFlowControlWindow() throws Exception {
         byte[] value = new byte[16_000];
         for (int round = 0; round < 5; round++) {
@@ -136,7 +133,6 @@ final class Http2StreamIT {
 
     /** Calls are canceled immediately; the connection and its other calls must survive. */
     @Test
-    @Tag("KV-24")
     @Tag("T29")
     void canceledCallsDoNotAffectOtherCalls() throws Exception {
         long rssBefore = member.residentBytes();

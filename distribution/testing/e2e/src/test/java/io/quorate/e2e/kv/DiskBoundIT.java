@@ -62,7 +62,6 @@ final class DiskBoundIT {
 
     @Test
     @Tag("FL-04")
-    @Tag("KV-40")
     void dataDirectoryStaysBoundedUnderOverwrites() throws Exception {
         long seed = Long.getLong("seed", System.nanoTime());
         System.out.println("disk bound test: -Dputs=" + PUTS + " -Dseed=" + seed);

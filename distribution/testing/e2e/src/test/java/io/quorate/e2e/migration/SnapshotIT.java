@@ -44,8 +44,8 @@ class SnapshotIT {
      * data.
      */
     @Test
-    @Tag("MA-14")
     @Tag("MA-17")
+    @Tag("MA-16")
     @Tag("UT-02")
     @Tag("UT-07")
     void etcdRestoresQuorateSnapshot() throws IOException {
@@ -281,7 +281,7 @@ class SnapshotIT {
      * throughput.
      */
     @Test
-    @Tag("MA-14")
+    @Tag("MA-17")
     void largeSnapshotRoundTripsWithSmallHeap() throws IOException {
         int megabytes = Integer.getInteger("snapshot.megabytes", 24);
         Member quorate =

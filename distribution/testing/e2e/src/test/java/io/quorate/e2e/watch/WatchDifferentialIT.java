@@ -150,9 +150,7 @@ final class WatchDifferentialIT {
     @Tag("WA-15")
     @Tag("WA-19")
     @Tag("WA-20")
-    @Tag("WA-22")
     @Tag("WA-23")
-    @Tag("WA-26")
     void randomWatchesMatchEtcd() {
         long seed = Long.getLong("seed", new Random().nextLong());
         List<List<String>> transcripts =

@@ -81,7 +81,7 @@ final class WatchStressIT {
     @Tag("T10")
     @Tag("T23")
     @Tag("WA-20")
-    @Tag("WA-25")
+    @Tag("WA-19")
     void everyWatcherReceivesAllEventsInOrderExactlyOnce() throws Exception {
         long seed = Long.getLong("seed", new Random().nextLong());
         System.out.println("seed " + seed);

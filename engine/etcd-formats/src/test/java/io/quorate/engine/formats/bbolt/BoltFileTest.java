@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.StorageException;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -31,7 +30,6 @@ class BoltFileTest {
     @TempDir Path directory;
 
     @Test
-    @Tag("MA-17")
     void randomContentRoundTrips() throws IOException {
         long seed = Long.getLong("seed", new Random().nextLong());
         Random random = new Random(seed);
@@ -180,7 +178,6 @@ class BoltFileTest {
     }
 
     @Test
-    @Tag("MA-16")
     void appendedDigestMatchesComputedDigest() throws IOException {
         Path file = writeBoltFile(sampleContent());
         byte[] bytes = Files.readAllBytes(file);

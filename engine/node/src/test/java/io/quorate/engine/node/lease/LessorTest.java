@@ -55,6 +55,7 @@ class LessorTest {
 
     @Test
     @Tag("T13")
+    @Tag("SE-70")
     void deposedLeaderCannotRevokeLeaseRenewedByNewLeader() throws Exception {
         elect(memberA);
         grant(7, 10);
@@ -111,7 +112,6 @@ class LessorTest {
 
     @Test
     @Tag("T13")
-    @Tag("LE-07")
     void renewalOnFollowerWaitsForLeadershipOrTimesOut() throws Exception {
         elect(memberA);
         grant(7, 10);
@@ -183,7 +183,7 @@ class LessorTest {
     }
 
     @Test
-    @Tag("SE-71")
+    @Tag("SE-76")
     void failedRevokeIsRetried() throws Exception {
         elect(memberA);
         grant(7, 10);

@@ -129,7 +129,6 @@ class AutoCompactorTest {
     }
 
     @Test
-    @Tag("SE-62")
     void rejectsZeroRetention() {
         assertThrows(
                 IllegalArgumentException.class, () -> new AutoCompaction.Periodic(Duration.ZERO));

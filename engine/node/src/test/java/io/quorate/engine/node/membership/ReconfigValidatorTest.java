@@ -112,7 +112,6 @@ final class ReconfigValidatorTest {
     }
 
     @Test
-    @Tag("CL-03")
     @Tag("RC-06")
     void duplicateLearnerIsNotRejectedByLearnerLimit() {
         addStartedMember(1);
@@ -177,6 +176,7 @@ final class ReconfigValidatorTest {
     @Test
     @Tag("RC-05")
     @Tag("RC-07")
+    @Tag("CL-10")
     void promoteRequiresNinetyPercentOfLogAndStartedQuorum() {
         addStartedMember(1);
         addUnstartedMember(2);

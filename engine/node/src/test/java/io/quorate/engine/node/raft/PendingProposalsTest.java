@@ -11,7 +11,6 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.List;
@@ -32,7 +31,6 @@ class PendingProposalsTest {
     }
 
     @Test
-    @Tag("KV-41")
     void detachedProposalDoesNotTimeOut() {
         PendingProposal proposal = compactionProposal(1, 100);
         proposals.add(proposal);

@@ -81,7 +81,6 @@ class CrashMatrixIT {
     @Tag("T2")
     @Tag("T4")
     @Tag("T8")
-    @Tag("SE-14")
     void recoveredStateMatchesLogAfterPowerLoss(
             String logName, String stateName, StorageProvider log, StorageProvider state) {
         long seed = Long.getLong("crash.seed", System.nanoTime());

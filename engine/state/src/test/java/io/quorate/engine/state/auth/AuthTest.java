@@ -279,6 +279,9 @@ class AuthTest {
 
     @Test
     @Tag("ER-42")
+    @Tag("AU-09")
+    @Tag("AU-12")
+    @Tag("AU-15")
     void rootCannotBeRemovedWhileAuthIsEnabled() {
         enableAuthWithUser("u");
         assertRejected(EtcdError.INVALID_AUTH_MANAGEMENT, new AuthCommand.UserDelete("root"));

@@ -72,6 +72,7 @@ class LeaseTest {
     @Test
     @Tag("LE-06")
     @Tag("SE-08")
+    @Tag("SE-07")
     void revokeDeletesKeysInOrderInOneRevision() {
         fixture.apply(new Command.LeaseGrant(7, 60));
         fixture.put("b0", "stays");
@@ -164,7 +165,6 @@ class LeaseTest {
     }
 
     @Test
-    @Tag("SE-75")
     void onlyCommittedLeasesAndAttachmentsSurviveCrash() {
         fixture.apply(new Command.LeaseGrant(7, 60));
         fixture.apply(putWithLease("a", 7));

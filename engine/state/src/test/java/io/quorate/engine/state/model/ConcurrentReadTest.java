@@ -51,8 +51,6 @@ class ConcurrentReadTest {
 
     @Test
     @Tag("KV-23")
-    @Tag("KV-28")
-    @Tag("SE-31")
     void readersNeverSeePartialTransaction() throws Exception {
         try (ExecutorService executor = Executors.newFixedThreadPool(READERS + 1)) {
             List<Future<?>> readers = new ArrayList<>();

@@ -147,7 +147,6 @@ class CompactorTest {
 
     @Test
     @Tag("SE-11")
-    @Tag("SE-12")
     @Tag("T8")
     void compactionResumesAfterCrashBetweenSteps() {
         for (int i = 0; i < 50; i++) fixture.put("k" + i % 10, "" + i);
@@ -295,7 +294,6 @@ class CompactorTest {
     }
 
     @Test
-    @Tag("SE-12")
     void stepHonorsByteLimit() {
         String largeValue = "x".repeat(600 << 10);
         for (int i = 0; i < 10; i++) fixture.put("k" + i, largeValue);

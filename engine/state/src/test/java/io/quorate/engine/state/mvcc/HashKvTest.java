@@ -120,7 +120,6 @@ class HashKvTest {
     }
 
     @Test
-    @Tag("SE-67")
     void onlyLastTenCompactionHashesAreKept() {
         for (int i = 0; i < 12; i++) {
             fixture.put("a", "1");
@@ -137,7 +136,6 @@ class HashKvTest {
      * make this member's hash differ from its peers'.
      */
     @Test
-    @Tag("SE-67")
     void compactionDuringUnfinishedCompactionHasNoHash() {
         for (int i = 0; i < 9; i++) fixture.put("a", "1");
         fixture.compact(5);
@@ -161,7 +159,6 @@ class HashKvTest {
     }
 
     @Test
-    @Tag("SE-67")
     void largeStoreIsHashedOnceACompactionHashHasBeenRequested() {
         reopenAsLargeStore();
         long revision = putAndCompact();

@@ -285,6 +285,7 @@ class KvOperationsTest {
     @Test
     @Tag("SE-15")
     @Tag("SE-16")
+    @Tag("SE-17")
     void storesArbitraryBytes() {
         byte[] key = {0, (byte) 0xff, 'x', (byte) 0x80};
         byte[] value = {(byte) 0xc3, 0x28, 0, (byte) 0xff};

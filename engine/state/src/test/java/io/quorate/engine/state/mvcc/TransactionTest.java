@@ -158,7 +158,6 @@ class TransactionTest {
     @Test
     @Tag("TX-17")
     @Tag("TX-23")
-    @Tag("SE-07")
     @Tag("SE-09")
     void allChangesShareOneRevision() {
         fixture.put("c", "1");

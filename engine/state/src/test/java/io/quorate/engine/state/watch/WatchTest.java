@@ -89,6 +89,7 @@ class WatchTest {
     @Test
     @Tag("WA-19")
     @Tag("WA-20")
+    @Tag("SE-07")
     void txnEventsArriveInOneMessageInOrder() {
         for (int i = 0; i < 3; i++) fixture.put("d" + i, "x");
         client.watch("a", "z", 0);

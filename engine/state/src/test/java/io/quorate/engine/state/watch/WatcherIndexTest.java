@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.quorate.engine.state.Requests;
 import io.quorate.engine.state.index.KeyRange;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.nio.ByteBuffer;
@@ -27,7 +26,6 @@ class WatcherIndexTest {
 
     /** Covers single keys, ranges, unbounded ranges and duplicates. */
     @Test
-    @Tag("WA-05")
     void lookupMatchesLinearScan() {
         for (int step = 0; step < STEPS; step++) {
             if (watchers.isEmpty() || random.nextInt(100) < 52) addRandomWatcher();

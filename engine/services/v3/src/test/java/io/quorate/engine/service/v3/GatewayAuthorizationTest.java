@@ -139,8 +139,6 @@ final class GatewayAuthorizationTest {
 
     @Test
     @Tag("GW-11")
-    @Tag("SE-92")
-    @Tag("SE-93")
     @Tag("T18")
     void gatewayAndGrpcEnforceTheSamePermissions() throws Exception {
         enableAuth();

@@ -141,6 +141,7 @@ class V3ServicesTest {
     @Tag("MA-05")
     @Tag("MA-06")
     @Tag("MA-07")
+    @Tag("SE-44")
     void statusReportsLocalState() {
         server.kv.put(put("k", "v"));
         StatusResponse status = server.maintenance.status(StatusRequest.getDefaultInstance());

@@ -322,6 +322,7 @@ abstract class GrpcConformanceContract {
     // ---- Message sizes
 
     @Test
+    @Tag("GS-05")
     void largeResponsesAreReceivedIntact() {
         for (int size : new int[] {1 << 20, 4 << 20, 10 << 20}) {
             byte[] response =
@@ -376,7 +377,7 @@ abstract class GrpcConformanceContract {
     }
 
     @Test
-    @Tag("GS-16")
+    @Tag("GS-04")
     void decompressionBombIsRejected() {
         // 10 MiB of zeros compress to 10 kB: below the limit on the wire, but above it after
         // decompression.
@@ -401,7 +402,6 @@ abstract class GrpcConformanceContract {
     }
 
     @Test
-    @Tag("GS-16")
     void responsesAreCompressedOnlyIfHandlerEnablesIt() {
         assertEquals("gzip", responseEncoding("gzip:100000"));
         assertEquals("identity", responseEncoding("big:100000"));

@@ -209,6 +209,7 @@ class LockServiceTest {
 
     @Test
     @Tag("LK-01")
+    @Tag("ER-64")
     void kvAndLeaseErrorsAreReportedWithCodeUnknown() {
         assertRejected(
                 Status.Code.UNKNOWN,

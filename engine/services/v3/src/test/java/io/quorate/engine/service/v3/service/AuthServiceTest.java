@@ -144,8 +144,6 @@ class AuthServiceTest {
     @Test
     @Tag("AU-04")
     @Tag("AU-06")
-    @Tag("AU-19")
-    @Tag("AU-20")
     @Tag("SE-112")
     void authenticateReturnsTokenOnlyForCorrectPassword() {
         assertRejected(
@@ -190,7 +188,6 @@ class AuthServiceTest {
     @Tag("GS-10")
     @Tag("SE-94")
     @Tag("SE-100")
-    @Tag("SE-106")
     @Tag("ER-41")
     void tokenAuthenticatesItsUser() {
         enableAuth();
@@ -221,7 +218,6 @@ class AuthServiceTest {
     }
 
     @Test
-    @Tag("SE-99")
     @Tag("SE-110")
     @Tag("AU-10")
     void tokensAreInvalidatedByPasswordChangeUserDeletionAndAuthDisable() {
@@ -328,10 +324,9 @@ class AuthServiceTest {
     private static final Set<String> NO_OP_METHODS = Set.of("etcdserverpb.KV/Txn");
 
     @Test
-    @Tag("SE-92")
-    @Tag("SE-93")
     @Tag("CL-13")
     @Tag("MA-09")
+    @Tag("SE-94")
     void protectedMethodsRejectAnonymousCaller() {
         enableAuth();
         var statusByMethod = new TreeMap<String, Status>();
@@ -469,6 +464,7 @@ class AuthServiceTest {
     @Test
     @Tag("LE-14")
     @Tag("SE-111")
+    @Tag("SE-93")
     @Tag("T18")
     void leaseOperationsRequirePermissionOnAttachedKeys() {
         enableAuth();

@@ -69,12 +69,9 @@ class KvServiceTest {
     }
 
     @Test
-    @Tag("KV-20")
-    @Tag("KV-22")
     @Tag("SE-09")
     @Tag("SE-27")
     @Tag("SE-28")
-    @Tag("SE-32")
     void responseHeaderHasMemberTermAndRevision() {
         PutResponse put = server.kv.put(put("k", "v"));
         RangeResponse range = server.kv.range(get("k"));
@@ -101,7 +98,6 @@ class KvServiceTest {
     }
 
     @Test
-    @Tag("KV-21")
     void serializableReadMatchesLinearizableRead() {
         server.kv.put(put("k", "v"));
         assertEquals(
@@ -155,6 +151,7 @@ class KvServiceTest {
     @Tag("KV-13")
     @Tag("KV-14")
     @Tag("KV-16")
+    @Tag("KV-20")
     void allRangeOptionsAreApplied() {
         server.kv.put(put("a", "3"));
         server.kv.put(put("b", "2"));
@@ -197,7 +194,6 @@ class KvServiceTest {
     @Tag("KV-18")
     @Tag("KV-19")
     @Tag("KV-40")
-    @Tag("KV-41")
     @Tag("KV-42")
     @Tag("KV-44")
     @Tag("ER-09")

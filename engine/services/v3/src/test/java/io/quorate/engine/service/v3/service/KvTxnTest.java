@@ -86,7 +86,6 @@ class KvTxnTest {
     @Test
     @Tag("TX-09")
     @Tag("TX-10")
-    @Tag("TX-11")
     @Tag("TX-12")
     @Tag("TX-14")
     void allCompareTargetsAndResultsAreEvaluated() {

@@ -140,7 +140,6 @@ class LeaseServiceTest {
 
     @Test
     @Tag("LE-07")
-    @Tag("LE-08")
     void oneStreamRenewsSeveralLeases() throws InterruptedException {
         grant(7, 60);
         grant(8, 90);
@@ -162,7 +161,6 @@ class LeaseServiceTest {
 
     @Test
     @Tag("LE-07")
-    @Tag("SE-76")
     void streamStaysOpenAfterLeaseExpires() throws InterruptedException {
         grant(7, 60);
         server.kv.put(put("k", "v").toBuilder().setLease(7).build());

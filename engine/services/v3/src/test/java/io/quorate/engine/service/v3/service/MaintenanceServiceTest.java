@@ -110,6 +110,7 @@ class MaintenanceServiceTest {
 
     @Test
     @Tag("SE-48")
+    @Tag("ER-11")
     void noSpaceAlarmAllowsOnlyReadsAndDeletes() {
         server.kv.put(put("k", "v"));
         alarm(AlarmAction.ACTIVATE, 6, AlarmType.NOSPACE_VALUE);
@@ -126,6 +127,7 @@ class MaintenanceServiceTest {
 
     @Test
     @Tag("SE-50")
+    @Tag("ER-54")
     void corruptAlarmRejectsWritesButAllowsReads() {
         server.kv.put(put("k", "v"));
         alarm(AlarmAction.ACTIVATE, 6, AlarmType.CORRUPT_VALUE);
@@ -183,7 +185,6 @@ class MaintenanceServiceTest {
 
     @Test
     @Tag("MA-12")
-    @Tag("SE-67")
     void hashKvRetainsCompactionHash() {
         server.kv.put(put("a", "1"));
         server.kv.put(put("b", "2"));
@@ -209,6 +210,8 @@ class MaintenanceServiceTest {
 
     @Test
     @Tag("MA-18")
+    @Tag("SE-30")
+    @Tag("ER-56")
     void moveLeaderRequiresVotingMember() {
         assertRejected(
                 Status.Code.FAILED_PRECONDITION,
@@ -232,6 +235,8 @@ class MaintenanceServiceTest {
     @Test
     @Tag("MA-19")
     @Tag("MA-22")
+    @Tag("ER-57")
+    @Tag("ER-58")
     @Tag("DG-03")
     void downgradeAllowsOnlyPreviousMinorVersion() {
         assertEquals("3.7", downgrade(DowngradeAction.VALIDATE, "3.6").getVersion());
@@ -261,6 +266,7 @@ class MaintenanceServiceTest {
     @Tag("MA-20")
     @Tag("MA-21")
     @Tag("MA-22")
+    @Tag("ER-60")
     void downgradeCanBeEnabledAndCancelled() {
         assertEquals("3.7", downgrade(DowngradeAction.CANCEL, "").getVersion());
         DowngradeResponse enableResponse = downgrade(DowngradeAction.ENABLE, "3.6");

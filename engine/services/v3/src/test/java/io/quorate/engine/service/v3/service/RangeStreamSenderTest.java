@@ -83,7 +83,6 @@ class RangeStreamSenderTest {
     }
 
     @Test
-    @Tag("KV-28")
     void allChunksAreReadAtOneRevision() {
         putKeys(KEY_COUNT);
         RangeResponse responseBeforeWrite = server.kv.range(getAll());

@@ -149,7 +149,6 @@ class SnapshotSenderTest {
     }
 
     @Test
-    @Tag("MA-14")
     void cancellationEndsTheCall() {
         putKeys(3000);
         AtomicReference<Iterator<SnapshotResponse>> stream = new AtomicReference<>();

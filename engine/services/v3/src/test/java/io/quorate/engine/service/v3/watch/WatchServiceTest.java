@@ -274,7 +274,6 @@ class WatchServiceTest {
 
     @Test
     @Tag("WA-24")
-    @Tag("WA-35")
     @Tag("FL-96")
     void idleWatchGetsPeriodicProgressNotifications() {
         client.createWatch("b");
