@@ -282,6 +282,20 @@ final class ClusterIT {
     }
 
     @Test
+    @Tag("MA-18")
+    @Tag("ER-65")
+    void moveLeaderToUnreachableMemberTimesOut() {
+        try (TestCluster cluster = TestCluster.of(3)) {
+            Replica transferee = cluster.followers().getLast();
+            cluster.network.isolate(transferee.id());
+            CompletableFuture<Void> transfer =
+                    cluster.leader().node.cluster().moveLeader(transferee.id());
+            cluster.advanceClock(TestMember.CONFIG.requestTimeout());
+            assertEquals(EtcdError.TIMEOUT_LEADER_TRANSFER, TestMember.errorOf(transfer));
+        }
+    }
+
+    @Test
     @Tag("EX-14")
     @Tag("RA-07")
     void leaderTransfersLeadershipOnShutdown() {

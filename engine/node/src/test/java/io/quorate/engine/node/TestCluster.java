@@ -206,6 +206,11 @@ public final class TestCluster implements AutoCloseable {
         return new TestCluster(initialCluster, snapshotCount, catchUpEntries);
     }
 
+    /** Advances the members' clock without ticking them. */
+    void advanceClock(Duration duration) {
+        nanos.addAndGet(duration.toNanos());
+    }
+
     /** Stops ticking all members. Their clock keeps running. */
     public void stopTicks() {
         ticksStopped = true;

@@ -1,15 +1,19 @@
 package io.quorate.engine.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.AbstractStub;
 import io.grpc.stub.StreamObserver;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.client.HttpClient;
 import io.quorate.api.http.client.Request;
 import io.quorate.api.http.client.TlsLayer;
+import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.LeaseGrantRequest;
 import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.api.proto.LeaseKeepAliveRequest;
@@ -19,9 +23,12 @@ import io.quorate.api.proto.LeaseRevokeRequest;
 import io.quorate.api.proto.LeaseTimeToLiveRequest;
 import io.quorate.api.proto.LeaseTimeToLiveResponse;
 import io.quorate.api.proto.MaintenanceGrpc;
+import io.quorate.api.proto.MemberListRequest;
 import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.StatusRequest;
 import io.quorate.api.proto.StatusResponse;
+import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.WatchCreateRequest;
 import io.quorate.api.proto.WatchGrpc;
 import io.quorate.api.proto.WatchRequest;
@@ -39,6 +46,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -265,5 +273,46 @@ final class FollowerServingIT extends ClusterTestBase {
                         .status(StatusRequest.getDefaultInstance());
         assertEquals(0, status.getLeader());
         assertEquals(List.of("etcdserver: no leader"), status.getErrorsList());
+    }
+
+    @Test
+    @Tag("KV-21")
+    @Tag("KV-22")
+    @Tag("TX-22")
+    @Tag("CL-09")
+    void onlySerializableReadsAreServedWithoutQuorum() throws Exception {
+        List<EtcdServer> servers = bootstrap("a", "b");
+        EtcdServer survivor = servers.get(0);
+        put(survivor, "key", "value");
+        servers.get(1).close();
+        await(() -> survivor.node().cluster().leader() == 0);
+
+        var kv = KVGrpc.newBlockingStub(channel(survivor)).withDeadlineAfter(60, TimeUnit.SECONDS);
+        var cluster = clusterStub(survivor);
+        RangeRequest range =
+                RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("key")).build();
+        RangeRequest serializable = range.toBuilder().setSerializable(true).build();
+        assertEquals(1, kv.range(serializable).getCount());
+        assertTrue(kv.txn(txnOf(serializable, serializable)).getSucceeded());
+        assertEquals(
+                2, cluster.memberList(MemberListRequest.getDefaultInstance()).getMembersCount());
+
+        assertNotAnswered(kv, stub -> stub.range(range));
+        assertNotAnswered(kv, stub -> stub.txn(txnOf(serializable, range)));
+        var linearizableList = MemberListRequest.newBuilder().setLinearizable(true).build();
+        assertNotAnswered(cluster, stub -> stub.memberList(linearizableList));
+    }
+
+    private static TxnRequest txnOf(RangeRequest... ranges) {
+        TxnRequest.Builder txn = TxnRequest.newBuilder();
+        for (RangeRequest range : ranges) txn.addSuccessBuilder().setRequestRange(range);
+        return txn.build();
+    }
+
+    /** The deadline is short, but a slow machine can only make the call miss it. */
+    private static <S extends AbstractStub<S>> void assertNotAnswered(S stub, Consumer<S> call) {
+        assertThrows(
+                StatusRuntimeException.class,
+                () -> call.accept(stub.withDeadlineAfter(300, TimeUnit.MILLISECONDS)));
     }
 }

@@ -326,6 +326,10 @@ final class TlsIT {
                 "root-key",
                 "other");
         assertDenied("permission denied", "alice", trustedCa, cluster, member, "user", "list");
+        // Unlike in etcd, a certificate without a common name counts as no credentials.
+        trustedCa.issue("nameless", "O=clients");
+        assertDenied(
+                "user name is empty", "nameless", trustedCa, cluster, member, "member", "list");
         assertDenied(
                 "permission denied",
                 "unknown-user",

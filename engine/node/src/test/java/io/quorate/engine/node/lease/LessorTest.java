@@ -111,6 +111,18 @@ class LessorTest {
     }
 
     @Test
+    @Tag("ER-46")
+    void timeToLiveFailsIfLeadershipIsLostMeanwhile() {
+        elect(memberA);
+        grant(7, 10);
+        memberA.lagging = true;
+        CompletableFuture<Optional<LeaseTimeToLive>> timeToLive = memberA.lessor.timeToLive(7);
+        memberA.lessor.demote();
+        memberA.quorumConfirmation.complete(null);
+        assertEquals(EtcdError.LEADER_CHANGED, errorOf(timeToLive));
+    }
+
+    @Test
     @Tag("T13")
     void renewalOnFollowerWaitsForLeadershipOrTimesOut() throws Exception {
         elect(memberA);

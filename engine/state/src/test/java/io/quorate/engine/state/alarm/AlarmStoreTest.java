@@ -154,6 +154,7 @@ class AlarmStoreTest {
         Command.Put largePut = Requests.put("ab", "123");
         assertEquals(258, QuotaCost.of(smallPut));
         assertEquals(261, QuotaCost.of(largePut));
+        assertEquals(64, QuotaCost.of(new Command.LeaseGrant(7, 60)));
         assertEquals(0, QuotaCost.of(Requests.delete("a")));
         assertEquals(0, QuotaCost.of(Requests.compact(3)));
         Command.Txn nestedTxn = new Command.Txn(List.of(), List.of(smallPut, largePut), List.of());

@@ -122,6 +122,7 @@ class MembershipTest {
     @Test
     @Tag("CL-10")
     @Tag("CL-11")
+    @Tag("ER-21")
     void learnerCanBePromotedOnlyOnce() {
         Member learner =
                 new Member(5, "b", List.of("http://b:2380"), List.of("http://b:2379"), true);

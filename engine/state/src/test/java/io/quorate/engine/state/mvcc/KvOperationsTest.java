@@ -296,6 +296,10 @@ class KvOperationsTest {
         assertArrayEquals(key, kv.key());
         assertArrayEquals(value, kv.value());
         assertEquals(0, fixture.range(get("empty")).kvs().getFirst().value().length);
+        // Values sort as unsigned bytes.
+        fixture.put("ascii", "z");
+        RangeResult sorted = fixture.range(all().sort(SortTarget.VALUE, SortOrder.DESCEND));
+        assertArrayEquals(value, sorted.kvs().getFirst().value());
     }
 
     @Test

@@ -19,10 +19,14 @@ import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.pipeline.Pipeline;
 import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.engine.service.tracing.Tracer;
+import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.tck.InMemoryStorageEnv;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -42,6 +46,7 @@ public final class TestServer implements AutoCloseable {
 
     public final MetricRegistry metrics = new MetricRegistry();
     public final CompletableFuture<Throwable> failure = new CompletableFuture<>();
+    public final RaftLog log;
     public final Node node;
     public final Pipeline pipeline;
     public final List<ServerServiceDefinition> services;
@@ -54,6 +59,7 @@ public final class TestServer implements AutoCloseable {
     private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
     private final AtomicLong skippedNanos = new AtomicLong();
     private final Server server;
+    private volatile CompletableFuture<Void> appendGate = CompletableFuture.completedFuture(null);
 
     public TestServer(Configuration settings) {
         this(settings, RequestPolicies.NONE);
@@ -65,13 +71,14 @@ public final class TestServer implements AutoCloseable {
 
     public TestServer(Configuration settings, RequestPolicies policies, Optional<Tracer> tracer) {
         MemoryStorageProvider storage = new MemoryStorageProvider();
+        log = gated(storage.openLog(new InMemoryStorageEnv()));
         NodeRuntime system = NodeRuntime.system();
         node =
                 Node.start(
                         NodeConfig.singleMember(
                                 "default", List.of(CLIENT_URL), List.of(PEER_URL), "etcd-cluster"),
                         ClusterEnvironment.STANDALONE,
-                        storage.openLog(new InMemoryStorageEnv()),
+                        log,
                         storage.openState(new InMemoryStorageEnv()),
                         metrics,
                         failure::complete,
@@ -90,6 +97,30 @@ public final class TestServer implements AutoCloseable {
         maintenance = MaintenanceGrpc.newBlockingStub(channel);
         cluster = ClusterGrpc.newBlockingStub(channel);
         health = HealthGrpc.newBlockingStub(channel);
+    }
+
+    private RaftLog gated(RaftLog delegate) {
+        InvocationHandler handler =
+                (_, method, args) -> {
+                    if (method.getName().equals("append")) appendGate.join();
+                    try {
+                        return method.invoke(delegate, args);
+                    } catch (InvocationTargetException e) {
+                        throw e.getCause();
+                    }
+                };
+        return (RaftLog)
+                Proxy.newProxyInstance(
+                        RaftLog.class.getClassLoader(), new Class<?>[] {RaftLog.class}, handler);
+    }
+
+    /** Blocks appends to the log, and therefore all writes, until {@link #releaseLog}. */
+    public void stallLog() {
+        appendGate = new CompletableFuture<>();
+    }
+
+    public void releaseLog() {
+        appendGate.complete(null);
     }
 
     public static Server startGrpcServer(
@@ -133,6 +164,7 @@ public final class TestServer implements AutoCloseable {
 
     @Override
     public void close() {
+        releaseLog();
         channel.shutdownNow();
         server.shutdownNow();
         node.close();

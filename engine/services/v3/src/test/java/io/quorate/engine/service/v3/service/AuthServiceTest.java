@@ -11,7 +11,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.Message;
+
 import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;
@@ -27,8 +31,11 @@ import io.quorate.api.proto.AuthDisableRequest;
 import io.quorate.api.proto.AuthEnableRequest;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.AuthRoleAddRequest;
+import io.quorate.api.proto.AuthRoleDeleteRequest;
 import io.quorate.api.proto.AuthRoleGetRequest;
 import io.quorate.api.proto.AuthRoleGrantPermissionRequest;
+import io.quorate.api.proto.AuthRoleListRequest;
+import io.quorate.api.proto.AuthRoleRevokePermissionRequest;
 import io.quorate.api.proto.AuthStatusRequest;
 import io.quorate.api.proto.AuthUserAddRequest;
 import io.quorate.api.proto.AuthUserChangePasswordRequest;
@@ -36,8 +43,11 @@ import io.quorate.api.proto.AuthUserDeleteRequest;
 import io.quorate.api.proto.AuthUserGetRequest;
 import io.quorate.api.proto.AuthUserGrantRoleRequest;
 import io.quorate.api.proto.AuthUserListRequest;
+import io.quorate.api.proto.AuthUserRevokeRoleRequest;
 import io.quorate.api.proto.AuthenticateRequest;
 import io.quorate.api.proto.AuthenticateResponse;
+import io.quorate.api.proto.ClusterGrpc;
+import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.LeaseGrantRequest;
 import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.api.proto.LeaseKeepAliveRequest;
@@ -45,12 +55,18 @@ import io.quorate.api.proto.LeaseKeepAliveResponse;
 import io.quorate.api.proto.LeaseLeasesRequest;
 import io.quorate.api.proto.LeaseRevokeRequest;
 import io.quorate.api.proto.LeaseTimeToLiveRequest;
+import io.quorate.api.proto.MaintenanceGrpc;
+import io.quorate.api.proto.MemberAddRequest;
 import io.quorate.api.proto.MemberListRequest;
+import io.quorate.api.proto.MemberUpdateRequest;
 import io.quorate.api.proto.RangeStreamResponse;
+import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.StatusRequest;
 import io.quorate.api.proto.WatchResponse;
 import io.quorate.api.proto.auth.Permission;
 import io.quorate.api.proto.auth.UserAddOptions;
+import io.quorate.api.proto.election.ElectionGrpc;
+import io.quorate.api.proto.election.LeaderRequest;
 import io.quorate.api.proto.lock.LockGrpc;
 import io.quorate.api.proto.lock.LockRequest;
 import io.quorate.engine.auth.Passwords;
@@ -64,11 +80,16 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Base64;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 
 /** Tests authentication and authorization through the gRPC API. */
 class AuthServiceTest {
@@ -185,6 +206,88 @@ class AuthServiceTest {
     }
 
     @Test
+    @Tag("AU-19")
+    void onlyPasswordHashesReachTheLog() {
+        enableAuth();
+        var root = withToken(rootToken(), auth);
+        root.userAdd(userAddRequest("v", "first-secret"));
+        login("v", "first-secret");
+        root.userChangePassword(
+                AuthUserChangePasswordRequest.newBuilder()
+                        .setName("v")
+                        .setPassword("second-secret")
+                        .build());
+        login("v", "second-secret");
+
+        String entries =
+                server
+                        .log
+                        .read(
+                                server.log.baseIndex() + 1,
+                                server.log.lastIndex() + 1,
+                                Long.MAX_VALUE)
+                        .stream()
+                        .map(entry -> new String(entry.data(), StandardCharsets.ISO_8859_1))
+                        .collect(Collectors.joining());
+        byte[] hash = server.node.state().auth().passwordHash("v");
+        assertTrue(new String(hash, StandardCharsets.US_ASCII).startsWith("$2a$04$"));
+        assertTrue(entries.contains(Base64.getEncoder().encodeToString(hash)));
+        assertFalse(entries.contains("secret"));
+    }
+
+    @Test
+    @Tag("AU-20")
+    void everyResponseHasHeader() {
+        ResponseHeader header = server.kv.put(put("a", "1")).getHeader();
+        List<Message> responses =
+                List.of(
+                        auth.userAdd(userAddRequest("root", "r")),
+                        auth.userAdd(userAddRequest("u", "p")),
+                        auth.userChangePassword(
+                                AuthUserChangePasswordRequest.newBuilder().setName("u").build()),
+                        auth.userGet(AuthUserGetRequest.newBuilder().setName("u").build()),
+                        auth.userList(AuthUserListRequest.getDefaultInstance()),
+                        auth.roleAdd(AuthRoleAddRequest.newBuilder().setName("r").build()),
+                        auth.roleGrantPermission(grantPermissionRequest(Permission.Type.READ, "a")),
+                        auth.roleGet(AuthRoleGetRequest.newBuilder().setRole("r").build()),
+                        auth.roleList(AuthRoleListRequest.getDefaultInstance()),
+                        auth.roleRevokePermission(
+                                AuthRoleRevokePermissionRequest.newBuilder()
+                                        .setRole("r")
+                                        .setKey(bytes("a"))
+                                        .build()),
+                        auth.userGrantRole(
+                                AuthUserGrantRoleRequest.newBuilder()
+                                        .setUser("u")
+                                        .setRole("r")
+                                        .build()),
+                        auth.userRevokeRole(
+                                AuthUserRevokeRoleRequest.newBuilder()
+                                        .setName("u")
+                                        .setRole("r")
+                                        .build()),
+                        auth.roleDelete(AuthRoleDeleteRequest.newBuilder().setRole("r").build()),
+                        auth.userDelete(AuthUserDeleteRequest.newBuilder().setName("u").build()),
+                        auth.userGrantRole(
+                                AuthUserGrantRoleRequest.newBuilder()
+                                        .setUser("root")
+                                        .setRole("root")
+                                        .build()),
+                        auth.authEnable(AuthEnableRequest.getDefaultInstance()),
+                        auth.authStatus(AuthStatusRequest.getDefaultInstance()),
+                        login("root", "r"),
+                        withToken(rootToken(), auth)
+                                .authDisable(AuthDisableRequest.getDefaultInstance()));
+        for (Message response : responses) {
+            var type = response.getDescriptorForType();
+            assertEquals(header, response.getField(type.findFieldByName("header")), type.getName());
+        }
+        assertEquals(
+                AuthGrpc.getServiceDescriptor().getMethods().size(),
+                responses.stream().map(Message::getClass).distinct().count());
+    }
+
+    @Test
     @Tag("GS-10")
     @Tag("SE-94")
     @Tag("SE-100")
@@ -207,6 +310,15 @@ class AuthServiceTest {
                         .getKvs(0)
                         .getValue()
                         .toStringUtf8());
+
+        // The token header takes precedence over the authorization header.
+        assertRejected(
+                Status.Code.UNAUTHENTICATED,
+                INVALID_TOKEN,
+                () ->
+                        withToken("invalid", server.kv)
+                                .withInterceptors(headerInterceptor)
+                                .range(get("a")));
 
         assertRejected(
                 Status.Code.INVALID_ARGUMENT, USER_EMPTY, () -> server.kv.put(put("a", "3")));
@@ -277,7 +389,7 @@ class AuthServiceTest {
         enableAuth();
         var userClient = withToken(userToken(), auth);
         assertEquals(
-                java.util.List.of("r"),
+                List.of("r"),
                 userClient
                         .userGet(AuthUserGetRequest.newBuilder().setName("u").build())
                         .getRolesList());
@@ -339,7 +451,7 @@ class AuthServiceTest {
                         || NO_OP_METHODS.contains(name)) {
                     continue;
                 }
-                statusByMethod.put(name, callWithEmptyRequest(descriptor));
+                statusByMethod.put(name, callWithEmptyRequest(server.channel, descriptor));
             }
         }
         assertEquals(44, statusByMethod.size(), statusByMethod.keySet().toString());
@@ -351,11 +463,54 @@ class AuthServiceTest {
         });
     }
 
-    private <ReqT, RespT> Status callWithEmptyRequest(MethodDescriptor<ReqT, RespT> method) {
+    @Test
+    @Tag("SE-92")
+    @Tag("KV-44")
+    @Tag("CL-13")
+    @Tag("AU-08")
+    void administrativeMethodsRejectUserWithoutRootRole() {
+        enableAuth();
+        Channel channel =
+                ClientInterceptors.intercept(
+                        server.channel,
+                        MetadataUtils.newAttachHeadersInterceptor(tokenMetadata(userToken())));
+        List<MethodDescriptor<?, ?>> methods = new ArrayList<>();
+        methods.addAll(AuthGrpc.getServiceDescriptor().getMethods());
+        methods.addAll(MaintenanceGrpc.getServiceDescriptor().getMethods());
+        methods.add(KVGrpc.getCompactMethod());
+        methods.add(ClusterGrpc.getMemberRemoveMethod());
+        methods.add(ClusterGrpc.getMemberPromoteMethod());
+        // An empty Alarm request only lists the alarms.
+        Set<String> open = Set.of("Authenticate", "AuthStatus", "Status", "Alarm");
+        methods.removeIf(method -> open.contains(method.getBareMethodName()));
+        for (MethodDescriptor<?, ?> method : methods) {
+            assertEquals(
+                    PERMISSION_DENIED,
+                    callWithEmptyRequest(channel, method).getDescription(),
+                    method.getFullMethodName());
+        }
+
+        // These validate the request first.
+        var cluster = ClusterGrpc.newBlockingStub(channel);
+        String url = "http://127.0.0.1:1";
+        assertRejected(
+                Status.Code.PERMISSION_DENIED,
+                PERMISSION_DENIED,
+                () -> cluster.memberAdd(MemberAddRequest.newBuilder().addPeerURLs(url).build()));
+        assertRejected(
+                Status.Code.PERMISSION_DENIED,
+                PERMISSION_DENIED,
+                () ->
+                        cluster.memberUpdate(
+                                MemberUpdateRequest.newBuilder().addPeerURLs(url).build()));
+    }
+
+    private static <ReqT, RespT> Status callWithEmptyRequest(
+            Channel channel, MethodDescriptor<ReqT, RespT> method) {
         ReqT emptyRequest = method.parseRequest(InputStream.nullInputStream());
         try {
             ClientCalls.blockingServerStreamingCall(
-                            server.channel, method, CallOptions.DEFAULT, emptyRequest)
+                            channel, method, CallOptions.DEFAULT, emptyRequest)
                     .forEachRemaining(response -> {});
             return Status.OK;
         } catch (StatusRuntimeException rejection) {
@@ -445,8 +600,13 @@ class AuthServiceTest {
             // An established watch continues even after its user is deleted.
             withToken(rootToken, auth)
                     .userDelete(AuthUserDeleteRequest.newBuilder().setName("u").build());
+            withToken(rootToken, server.kv).put(put("b", "not readable"));
             withToken(rootToken, server.kv).put(put("a", "1"));
-            assertEquals(1, watch.next().getEventsCount());
+            assertEquals(
+                    List.of(bytes("a")),
+                    watch.next().getEventsList().stream()
+                            .map(event -> event.getKv().getKey())
+                            .toList());
         }
     }
 
@@ -552,5 +712,17 @@ class AuthServiceTest {
                                                 .setRangeEnd(bytes("n0")))
                                 .build());
         locks.lock(LockRequest.newBuilder().setName(bytes("n")).build());
+    }
+
+    /** etcd ends the stream without an error instead. */
+    @Test
+    @Tag("GS-20")
+    @Tag("EL-04")
+    void observeWithoutReadPermissionFails() {
+        enableAuth();
+        var elections = withToken(userToken(), ElectionGrpc.newBlockingStub(server.channel));
+        LeaderRequest request = LeaderRequest.newBuilder().setName(bytes("n")).build();
+        assertRejected(
+                Status.Code.UNKNOWN, PERMISSION_DENIED, () -> elections.observe(request).hasNext());
     }
 }

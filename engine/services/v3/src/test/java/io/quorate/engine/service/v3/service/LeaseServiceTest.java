@@ -178,6 +178,36 @@ class LeaseServiceTest {
         assertResponse(7, 60, responses.take());
     }
 
+    @Test
+    @Tag("LE-08")
+    @Tag("SE-76")
+    void renewalReportsRevisionFromBeforeItWaited() throws InterruptedException {
+        grant(7, 60);
+        server.kv.put(put("k", "v").toBuilder().setLease(7).build());
+        server.stallLog();
+        server.advanceClock(Duration.ofSeconds(60));
+        ResponseRecorder responses = new ResponseRecorder();
+        StreamObserver<LeaseKeepAliveRequest> requests =
+                LeaseGrpc.newStub(server.channel).leaseKeepAlive(responses);
+        // The server reads the second request only after it has started the first renewal.
+        requests.onNext(keepAliveRequest(7));
+        requests.onNext(keepAliveRequest(7));
+        String bothReceived =
+                "grpc_server_msg_received_total{grpc_method=\"LeaseKeepAlive\","
+                        + "grpc_service=\"etcdserverpb.Lease\",grpc_type=\"bidi_stream\"} 2\n";
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
+        while (!server.metricsText().contains(bothReceived)) {
+            assertTrue(System.nanoTime() - deadline < 0, "the requests were not received");
+            Thread.yield();
+        }
+        server.releaseLog();
+
+        LeaseKeepAliveResponse response = responses.take();
+        assertResponse(7, 0, response);
+        assertEquals(2, response.getHeader().getRevision());
+        assertEquals(3, server.kv.range(get("k")).getHeader().getRevision());
+    }
+
     /** A client that sends without reading must cause backpressure, not unbounded buffering. */
     @Test
     @Tag("T27")

@@ -10,6 +10,7 @@ import static io.quorate.engine.service.v3.TestRequests.txnOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.Status;
@@ -28,18 +29,24 @@ import io.quorate.api.proto.HashKVRequest;
 import io.quorate.api.proto.HashKVResponse;
 import io.quorate.api.proto.HashRequest;
 import io.quorate.api.proto.HashResponse;
+import io.quorate.api.proto.LeaseGrantRequest;
+import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.api.proto.MoveLeaderRequest;
 import io.quorate.api.proto.MoveLeaderResponse;
 import io.quorate.api.proto.StatusRequest;
 import io.quorate.api.proto.StatusResponse;
 import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.TestServer;
+import io.quorate.engine.state.model.DowngradeInfo;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Tests the Maintenance service. The expected messages, codes and fields are those of etcd 3.7.3.
@@ -123,6 +130,7 @@ class MaintenanceServiceTest {
         assertEquals(1, server.kv.range(get("k")).getCount());
         server.kv.txn(txnOf(op(delete("k"))));
         assertEquals(0, server.kv.range(get("k")).getCount());
+        assertRejected(Status.Code.RESOURCE_EXHAUSTED, message, this::grantLease);
     }
 
     @Test
@@ -141,6 +149,28 @@ class MaintenanceServiceTest {
                 () -> server.kv.compact(CompactionRequest.newBuilder().setRevision(2).build()));
         assertEquals(1, server.kv.range(get("k")).getCount());
         assertTrue(server.kv.txn(txnOf(op(get("k")))).getSucceeded());
+        assertRejected(Status.Code.DATA_LOSS, message, this::grantLease);
+    }
+
+    private void grantLease() {
+        LeaseGrpc.newBlockingStub(server.channel)
+                .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).build());
+    }
+
+    @Test
+    @Tag("SE-51")
+    void compactionReducesSizeInUseWithoutDefragmentation() {
+        for (int i = 0; i < 10; i++) server.kv.put(put("k", "v".repeat(100_000)));
+        // This removes nothing, but waits until the backend has committed the puts.
+        CompactionRequest.Builder compact = CompactionRequest.newBuilder().setPhysical(true);
+        server.kv.compact(compact.setRevision(2).build());
+        StatusResponse before = status();
+        assertTrue(before.getDbSizeInUse() > 1_000_000, before::toString);
+        assertTrue(before.getDbSize() >= before.getDbSizeInUse(), before::toString);
+
+        server.kv.compact(compact.setRevision(11).build());
+        StatusResponse after = status();
+        assertTrue(after.getDbSizeInUse() < 200_000, after::toString);
     }
 
     @Test
@@ -259,6 +289,20 @@ class MaintenanceServiceTest {
                 () ->
                         server.maintenance.downgrade(
                                 DowngradeRequest.newBuilder().setActionValue(9).build()));
+    }
+
+    @Test
+    @Tag("MA-22")
+    @Tag("ER-59")
+    void downgradeRequiresClusterVersion() {
+        DowngradeValidator.Version target = DowngradeValidator.parseTarget("3.6");
+        EtcdException rejection =
+                assertThrows(
+                        EtcdException.class,
+                        () ->
+                                DowngradeValidator.validateTarget(
+                                        target, Optional.empty(), DowngradeInfo.NONE));
+        assertEquals(EtcdError.NO_CLUSTER_VERSION, rejection.error());
     }
 
     @Test

@@ -1,0 +1,23 @@
+package io.quorate.engine.server;
+
+import static io.quorate.engine.node.settings.ClusteringSettings.AUTO_COMPACTION_RETENTION;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.util.concurrent.TimeUnit;
+
+/** Tests that the setting starts a compactor. {@code AutoCompactorTest} tests the schedules. */
+@Tag("ci")
+final class AutoCompactionIT extends ClusterTestBase {
+    @Test
+    @Tag("SE-60")
+    void historyOlderThanRetentionIsCompacted() throws Exception {
+        reservePeerUrl("a");
+        EtcdServer server = start(config("a", "a", false).with(AUTO_COMPACTION_RETENTION, "100ms"));
+        server.ready().get(60, TimeUnit.SECONDS);
+        put(server, "key", "1");
+        put(server, "key", "2");
+        await(() -> server.node().state().kv().compactRevision() >= 3);
+    }
+}
