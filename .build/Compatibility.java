@@ -16,12 +16,15 @@ import java.util.stream.Stream;
  * docs/reference/features.tsv} and the feature IDs that tests reference.
  *
  * <p>{@code Compatibility write DIR} updates the page. {@code Compatibility check DIR} exits with
- * status 1 if the page is stale. Both fail if a test references an unknown ID. The check also fails
- * if a feature has neither a test nor a reason for being out of scope.
+ * status 1 if the page is stale. Both fail if a test references an unknown ID, or if feature tags
+ * are on a class or too many are on one method. The check also fails if a feature has neither a
+ * test nor a reason for being out of scope.
  */
 public final class Compatibility {
     private static final Pattern FEATURE_ID = Pattern.compile("[A-Z][A-Z0-9]-\\d+|T\\d+");
     private static final Pattern TAG = Pattern.compile("@Tag\\(\\s*\"([^\"]+)\"\\s*\\)");
+    private static final Pattern TYPE_DECLARATION = Pattern.compile("\\b(class|interface) ");
+    private static final int MAX_TAGS_PER_METHOD = 12;
     private static final Pattern SESSION_TAG =
             Pattern.compile("^# covers: (.*)$", Pattern.MULTILINE);
 
@@ -50,7 +53,14 @@ public final class Compatibility {
         Path base = Path.of(args[1]);
         Path page = base.resolve("docs/reference/compatibility.md");
         Map<String, Feature> features = readFeatures(base.resolve("docs/reference/features.tsv"));
-        Map<String, TreeSet<String>> tests = testsByFeature(base);
+        List<Path> testFiles = testFiles(base);
+        List<String> misplaced = new ArrayList<>();
+        for (Path file : testFiles) misplaced.addAll(misplacedTags(file));
+        if (!misplaced.isEmpty()) {
+            misplaced.forEach(System.err::println);
+            System.exit(1);
+        }
+        Map<String, TreeSet<String>> tests = testsByFeature(testFiles);
         List<String> unknown =
                 tests.keySet().stream().filter(id -> !features.containsKey(id)).toList();
         if (!unknown.isEmpty()) {
@@ -91,9 +101,8 @@ public final class Compatibility {
         return features;
     }
 
-    /** Maps each feature ID to the names of the tests that reference it. */
-    private static Map<String, TreeSet<String>> testsByFeature(Path base) throws IOException {
-        Map<String, TreeSet<String>> tests = new TreeMap<>();
+    private static List<Path> testFiles(Path base) throws IOException {
+        List<Path> testFiles = new ArrayList<>();
         for (String root :
                 List.of(
                         "api",
@@ -104,22 +113,61 @@ public final class Compatibility {
                         "discovery",
                         "distribution")) {
             try (Stream<Path> files = Files.walk(base.resolve(root))) {
-                for (Path file : files.filter(Compatibility::isTest).toList()) {
-                    String source = Files.readString(file);
-                    String name =
-                            file.getFileName().toString().replaceAll("\\.(java|session)$", "");
-                    List<String> ids = new ArrayList<>();
-                    Matcher tags = TAG.matcher(source);
-                    while (tags.find()) ids.add(tags.group(1));
-                    Matcher lines = SESSION_TAG.matcher(source);
-                    Matcher cells = TABLE_ROW.matcher(source);
-                    while (name.endsWith(".tsv") && cells.find()) ids.add(cells.group(1));
-                    while (lines.find()) ids.addAll(List.of(lines.group(1).strip().split("[ ,]+")));
-                    for (String id : ids) {
-                        if (FEATURE_ID.matcher(id).matches()) {
-                            tests.computeIfAbsent(id, key -> new TreeSet<>()).add(name);
-                        }
-                    }
+                files.filter(Compatibility::isTest).forEach(testFiles::add);
+            }
+        }
+        return testFiles;
+    }
+
+    /**
+     * Returns an error for each class with feature tags and each method with too many, because
+     * nobody can check such claims against the assertions. Relies on the formatter, which puts each
+     * annotation on its own line, indented like the declaration.
+     */
+    private static List<String> misplacedTags(Path file) throws IOException {
+        List<String> errors = new ArrayList<>();
+        List<String> lines = Files.readAllLines(file);
+        int tagCount = 0;
+        int indent = 0;
+        for (int i = 0; i < lines.size(); i++) {
+            String line = lines.get(i);
+            String code = line.stripLeading();
+            Matcher tag = TAG.matcher(code);
+            if (tag.lookingAt() && FEATURE_ID.matcher(tag.group(1)).matches()) {
+                tagCount++;
+                indent = line.length() - code.length();
+            } else if (tagCount > 0 && line.matches(" {" + indent + "}[\\w<].*")) {
+                String location = file + ":" + (i + 1) + ": ";
+                if (TYPE_DECLARATION.matcher(code).find()) {
+                    errors.add(location + "move the feature tags to the methods that cover them");
+                } else if (tagCount > MAX_TAGS_PER_METHOD) {
+                    errors.add(
+                            "%s%d feature tags exceed the limit of %d; tag focused tests instead"
+                                    .formatted(location, tagCount, MAX_TAGS_PER_METHOD));
+                }
+                tagCount = 0;
+            }
+        }
+        return errors;
+    }
+
+    /** Maps each feature ID to the names of the tests that reference it. */
+    private static Map<String, TreeSet<String>> testsByFeature(List<Path> testFiles)
+            throws IOException {
+        Map<String, TreeSet<String>> tests = new TreeMap<>();
+        for (Path file : testFiles) {
+            String source = Files.readString(file);
+            String name = file.getFileName().toString().replaceAll("\\.(java|session)$", "");
+            List<String> ids = new ArrayList<>();
+            Matcher tags = TAG.matcher(source);
+            while (tags.find()) ids.add(tags.group(1));
+            Matcher lines = SESSION_TAG.matcher(source);
+            Matcher cells = TABLE_ROW.matcher(source);
+            while (name.endsWith(".tsv") && cells.find()) ids.add(cells.group(1));
+            while (lines.find()) ids.addAll(List.of(lines.group(1).strip().split("[ ,]+")));
+            for (String id : ids) {
+                if (FEATURE_ID.matcher(id).matches()) {
+                    tests.computeIfAbsent(id, key -> new TreeSet<>()).add(name);
                 }
             }
         }
