@@ -16,6 +16,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.IOException;
 import java.net.URI;
@@ -99,6 +101,29 @@ class DnsDiscoveryTest extends DiscoveryContract {
         assertEquals(clusterSeenByB.peerUrls(), clusterSeenByA.peerUrls());
         assertEquals("1", clusterSeenByB.localName());
         assertEquals("0", clusterSeenByA.localName());
+    }
+
+    @ParameterizedTest
+    @Tag("DN-01")
+    @Tag("DN-03")
+    @CsvSource({"'', ''", "blue, -blue"})
+    void tlsAndPlaintextRecordsAreJoined(String srvName, String suffix) {
+        nameServer
+                .addHost("a.example.com", "10.0.0.1")
+                .addHost("b.example.com", "10.0.0.2")
+                .serve(
+                        "_etcd-server" + suffix + "._tcp.example.com",
+                        new Service(0, 0, 2380, "a.example.com"))
+                .serve(
+                        "_etcd-server-ssl" + suffix + "._tcp.example.com",
+                        new Service(0, 0, 2380, "b.example.com"));
+        Map<String, String> settings = new TreeMap<>(settings());
+        settings.put("srv-name", srvName);
+        TestDiscoveryEnv env =
+                TestDiscoveryEnv.of("q", List.of("http://10.0.0.1:2380"), provider(), settings);
+        assertEquals(
+                "0=http://a.example.com:2380,1=https://b.example.com:2380",
+                provider().discover(env).toString());
     }
 
     @Test

@@ -87,6 +87,7 @@ class DiscoverySessionTest {
     @Test
     @Tag("DS-05")
     @Tag("SD-15")
+    @Tag("EX-09")
     void duplicateNamesAreRejected() {
         size = "2";
         members.add(new Entry("1", "a=http://other:1"));

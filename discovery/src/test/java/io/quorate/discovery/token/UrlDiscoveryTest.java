@@ -79,6 +79,25 @@ class UrlDiscoveryTest {
         assertEquals(server.url() + "/t", cluster.token());
     }
 
+    @Test
+    @Tag("DS-03")
+    void membersAreOrderedByCreatedIndex() {
+        String localNode = nodeJson(localId, "b=http://b:1", 8);
+        server.stub(
+                "GET /t",
+                directoryResponse(nodeJson("0", "c=http://c:1", 9), MEMBER_A_JSON, localNode));
+        server.stub(registerRequest(), "201 Created\n{\"node\":" + localNode + "}");
+        assertEquals("a=http://a:1,b=http://b:1", discover().toString());
+    }
+
+    @Test
+    @Tag("DS-05")
+    void tokenWithoutDirectoryIsRejected() {
+        server.stub("GET /t", "404 Not Found\n{\"errorCode\":100,\"message\":\"Key not found\"}");
+        String message = discoveryErrorMessage();
+        assertTrue(message.contains("(discovery: token not found)"), message);
+    }
+
     /** An earlier, interrupted start may already have registered the member. */
     @Test
     @Tag("DS-05")
@@ -154,7 +173,6 @@ class UrlDiscoveryTest {
      * time out on the client.
      */
     @Test
-    @Tag("DS-06")
     void longPollTimesOutAfterResponseHeaders() throws Exception {
         try (ServerSocket serverSocket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Thread.ofVirtual().start(() -> sendHeadersAndStall(serverSocket));

@@ -155,10 +155,22 @@ final class GrpcGatewayTest {
         assertEquals(methods, routedMethods);
     }
 
+    /** The responses of these methods differ between servers, so they cannot be compared. */
+    @ParameterizedTest
+    @Tag("GW-19")
+    @CsvSource({"status, Status", "hash, Hash", "snapshot, Snapshot"})
+    void maintenancePathSelectsMethod(String path, String method) {
+        assertEquals(
+                "etcdserverpb.Maintenance/" + method,
+                GrpcGateway.methodNamesByPath().get("/v3/maintenance/" + path));
+    }
+
     @ParameterizedTest
     @Tag("GW-02")
     @Tag("GW-03")
     @Tag("GW-06")
+    @Tag("GW-09")
+    @Tag("GW-22")
     @CsvSource(
             quoteCharacter = '`',
             delimiter = '|',
@@ -326,7 +338,6 @@ final class GrpcGatewayTest {
 
     @Test
     @Tag("GW-07")
-    @Tag("GW-16")
     void streamingCallIsFullDuplex() throws InterruptedException {
         RecordingResponseWriter response = new RecordingResponseWriter();
         HttpRequestListener call =

@@ -34,7 +34,6 @@ import java.util.List;
  * Tests calls over a WebSocket at the frame level. Server frames are short enough to be compared as
  * strings.
  */
-@Tag("GW-13")
 final class WebSocketCallTest {
     private static final byte[] MASK = {1, 2, 3, 4};
 
@@ -129,6 +128,7 @@ final class WebSocketCallTest {
     }
 
     @Test
+    @Tag("GW-13")
     void streamsMessagesRegardlessOfFragmentation() throws InterruptedException {
         HttpRequestListener call = openWebSocket("/v3/lease/keepalive");
         assertTrue(
@@ -216,6 +216,7 @@ final class WebSocketCallTest {
     }
 
     @ParameterizedTest
+    @Tag("GW-13")
     @CsvSource(
             delimiter = '|',
             value = {

@@ -158,7 +158,6 @@ final class GatewayJsonTest {
     }
 
     @ParameterizedTest
-    @Tag("GW-09")
     @CsvSource(
             quoteCharacter = '`',
             delimiter = '|',

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -26,7 +25,6 @@ final class JsonValueScannerTest {
     }
 
     @Test
-    @Tag("GW-16")
     void splitsConsecutiveValues() throws JsonException {
         var scanner = scannerOf(" {\"a\":1}\n{\"b\":[1, 2]}[]  -1.5e3 \"x\\\"\"true ");
         List<String> values = new ArrayList<>();
@@ -38,7 +36,6 @@ final class JsonValueScannerTest {
     }
 
     @Test
-    @Tag("GW-16")
     void valueIsAvailableAfterItsLastByte() throws JsonException {
         var scanner = new JsonValueScanner();
         List<String> values = new ArrayList<>();
@@ -67,7 +64,6 @@ final class JsonValueScannerTest {
     }
 
     @ParameterizedTest
-    @Tag("GW-09")
     @CsvSource(
             quoteCharacter = '`',
             delimiter = '|',

@@ -37,7 +37,6 @@ class EarlierReleaseFlagsTest {
     /** Covers each flag and value that etcd 3.5.37 or 3.6.18 accepts and 3.7 rejects. */
     @ParameterizedTest
     @Tag("FX-09")
-    @Tag("FX-10")
     @ValueSource(
             strings = {
                 "--experimental-bootstrap-defrag-threshold-megabytes=5",
@@ -79,6 +78,8 @@ class EarlierReleaseFlagsTest {
     }
 
     @Test
+    @Tag("FX-09")
+    @Tag("FX-10")
     void experimentalFlagsTakeEffectAndNameTheirReplacements() throws UsageException {
         assertEquals(
                 INITIAL_AND_HOURLY,
@@ -132,8 +133,6 @@ class EarlierReleaseFlagsTest {
     }
 
     @ParameterizedTest
-    @Tag("FX-02")
-    @Tag("FX-04")
     @CsvSource({
         "--proxy=on, etcd gateway",
         "--proxy=readonly, etcd gateway",

@@ -9,6 +9,7 @@ import static io.quorate.engine.node.settings.FeatureSettings.WATCH_PROGRESS_NOT
 import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
+import static io.quorate.engine.node.settings.SecuritySettings.AUTH_TOKEN;
 import static io.quorate.engine.node.settings.SecuritySettings.AUTO_TLS;
 import static io.quorate.engine.node.settings.SecuritySettings.PEER_AUTO_TLS;
 import static io.quorate.engine.node.settings.SecuritySettings.SELF_SIGNED_CERT_VALIDITY;
@@ -19,7 +20,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.api.common.MemberUrl;
+import io.quorate.api.tls.TlsPolicy;
 import io.quorate.cli.flag.UsageException;
+import io.quorate.engine.auth.TokenConfig;
 import io.quorate.engine.node.apply.CompactionThrottle;
 import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.node.maintenance.CorruptCheck;
@@ -35,6 +38,7 @@ import io.quorate.etcd.logging.CapturedLog;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -69,6 +73,7 @@ class LauncherTest {
         List<String> lines = text(out).lines().toList();
         assertEquals(4, lines.size());
         assertEquals("etcd Version: " + ServerVersion.ETCD, lines.get(0));
+        assertTrue(ServerVersion.ETCD.matches("3\\.7\\.\\d+"), ServerVersion.ETCD);
         assertTrue(lines.get(1).startsWith("Git SHA: "));
         assertTrue(lines.get(2).startsWith("Go Version: "));
         assertTrue(lines.get(3).matches("Go OS/Arch: \\w+/\\w+"));
@@ -162,6 +167,10 @@ class LauncherTest {
     @Tag("D3-02")
     @Tag("SD-03")
     @Tag("CF-09")
+    @Tag("CF-08")
+    @Tag("CF-10")
+    @Tag("FL-82")
+    @Tag("FX-08")
     void invalidConfigurationLogsReasonAndExitsWithStatus1(String commandLine, String message) {
         assertEquals(1, run(commandLine));
         assertTrue(
@@ -183,7 +192,6 @@ class LauncherTest {
 
     @Test
     @Tag("EN-04")
-    @Tag("EN-05")
     void configFileFlagOverridesEnvironmentVariable() {
         Map<String, String> environment = Map.of("ETCD_CONFIG_FILE", "/nonexistent1");
         assertEquals(1, run(environment, "--name=a"));
@@ -193,9 +201,51 @@ class LauncherTest {
     }
 
     @Test
+    @Tag("FL-30")
+    @Tag("EN-05")
+    @Tag("CF-01")
+    void configFileReplacesFlagsAndEnvironmentVariables(@TempDir Path directory)
+            throws IOException {
+        Path file = Files.writeString(directory.resolve("etcd.yml"), "name: file\n");
+        Map<String, String> environment = Map.of("ETCD_INITIAL_CLUSTER_TOKEN", "variable");
+        String flags = "--name=flag --data-dir=flag";
+
+        ServerConfig config = buildConfig(environment, flags).orElseThrow();
+        assertEquals(Path.of("flag"), config.dataDir());
+        assertEquals("variable", config.get(INITIAL_CLUSTER_TOKEN));
+
+        config = buildConfig(environment, flags + " --config-file=" + file).orElseThrow();
+        assertEquals(Path.of("file.etcd"), config.dataDir());
+        assertEquals("etcd-cluster", config.get(INITIAL_CLUSTER_TOKEN));
+    }
+
+    @Test
+    @Tag("FL-83")
+    @Tag("FL-84")
+    @Tag("FL-85")
+    void logFlagsSelectOutputLevelAndFormat(@TempDir Path directory) throws IOException {
+        Path file = directory.resolve("log");
+        buildConfig("--log-level=warn --log-format=console --log-outputs=" + file).orElseThrow();
+        assertEquals(
+                List.of("warn"),
+                Files.readAllLines(file).stream()
+                        .map(line -> line.split("\t")[1])
+                        .distinct()
+                        .toList());
+        assertEquals("", log.text());
+    }
+
+    @Test
+    @Tag("FL-78")
+    void authTokenTtlAppliesToSimpleTokens() {
+        assertEquals(
+                new TokenConfig.Simple(Duration.ofSeconds(7)),
+                buildConfig("--auth-token-ttl=7").orElseThrow().get(AUTH_TOKEN));
+    }
+
+    @Test
     @Tag("FL-63")
     @Tag("FL-67")
-    @Tag("FL-68")
     @Tag("FL-60")
     @Tag("FL-95")
     void tlsFlagsConfigureClientAndPeerSeparately() {
@@ -221,6 +271,46 @@ class LauncherTest {
         assertTrue(config.get(PEER_AUTO_TLS));
         assertFalse(config.get(AUTO_TLS));
         assertEquals(4, config.get(SELF_SIGNED_CERT_VALIDITY));
+    }
+
+    @Test
+    @Tag("FL-59")
+    @Tag("FL-64")
+    @Tag("FL-65")
+    @Tag("FL-68")
+    @Tag("FL-70")
+    void certificateVerificationFlagsReachTheirListeners() {
+        ServerConfig config =
+                buildConfig(
+                                "--client-crl-file=clients.crl --peer-crl-file=peers.crl"
+                                        + " --peer-client-cert-auth --peer-cert-allowed-hostname=a,b"
+                                        + " --peer-client-cert-file=c --peer-client-key-file=k")
+                        .orElseThrow();
+        assertEquals(
+                "cert = , key = , client-cert=, client-key=, trusted-ca = ,"
+                        + " client-cert-auth = false, crl-file = clients.crl",
+                config.clientTls().toString());
+        assertEquals(
+                "cert = , key = , client-cert=c, client-key=k, trusted-ca = ,"
+                        + " client-cert-auth = true, crl-file = peers.crl",
+                config.peerTls().toString());
+        assertEquals(List.of(), config.clientTls().allowedHosts());
+        assertEquals(List.of("a", "b"), config.peerTls().allowedHosts());
+    }
+
+    @Test
+    @Tag("FL-72")
+    @Tag("FL-75")
+    void versionAndCipherFlagsFormTlsPolicy() {
+        String suite = "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256";
+        assertEquals(
+                new TlsPolicy("TLS1.2", "TLS1.2", List.of(suite)),
+                buildConfig("--tls-max-version=TLS1.2 --cipher-suites=" + suite)
+                        .orElseThrow()
+                        .tlsPolicy());
+        assertEquals(
+                new TlsPolicy("TLS1.3", "", List.of()),
+                buildConfig("--tls-min-version=TLS1.3").orElseThrow().tlsPolicy());
     }
 
     @Test
@@ -255,6 +345,7 @@ class LauncherTest {
     @Test
     @Tag("FL-49")
     @Tag("FL-50")
+    @Tag("DN-06")
     void discoverySrvSelectsDnsPlugin() {
         ServerConfig config =
                 buildConfig(
@@ -272,6 +363,8 @@ class LauncherTest {
     @Tag("FL-39")
     @Tag("FL-43")
     @Tag("FL-46")
+    @Tag("FL-37")
+    @Tag("FL-38")
     void discoveryTokenSelectsTokenPlugin() {
         var bootstrap =
                 buildConfig(
@@ -410,7 +503,7 @@ class LauncherTest {
     @Tag("FL-92")
     @Tag("FL-93")
     @Tag("FL-94")
-    @Tag("FL-97")
+    @Tag("FL-29")
     void maintenanceFlagsAreApplied() {
         Configuration defaults = buildConfig("--name a").orElseThrow().settings();
         assertEquals(2L << 30, MemberSettings.effectiveQuotaBytes(defaults));
@@ -472,6 +565,8 @@ class LauncherTest {
     }
 
     @Test
+    @Tag("FL-55")
+    @Tag("FX-07")
     void ignoredFlagsLogWarningWithReason() {
         assertTrue(buildConfig("--v2-deprecation gone --force").isPresent());
         assertTrue(
@@ -597,9 +692,14 @@ class LauncherTest {
     }
 
     private Optional<ServerConfig> buildConfig(String commandLine) {
+        return buildConfig(Map.of(), commandLine);
+    }
+
+    private Optional<ServerConfig> buildConfig(
+            Map<String, String> environment, String commandLine) {
         List<String> arguments = Arrays.asList(commandLine.split(" "));
         try {
-            return launcher(Map.of()).configure(arguments, CommandLine.parse(arguments));
+            return launcher(environment).configure(arguments, CommandLine.parse(arguments));
         } catch (UsageException e) {
             throw new AssertionError(commandLine, e);
         }

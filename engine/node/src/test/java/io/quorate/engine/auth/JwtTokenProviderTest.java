@@ -381,7 +381,6 @@ class JwtTokenProviderTest {
 
     /** Such keys are written by the JDK and by {@code openssl ec -no_public}. */
     @Test
-    @Tag("FL-76")
     void ecKeyWithoutPublicPointRequiresPublicKey() throws Exception {
         KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
         generator.initialize(new ECGenParameterSpec("secp256r1"));

@@ -62,6 +62,8 @@ final class ClusterIT {
             TestMember.await(newLeader.put("key", "after"));
             assertFalse(staleRead.isDone() && !staleRead.isCompletedExceptionally());
             assertFalse(lostWrite.isDone() && !lostWrite.isCompletedExceptionally());
+            // Without a quorum, the old leader steps down by itself.
+            until(() -> oldLeader.node.cluster().leader() == 0);
             long revision = newLeader.revision();
             cluster.network.rejoin(oldLeader.id());
             assertEquals("after", oldLeader.get("key"));
@@ -287,10 +289,12 @@ final class ClusterIT {
         try (TestCluster cluster = TestCluster.of(3)) {
             Replica oldLeader = cluster.leader();
             long term = oldLeader.node.cluster().term();
+            // Without ticks, no election timeout can expire.
+            cluster.stopTicks();
             oldLeader.close();
             Replica newLeader = cluster.leader();
-            // An election after a timeout would need its own pre-vote; the transfer completes
-            // before the old leader has stopped.
+            // The old leader has stopped only after hearing from its successor.
+            assertEquals(newLeader.id(), oldLeader.node.cluster().leader());
             assertEquals(term + 1, newLeader.node.cluster().term());
             TestMember.await(newLeader.put("key", "value"));
         }

@@ -1,12 +1,17 @@
 package io.quorate.engine.node;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.PRE_VOTE;
+import static io.quorate.engine.node.settings.MemberSettings.ELECTION_TIMEOUT;
+import static io.quorate.engine.node.settings.MemberSettings.HEARTBEAT_INTERVAL;
 import static io.quorate.engine.node.settings.MemberSettings.INITIAL_ELECTION_TICK_ADVANCE;
+import static io.quorate.engine.node.settings.MemberSettings.NAME;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.membership.ClusterEnvironment;
 import io.quorate.engine.node.membership.IdentityStore;
 import io.quorate.engine.node.raft.ElectionTickAdvance;
@@ -20,6 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.time.Duration;
@@ -34,11 +40,9 @@ import java.util.TreeMap;
  * Tests when a member first campaigns, with manual clocks and the minimum election timeout on every
  * member.
  */
-@Tag("RA-06")
 @Timeout(120)
 final class ElectionTickAdvanceTest {
     private static final int ELECTION_TICKS = 10;
-    private static final Duration TICK = Duration.ofMillis(100);
 
     private final TestNetwork network = new TestNetwork(System::nanoTime);
     private final Map<String, ManualMember> members = new TreeMap<>();
@@ -57,6 +61,8 @@ final class ElectionTickAdvanceTest {
     }
 
     @Test
+    @Tag("RA-06")
+    @Tag("FL-07")
     void connectedMemberCampaignsAfterTwoTicks() {
         ManualMember a = start("a", true);
         start("b", true);
@@ -80,6 +86,7 @@ final class ElectionTickAdvanceTest {
     }
 
     @ParameterizedTest
+    @Tag("RA-06")
     @ValueSource(strings = {"http://localhost:2380", "http://127.0.0.2:1", "http://[::1]:2380"})
     void founderOnPlaintextLoopbackCampaignsWithoutATick(String peerUrl) {
         initialCluster.clear();
@@ -88,6 +95,7 @@ final class ElectionTickAdvanceTest {
     }
 
     @Test
+    @Tag("FL-07")
     void waitsFullTimeoutWhenDisabled() {
         ManualMember a = start("a", false);
         start("b", false);
@@ -97,6 +105,25 @@ final class ElectionTickAdvanceTest {
         assertEquals(RaftRole.FOLLOWER, a.role());
         a.tick();
         a.awaitLeadership();
+    }
+
+    @ParameterizedTest
+    @Tag("FL-05")
+    @Tag("FL-06")
+    @Tag("FL-52")
+    @CsvSource({"true, PRE_CANDIDATE", "false, CANDIDATE"})
+    void campaignFollowsConfiguredTimeoutAndPreVote(boolean preVote, RaftRole expectedRole) {
+        ManualMember a =
+                start(
+                        config("a", false)
+                                .with(HEARTBEAT_INTERVAL, 250)
+                                .with(ELECTION_TIMEOUT, 1500)
+                                .with(PRE_VOTE, preVote));
+        assertTrue(a.tickCallbacksByPeriod.containsKey(Duration.ofMillis(250)));
+        a.tick(5);
+        assertEquals(RaftRole.FOLLOWER, a.role());
+        a.tick();
+        assertEquals(expectedRole, a.role());
     }
 
     @Test
@@ -151,9 +178,18 @@ final class ElectionTickAdvanceTest {
     }
 
     private ManualMember start(String name, boolean tickAdvanceEnabled) {
-        ManualMember member = new ManualMember(name, tickAdvanceEnabled);
-        members.put(name, member);
+        return start(config(name, tickAdvanceEnabled));
+    }
+
+    private ManualMember start(NodeConfig config) {
+        ManualMember member = new ManualMember(config);
+        members.put(config.get(NAME), member);
         return member;
+    }
+
+    private NodeConfig config(String name, boolean tickAdvanceEnabled) {
+        return TestMember.memberConfig(name, initialCluster, "test")
+                .with(INITIAL_ELECTION_TICK_ADVANCE, tickAdvanceEnabled);
     }
 
     /** One member of a three-member cluster. */
@@ -161,13 +197,14 @@ final class ElectionTickAdvanceTest {
         private final Map<Duration, Runnable> tickCallbacksByPeriod = new HashMap<>();
         private volatile long nanos = 1;
         private final Node node;
+        private final Duration tickInterval;
 
-        private ManualMember(String name, boolean tickAdvanceEnabled) {
+        private ManualMember(NodeConfig config) {
+            tickInterval = config.tick();
             var storage = TestCluster.memoryProvider();
             node =
                     Node.start(
-                            TestMember.memberConfig(name, initialCluster, "test")
-                                    .with(INITIAL_ELECTION_TICK_ADVANCE, tickAdvanceEnabled),
+                            config,
                             new ClusterEnvironment(
                                     Optional.of(network.transportFactory()),
                                     Optional.empty(),
@@ -212,7 +249,7 @@ final class ElectionTickAdvanceTest {
 
         /** Ticks once and waits until Raft has processed the tick. */
         private void tick() {
-            tickCallbacksByPeriod.get(TICK).run();
+            tickCallbacksByPeriod.get(tickInterval).run();
             role();
         }
 

@@ -10,7 +10,6 @@ import io.quorate.engine.raft.protocol.EntryType;
 import io.quorate.engine.raft.protocol.Message;
 import io.quorate.engine.raft.protocol.MessageType;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.ArrayList;
@@ -19,7 +18,6 @@ import java.util.concurrent.CountDownLatch;
 
 class ForwardedProposalBufferTest {
     @Test
-    @Tag("RA-07")
     void putsForwardedDuringTransferAreAppliedOnce() {
         try (TestCluster cluster = TestCluster.of(3)) {
             Replica oldLeader = cluster.leader();
@@ -50,7 +48,6 @@ class ForwardedProposalBufferTest {
     }
 
     @Test
-    @Tag("RA-07")
     void putForwardedDuringFailedTransferIsAppliedOnce() {
         try (TestCluster cluster = TestCluster.of(3)) {
             Replica leader = cluster.leader();

@@ -39,7 +39,6 @@ import java.util.function.BooleanSupplier;
 
 /** Tests that a full disk blocks writes, and that writes resume when space is available again. */
 @Tag("T22")
-@Tag("EX-11")
 @Tag("ci")
 class FullDiskIT {
     private static final Path DIRECTORY = Path.of("/simulated/data");
@@ -103,6 +102,7 @@ class FullDiskIT {
     }
 
     @ParameterizedTest
+    @Tag("EX-11")
     @MethodSource("backends")
     void failedLogWriteIsRetriedWhenSpaceReturns(StorageProvider backend) {
         SimulatedDisk logDisk = new SimulatedDisk();

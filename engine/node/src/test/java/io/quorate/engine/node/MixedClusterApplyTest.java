@@ -57,6 +57,7 @@ import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
 
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.nio.charset.StandardCharsets;
@@ -284,6 +285,7 @@ final class MixedClusterApplyTest {
     }
 
     @Test
+    @Tag("DG-01")
     void clusterVersionStaysAtOldestInitialMember() {
         var lowestVersion = new AtomicReference<>(Optional.<String>empty());
         ClusterVersionMonitor monitor = versionMonitor(lowestVersion::get);

@@ -70,6 +70,7 @@ class QuotaAndDowngradeTest {
     @Tag("SE-48")
     @Tag("SE-49")
     @Tag("ME-35")
+    @Tag("FL-14")
     void putBeyondQuotaIsRejectedAndRaisesAlarm() {
         await(member.put("k", "v"));
         assertEquals(EtcdError.NO_SPACE, errorOf(member.put("big", "x".repeat((int) QUOTA))));

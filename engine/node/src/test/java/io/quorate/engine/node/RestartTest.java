@@ -305,7 +305,7 @@ class RestartTest {
     }
 
     @Test
-    @Tag("CS-01")
+    @Tag("EX-04")
     void initialClusterMustListThisMember() {
         NodeConfig config =
                 TestMember.memberConfig("local", Map.of("peer", List.of("http://y:1")), "t");
@@ -355,6 +355,8 @@ class RestartTest {
     }
 
     @Test
+    @Tag("FL-04")
+    @Tag("FL-99")
     void logStaysBoundedUnderContinuousWrites() {
         var log = new SimulatedLog();
         long maxLogEntries = 0;

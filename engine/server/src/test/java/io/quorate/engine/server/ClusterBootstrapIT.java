@@ -36,14 +36,9 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.logging.Handler;
-import java.util.logging.LogRecord;
-import java.util.logging.Logger;
 import java.util.regex.Pattern;
 
 /** Tests bootstrapping and joining a cluster, and the errors when that fails. */
@@ -57,7 +52,7 @@ final class ClusterBootstrapIT extends ClusterTestBase {
     @Tag("PE-07")
     @Tag("PE-10")
     @Tag("PE-16")
-    @Tag("HT-02")
+    @Tag("FL-33")
     void threeMembersBootstrapAndAllServe(String transportPlugin) throws Exception {
         transport = transportPlugin;
         List<EtcdServer> servers = bootstrap("a", "b", "c");
@@ -191,7 +186,6 @@ final class ClusterBootstrapIT extends ClusterTestBase {
 
     /** A member that was killed after writing only its identity to the log bootstraps again. */
     @Test
-    @Tag("CS-03")
     @Tag("RC-09")
     void interruptedFirstStartIsRepeated() throws Exception {
         for (String name : List.of("a", "b", "c")) reservePeerUrl(name);
@@ -249,6 +243,7 @@ final class ClusterBootstrapIT extends ClusterTestBase {
     }
 
     @Test
+    @Tag("RC-08")
     void memberCatchesUpAfterLeaderPeerUrlChanged() throws Exception {
         EtcdServer first = bootstrap("a").getFirst();
         MemberUrl url = reservePeerUrl("b");
@@ -299,47 +294,26 @@ final class ClusterBootstrapIT extends ClusterTestBase {
     void clusterIdMismatchIsLoggedAndStopsNoMember() throws Exception {
         List<EtcdServer> servers = bootstrap("a", "b", "c");
         servers.get(2).close();
-        Set<String> messages = ConcurrentHashMap.newKeySet();
-        Handler handler = logCapturingHandler(messages);
-        Logger logger = Logger.getLogger("io.quorate.engine.node");
-        logger.addHandler(handler);
-        try {
+        try (var log = new CapturedLog()) {
             ServerConfig defaults = config("c", "other", false);
 
             EtcdServer otherClusterMember =
                     start(defaults.with(INITIAL_CLUSTER_TOKEN, "another-token"));
             await(() ->
-                    messages.contains("request cluster ID mismatch")
-                            && messages.contains(
+                    log.contains("request cluster ID mismatch")
+                            && log.contains(
                                     "request sent was ignored by remote peer due to cluster ID"
                                             + " mismatch"));
             put(servers.get(0), "key", "value");
             assertEquals("value", get(servers.get(1), "key"));
             assertFalse(otherClusterMember.terminated().isDone());
-        } finally {
-            logger.removeHandler(handler);
         }
-    }
-
-    private static Handler logCapturingHandler(Set<String> messages) {
-        return new Handler() {
-            @Override
-            public void publish(LogRecord record) {
-                messages.add(record.getMessage());
-            }
-
-            @Override
-            public void flush() {}
-
-            @Override
-            public void close() {}
-        };
     }
 
     @Test
     @Tag("CS-02")
     @Tag("EX-07")
-    @Tag("RC-09")
+    @Tag("FL-34")
     void joinFailsIfPeersAreUnreachableOrMembershipDiffers() throws Exception {
         reservePeerUrl("a");
         reservePeerUrl("d");
@@ -348,9 +322,16 @@ final class ClusterBootstrapIT extends ClusterTestBase {
                 unreachableError.startsWith("cannot fetch cluster info from peer urls"),
                 unreachableError);
         peerUrlsByName.remove("d");
-        bootstrap("a");
+        EtcdServer first = bootstrap("a").getFirst();
         reservePeerUrl("d");
         String notAddedError = startError(config("d", "d", true));
         assertTrue(notAddedError.endsWith("member count is unequal"), notAddedError);
+
+        // The configured cluster has the right size, but another peer URL.
+        retryChange(() -> addLearner(first, "http://127.0.0.1:1"));
+        String otherUrlError = startError(config("d", "d", true));
+        assertTrue(
+                otherUrlError.contains("PeerURLs: no match found for existing member"),
+                otherUrlError);
     }
 }

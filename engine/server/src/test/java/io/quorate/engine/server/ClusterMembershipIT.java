@@ -343,6 +343,7 @@ final class ClusterMembershipIT extends ClusterTestBase {
     @Tag("CL-06")
     @Tag("ER-23")
     @Tag("SE-52")
+    @Tag("FL-99")
     void learnerCountIsLimitedByMaxLearners() throws Exception {
         EtcdServer first = bootstrap("a").get(0);
         retryChange(() -> addLearner(first, "http://127.0.0.1:1"));

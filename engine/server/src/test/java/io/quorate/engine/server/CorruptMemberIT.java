@@ -39,6 +39,8 @@ final class CorruptMemberIT extends ClusterTestBase {
     @Test
     @Tag("PE-03")
     @Tag("SE-66")
+    @Tag("FL-29")
+    @Tag("FL-100")
     void initialCorruptCheckPreventsDivergedMemberFromStarting() throws Exception {
         List<EtcdServer> servers = bootstrap("a", "b", "c");
         put(servers.get(0), "key", "value");
@@ -67,6 +69,7 @@ final class CorruptMemberIT extends ClusterTestBase {
     @Test
     @Tag("PE-03")
     @Tag("SE-65")
+    @Tag("FL-92")
     void periodicCheckRaisesAlarmForDivergedMember() throws Exception {
         for (String name : List.of("a", "b", "c")) reservePeerUrl(name);
         List<EtcdServer> servers = new ArrayList<>();

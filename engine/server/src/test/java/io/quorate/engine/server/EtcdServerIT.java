@@ -37,9 +37,6 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.logging.Handler;
-import java.util.logging.LogRecord;
-import java.util.logging.Logger;
 
 /** Tests complete in-process members on ephemeral ports. */
 @Timeout(120)
@@ -98,43 +95,22 @@ class EtcdServerIT {
     @Test
     @Tag("DD-08")
     void lockedDataDirectoryLogsWarningAndWaits() throws Exception {
-        CompletableFuture<Void> warned = new CompletableFuture<>();
-        Handler handler =
-                new Handler() {
-                    @Override
-                    public void publish(LogRecord record) {
-                        if (record.getMessage()
-                                .equals(
-                                        "db file is flocked by another process, or taking too"
-                                                + " long")) {
-                            warned.complete(null);
-                        }
-                    }
-
-                    @Override
-                    public void flush() {}
-
-                    @Override
-                    public void close() {}
-                };
-        Logger logger = Logger.getLogger("io.quorate.engine.server");
-        logger.addHandler(handler);
         EtcdServer first = EtcdServer.start(config("file", ANY_PORT));
-        try (first) {
+        try (first;
+                var log = new CapturedLog()) {
             first.ready().get(60, TimeUnit.SECONDS);
             put(first, "key", "value");
             CompletableFuture<EtcdServer> second = new CompletableFuture<>();
             Thread.ofVirtual()
                     .start(() -> second.complete(EtcdServer.start(config("file", ANY_PORT))));
-            warned.get(60, TimeUnit.SECONDS);
+            ClusterTestBase.await(() ->
+                    log.contains("db file is flocked by another process, or taking too long"));
             assertFalse(second.isDone());
             first.close();
             try (EtcdServer successor = second.get(60, TimeUnit.SECONDS)) {
                 successor.ready().get(60, TimeUnit.SECONDS);
                 assertEquals("value", get(successor, "key"));
             }
-        } finally {
-            logger.removeHandler(handler);
         }
     }
 

@@ -50,7 +50,6 @@ final class FollowerServingIT extends ClusterTestBase {
     @Tag("LE-09")
     @Tag("LE-11")
     @Tag("SE-81")
-    @Tag("PE-02")
     void leaseOperationsWorkOnAnyMember() throws Exception {
         List<EtcdServer> servers = bootstrap("a", "b", "c");
         EtcdServer leader = awaitLeader(servers);

@@ -13,6 +13,7 @@ import io.quorate.api.common.MemberUrl;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.PutResponse;
+import io.quorate.engine.node.config.ServerVersion;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -32,6 +33,7 @@ import java.util.concurrent.TimeUnit;
 final class MemberWithoutQuorumIT extends ClusterTestBase {
     @Test
     @Tag("HT-22")
+    @Tag("FL-81")
     void metricsAndHealthAreServedWhileRequestsWait() throws Exception {
         for (String name : List.of("a", "b", "c")) reservePeerUrl(name);
         MemberUrl metricsUrl = MemberUrl.parse("http://127.0.0.1:" + FreePorts.next());
@@ -45,6 +47,17 @@ final class MemberWithoutQuorumIT extends ClusterTestBase {
 
         start(config("b", "b", false));
         assertEquals(2, pendingPut.get(60, TimeUnit.SECONDS).getHeader().getRevision());
+    }
+
+    @Test
+    @Tag("HT-02")
+    void clusterVersionIsNotDecided() throws Exception {
+        for (String name : List.of("a", "b", "c")) reservePeerUrl(name);
+        start(config("a", "a", false));
+        assertEquals(
+                "{\"etcdserver\":\"%s\",\"etcdcluster\":\"not_decided\",\"storage\":\"unknown\"}"
+                        .formatted(ServerVersion.ETCD),
+                httpGet(peerUrlsByName.get("a"), "/version"));
     }
 
     @Test

@@ -2,7 +2,6 @@ package io.quorate.spi.discovery;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.List;
@@ -10,7 +9,6 @@ import java.util.Map;
 
 class InitialClusterTest {
     @Test
-    @Tag("FL-33")
     void parsesMemberWithMultipleUrls() {
         InitialCluster cluster =
                 InitialCluster.parse("b=http://b:1,a=http://a:2,,a=http://a:1", "t");

@@ -236,6 +236,7 @@ final class ProtocolTest {
     }
 
     @Test
+    @Tag("PE-13")
     void removalIsAcceptedOnlyFromOwnCluster() throws Exception {
         acceptRequest("/raft/stream/message/a1").write("HTTP/1.1 410 Gone\r\n\r\n");
         assertEquals("OTHER_TRANSPORT", handlerEvents.take());

@@ -22,8 +22,6 @@ import java.util.List;
 import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 
-@Tag("FL-86")
-@Tag("FL-87")
 class RotatingFileTest {
     private static final Instant START = Instant.parse("2026-01-31T23:59:58.250Z");
 
@@ -63,6 +61,7 @@ class RotatingFileTest {
     }
 
     @Test
+    @Tag("FL-87")
     void keepsOnlyNewestBackups() throws IOException {
         try (RotatingFile log = openLog(new RotationConfig(1, 0, 2, false, false))) {
             for (String line : List.of("a", "b", "c", "d", "e")) {
@@ -77,6 +76,7 @@ class RotatingFileTest {
     }
 
     @Test
+    @Tag("FL-87")
     void deletesExpiredBackupsButNotUnrelatedFiles() throws IOException {
         Files.writeString(directory.resolve("etcd-unrelated.log"), "");
         Files.writeString(directory.resolve("etcd-2026-01-01T00-00-00.000.log.gz"), "");
@@ -99,6 +99,7 @@ class RotatingFileTest {
     }
 
     @Test
+    @Tag("FL-87")
     void backupsAreCompressed() throws IOException {
         try (RotatingFile log = openLog(new RotationConfig(1, 0, 0, false, true))) {
             write(log, "a");
@@ -113,6 +114,7 @@ class RotatingFileTest {
     }
 
     @Test
+    @Tag("FL-87")
     void parsesEtcdRotationConfig() {
         assertEquals(
                 new RotationConfig(100L << 20, 0, 0, false, false),

@@ -36,7 +36,6 @@ class DnsResolverTest {
     }
 
     @Test
-    @Tag("DN-01")
     @Tag("DN-02")
     @Tag("SD-18")
     void ordersRecordsByTlsThenPriorityAndWeight() throws Exception {

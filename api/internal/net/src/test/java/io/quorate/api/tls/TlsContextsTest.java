@@ -537,7 +537,6 @@ final class TlsContextsTest {
     }
 
     @Test
-    @Tag("TL-01")
     void mismatchedKeyFailsAtStartup() {
         TlsConfig mismatchedConfig =
                 new TlsConfig(

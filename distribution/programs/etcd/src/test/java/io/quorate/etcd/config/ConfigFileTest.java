@@ -133,7 +133,6 @@ class ConfigFileTest {
     }
 
     @Test
-    @Tag("FL-07")
     void electionTickAdvanceIsEnabledByDefault() throws IOException {
         assertTrue(isElectionTickAdvanceEnabled("name: a"));
         assertFalse(isElectionTickAdvanceEnabled("initial-election-tick-advance: false"));

@@ -33,7 +33,6 @@ class CommandLineTest {
     }
 
     @ParameterizedTest
-    @Tag("EX-01")
     @CsvSource(
             delimiter = '|',
             value = {
@@ -115,7 +114,6 @@ class CommandLineTest {
     }
 
     @Test
-    @Tag("EX-02")
     void parsingStopsAtFirstPositionalArgument() throws UsageException {
         Arguments parsed = parse("--name a foo --bar");
         assertEquals(Optional.of("foo"), parsed.positional());

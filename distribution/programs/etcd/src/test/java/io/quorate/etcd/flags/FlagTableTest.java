@@ -47,7 +47,7 @@ class FlagTableTest {
             String flag, String type, String defaultValue, String support, String sampleValue) {
         static ExpectedFlag of(String line) {
             String[] cells = line.split("\t", -1);
-            return new ExpectedFlag(cells[1], cells[2], cells[3], cells[4], cells[5]);
+            return new ExpectedFlag(cells[0], cells[1], cells[2], cells[3], cells[4]);
         }
 
         /** Returns a valid value that differs from the default. */

@@ -166,7 +166,6 @@ class LogTest {
     }
 
     @Test
-    @Tag("FL-84")
     void parsesLevelNamesAndDisablesDebugByDefault() {
         assertEquals(Log.Level.WARN, parseLevel("warn"));
         assertEquals(Log.Level.INFO, parseLevel(""));

@@ -180,7 +180,6 @@ final class ListenAddressIT {
 
     /** The stale socket file must not prevent a restart, and no temporary files may remain. */
     @Test
-    @Tag("TL-17")
     void killedMemberLeavesOnlyItsSocketFile() throws Exception {
         Certificates certificates = new Certificates(members.newDirectory("keys"));
         certificates.issue("localhost");

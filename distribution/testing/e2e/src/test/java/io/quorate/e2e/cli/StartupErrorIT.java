@@ -42,7 +42,6 @@ public final class StartupErrorIT {
 
     @Test
     @Tag("EX-01")
-    @Tag("FL-03")
     void unparsableFlagsExitWithCodeTwoAndGoMessages() throws IOException {
         assertBothFail(2, "flag provided but not defined: -no-such-flag", "--no-such-flag");
         assertBothFail(

@@ -148,7 +148,6 @@ final class ClusterIT {
     @ValueSource(strings = {"http2", "tcp"})
     @Tag("SE-23")
     @Tag("SE-25")
-    @Tag("RA-03")
     @Tag("T12")
     @Tag("T16")
     @Tag("T24")

@@ -179,6 +179,8 @@ final class DiscoveryNetworkIT {
     @Tag("DN-04")
     @Tag("SD-18")
     @Tag("SD-19")
+    @Tag("DN-02")
+    @Tag("FL-49")
     void dnsSrvDiscovery() throws Exception {
         Process nameServer =
                 network.addHost(NamespaceNetwork.NAME_SERVER).start(ExampleDnsServer.command());

@@ -79,7 +79,6 @@ final class KillIT {
     @Tag("T4")
     @Tag("T8")
     @Tag("T20")
-    @Tag("FL-04")
     void killedServerKeepsEveryAcknowledgedWriteOnce() throws Exception {
         writeAndKill(KILLS);
     }

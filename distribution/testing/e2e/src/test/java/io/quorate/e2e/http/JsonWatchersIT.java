@@ -249,7 +249,6 @@ final class JsonWatchersIT {
      * release their watches.
      */
     @Test
-    @Tag("GW-07")
     void stalledOrResetClientsDoNotAffectOthers() throws Exception {
         Member member =
                 members.create("quorate", Binaries.quorate())

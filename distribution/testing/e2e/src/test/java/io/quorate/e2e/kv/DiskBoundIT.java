@@ -61,7 +61,6 @@ final class DiskBoundIT {
     @RegisterExtension final Members members = Members.perTest();
 
     @Test
-    @Tag("FL-04")
     @Tag("KV-40")
     void dataDirectoryStaysBoundedUnderOverwrites() throws Exception {
         long seed = Long.getLong("seed", System.nanoTime());

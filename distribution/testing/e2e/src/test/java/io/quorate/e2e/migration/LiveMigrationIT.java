@@ -72,7 +72,6 @@ final class LiveMigrationIT {
     @Test
     @Tag("PE-02")
     @Tag("PE-03")
-    @Tag("PE-04")
     @Tag("PE-05")
     @Tag("PE-06")
     @Tag("PE-08")

@@ -135,6 +135,7 @@ final class SecurityIT {
 
     @Test
     @Tag("T18")
+    @Tag("FL-76")
     void jwtIssuedBeforeCredentialsChangedIsRejectedByEveryRpc() throws Exception {
         Path key = Files.writeString(members.newDirectory("keys").resolve("key"), "k".repeat(32));
         Member member =
@@ -346,6 +347,7 @@ final class SecurityIT {
     }
 
     @Test
+    @Tag("FL-73")
     void listedOriginsAndConfiguredHostNamesAreAllowed() throws Exception {
         Member member =
                 members.start(

@@ -42,10 +42,8 @@ final class TlsIT {
     @Tag("TL-04")
     @Tag("TL-20")
     @Tag("FL-56")
-    @Tag("FL-57")
     @Tag("FL-61")
     @Tag("FL-63")
-    @Tag("FL-64")
     @Tag("FL-66")
     @Tag("HT-21")
     @Tag("SD-09")
@@ -218,6 +216,7 @@ final class TlsIT {
     @Tag("DN-07")
     @Tag("SD-20")
     @Tag("T30")
+    @Tag("TL-19")
     void srvDiscoveredPeerCertificateMustMatchDomain() throws Exception {
         Certificates certificates = new Certificates(members.newDirectory("keys"));
         certificates.issueForDomain("example.com", "inside");
@@ -269,6 +268,7 @@ final class TlsIT {
     @Test
     @Tag("SE-104")
     @Tag("SE-106")
+    @Tag("FL-57")
     void certificateCommonNameAuthenticatesUser() throws Exception {
         Certificates trustedCa = new Certificates(members.newDirectory("trusted-ca"));
         for (String name : List.of("server", "root", "alice", "unknown-user")) {
@@ -403,7 +403,6 @@ final class TlsIT {
      */
     @Test
     @Tag("GW-14")
-    @Tag("TL-14")
     @Tag("SE-105")
     void jsonGatewayRejectsCommonNameWhileAuthIsEnabled() throws Exception {
         Certificates certificates = new Certificates(members.newDirectory("keys"));

@@ -125,6 +125,7 @@ class TracingIT {
 
     @Test
     @Tag("PK-27")
+    @Tag("FL-89")
     void spansMatchEtcd() throws Exception {
         List<String> expected = describeSpansOfAllOperations(etcd);
         assertEquals(
@@ -259,6 +260,7 @@ class TracingIT {
     }
 
     @Test
+    @Tag("FL-91")
     void healthCheckHasARootSpanAsInEtcd() throws Exception {
         List<String> descriptions = new ArrayList<>();
         for (Member member : List.of(etcd, alwaysOn)) {

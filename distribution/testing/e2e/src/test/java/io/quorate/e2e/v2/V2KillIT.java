@@ -124,7 +124,6 @@ final class V2KillIT {
     }
 
     @Test
-    @Tag("V2-24")
     void acknowledgedWritesSurviveKillAndMemberReplacement() throws Exception {
         List<String> storagePlugins = List.of("file", "xodus", "file");
         try (var cluster = new FaultInjectingCluster(members, "tcp", storagePlugins)) {

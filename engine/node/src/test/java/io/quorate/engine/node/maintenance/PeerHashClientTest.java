@@ -10,10 +10,10 @@ import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
 
-@Tag("PE-03")
 final class PeerHashClientTest {
     /** The unsigned cluster ID does not fit in a signed long. */
     @Test
+    @Tag("PE-03")
     void parsesHashAndIgnoresUnknownFields() throws IOException {
         String response =
                 """

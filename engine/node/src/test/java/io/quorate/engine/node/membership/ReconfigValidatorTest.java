@@ -68,6 +68,7 @@ final class ReconfigValidatorTest {
 
     @Test
     @Tag("RC-01")
+    @Tag("RC-02")
     void addRequiresStartedQuorumOfNewSize() {
         addStartedMember(1);
         addStartedMember(2);
@@ -113,7 +114,6 @@ final class ReconfigValidatorTest {
 
     @Test
     @Tag("CL-03")
-    @Tag("RC-06")
     void duplicateLearnerIsNotRejectedByLearnerLimit() {
         addStartedMember(1);
         apply(new Command.MemberAdd(member(2, true)));
@@ -197,9 +197,7 @@ final class ReconfigValidatorTest {
     }
 
     @Test
-    @Tag("RC-01")
-    @Tag("RC-03")
-    @Tag("RC-07")
+    @Tag("FL-51")
     void unsafeChangesPassWithoutStrictCheck() {
         addStartedMember(1);
         addUnstartedMember(2);

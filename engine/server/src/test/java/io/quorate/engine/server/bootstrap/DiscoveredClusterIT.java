@@ -1,6 +1,8 @@
 package io.quorate.engine.server.bootstrap;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_STATE;
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
+import static io.quorate.engine.node.settings.ClusteringSettings.STRICT_RECONFIG_CHECK;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -11,6 +13,7 @@ import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.dns.testing.FakeNameServer;
 import io.quorate.api.dns.testing.FakeNameServer.Service;
+import io.quorate.engine.node.membership.MemberIds;
 import io.quorate.engine.server.ClusterTestBase;
 import io.quorate.engine.server.EtcdServer;
 import io.quorate.engine.server.TestConfigs;
@@ -51,7 +54,28 @@ final class DiscoveredClusterIT extends ClusterTestBase {
             Map<String, String> settings =
                     Map.of("srv", "example.com", "name-server", nameServer.url());
             nameServer.serve(srvName, records.toArray(Service[]::new)).rotateRecords();
-            assertOneCluster(startAll(new Bootstrap("dns", settings, "t")));
+            Bootstrap bootstrap = new Bootstrap("dns", settings, "srv-token");
+            List<EtcdServer> servers = startAll(bootstrap);
+            assertOneCluster(servers);
+            assertEquals(
+                    MemberIds.memberId(
+                            List.of(
+                                    peerUrlsByName
+                                            .get("a")
+                                            .text()
+                                            .replace("127.0.0.1", "localhost")),
+                            "srv-token"),
+                    servers.getFirst().node().cluster().memberId());
+
+            // With the state "existing", the records are those of the cluster to join.
+            int port = reservePeerUrl("d").port();
+            retryChange(() -> addMember(servers.getFirst(), "http://localhost:" + port));
+            records.add(new Service(0, 0, port, "localhost"));
+            nameServer.serve(srvName, records.toArray(Service[]::new));
+            EtcdServer joinedMember =
+                    start(config("d", bootstrap).with(INITIAL_CLUSTER_STATE, "existing"));
+            joinedMember.ready().get(60, TimeUnit.SECONDS);
+            assertEquals("value", get(joinedMember, "key"));
         }
     }
 
@@ -107,7 +131,8 @@ final class DiscoveredClusterIT extends ClusterTestBase {
     private ServerConfig config(String name, Bootstrap bootstrap) {
         return TestConfigs.withDiscovery(
                         config(name, name, false), bootstrap.plugin, bootstrap.settings)
-                .with(INITIAL_CLUSTER_TOKEN, bootstrap.token);
+                .with(INITIAL_CLUSTER_TOKEN, bootstrap.token)
+                .with(STRICT_RECONFIG_CHECK, false);
     }
 
     private void assertOneCluster(List<EtcdServer> servers) throws Exception {

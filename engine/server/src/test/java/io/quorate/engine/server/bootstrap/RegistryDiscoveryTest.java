@@ -89,7 +89,6 @@ class RegistryDiscoveryTest extends DiscoveryContract {
 
     /** A token from the registry also works with v3 discovery, and expires after a week. */
     @Test
-    @Tag("DS-10")
     @Tag("D3-01")
     void registryTokenAlsoWorksWithV3Discovery() throws Exception {
         String url = createTokenUrl(1);

@@ -72,7 +72,6 @@ final class ServerTlsIT {
     @Tag("TL-04")
     @Tag("TL-07")
     @Tag("TL-08")
-    @Tag("TL-16")
     @Tag("DD-02")
     @Tag("FL-62")
     @Tag("FL-69")

@@ -10,12 +10,12 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
-@Tag("FL-13")
 class MemoryLockTest {
     private static final String LIMIT_LINE_FORMAT =
             "Max locked memory         %s              %s     bytes     ";
 
     @Test
+    @Tag("FL-13")
     void finiteLimitIsRejectedWithRemediation() {
         ConfigException thrown =
                 assertThrows(

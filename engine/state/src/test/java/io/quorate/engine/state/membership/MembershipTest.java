@@ -136,7 +136,6 @@ class MembershipTest {
     }
 
     @Test
-    @Tag("PE-01")
     void memberListRoundTripsAsJson() {
         Member learner = new Member(5, "b\"", List.of("http://b:2380"), List.of(), true);
         List<Member> members = List.of(FIRST_MEMBER, learner);

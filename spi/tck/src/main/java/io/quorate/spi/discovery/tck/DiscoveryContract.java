@@ -15,7 +15,6 @@ import io.quorate.spi.plugin.Settings.Definition;
 
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -89,13 +88,11 @@ public abstract class DiscoveryContract {
     }
 
     @Test
-    @Tag("CS-01")
     final void singleMemberDiscoversItself() throws Exception {
         discoverAll(SINGLE_MEMBER, prepareCluster(SINGLE_MEMBER));
     }
 
     @Test
-    @Tag("CS-01")
     final void allMembersDiscoverSameCompleteCluster() throws Exception {
         discoverAll(members(), prepareCluster(members()));
     }

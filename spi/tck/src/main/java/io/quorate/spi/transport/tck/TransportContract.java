@@ -372,7 +372,6 @@ public abstract class TransportContract {
     }
 
     @Test
-    @Tag("PE-12")
     @Tag("EX-08")
     void clusterIdMismatchIsRejectedOnBothSides() throws Exception {
         TestPeer a = openPeer(1);
@@ -392,7 +391,6 @@ public abstract class TransportContract {
     }
 
     @Test
-    @Tag("PE-12")
     void memberIdMismatchIsRejected() throws Exception {
         TestPeer a = openPeer(1);
         TestPeer b = openPeer(2);
@@ -402,7 +400,6 @@ public abstract class TransportContract {
     }
 
     @Test
-    @Tag("PE-12")
     void differentMajorVersionIsRejected() throws Exception {
         TestPeer a = openPeer(1);
         TestPeer newerPeer = openPeer(Options.of(2).withVersion("4.0.0"));
@@ -421,7 +418,6 @@ public abstract class TransportContract {
     }
 
     @Test
-    @Tag("PE-13")
     void removedMemberIsNotified() throws Exception {
         TestPeer removedPeer = openPeer(1);
         TestPeer b = openPeer(2);

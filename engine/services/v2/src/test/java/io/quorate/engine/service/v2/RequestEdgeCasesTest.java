@@ -34,6 +34,22 @@ class RequestEdgeCasesTest {
     }
 
     @Test
+    @Tag("V2-40")
+    @Tag("V2-43")
+    void keyResponseHasClusterAndRaftHeaders() {
+        member.send("PUT /v2/keys/a value=1");
+        var cluster = member.node.cluster();
+        long indexBefore = cluster.appliedIndex();
+        TestMember.RecordedResponse response = member.send("GET /v2/keys/a");
+        assertEquals("application/json", response.header("Content-Type"));
+        assertEquals(Long.toHexString(cluster.clusterId()), response.header("X-Etcd-Cluster-Id"));
+        assertEquals("4", response.header("X-Etcd-Index"));
+        assertEquals("2", response.header("X-Raft-Term"));
+        long raftIndex = Long.parseLong(response.header("X-Raft-Index"));
+        assertTrue(indexBefore <= raftIndex && raftIndex <= cluster.committedIndex());
+    }
+
+    @Test
     void keyWithoutLeadingSlashIsNotFound() {
         assertEquals("404 page not found\n", member.send("PUT /v2/keys;a value=1").body());
     }

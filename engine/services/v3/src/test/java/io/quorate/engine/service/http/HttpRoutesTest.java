@@ -126,6 +126,7 @@ class HttpRoutesTest {
     }
 
     @Test
+    @Tag("HT-08")
     void stalledMemberFailsAllHealthChecks() throws Exception {
         NodeRuntime system = NodeRuntime.system();
         AtomicLong nanos = new AtomicLong();
@@ -214,7 +215,6 @@ class HttpRoutesTest {
 
     @Test
     @Tag("HT-03")
-    @Tag("HT-05")
     @Tag("ME-06")
     void runningMemberIsHealthy() throws Exception {
         serveClientRoutes(singleMemberConfig());
@@ -467,7 +467,6 @@ class HttpRoutesTest {
 
     /** A peer listener responds like etcd 3.7.3 and serves no client endpoints. */
     @Test
-    @Tag("HT-01")
     @Tag("PE-03")
     @Tag("PE-07")
     @Tag("PE-09")

@@ -173,6 +173,7 @@ final class GrpcSharedPortIT {
     @Test
     @Tag("GS-03")
     @Tag("GS-19")
+    @Tag("TL-16")
     void tlsPortNegotiatesByAlpn(@TempDir Path dir) throws Exception {
         Path keyStoreFile = createSelfSignedKeyStore(dir);
         KeyStore keyStore = KeyStore.getInstance(keyStoreFile.toFile(), PASSWORD);

@@ -1,0 +1,34 @@
+package io.quorate.engine.server;
+
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.logging.Handler;
+import java.util.logging.LogRecord;
+import java.util.logging.Logger;
+
+/** Captures the log messages of in-process members until it is closed. Thread-safe. */
+final class CapturedLog extends Handler implements AutoCloseable {
+    private final Logger logger = Logger.getLogger("io.quorate.engine");
+    private final Set<String> messages = ConcurrentHashMap.newKeySet();
+
+    CapturedLog() {
+        logger.addHandler(this);
+    }
+
+    boolean contains(String message) {
+        return messages.contains(message);
+    }
+
+    @Override
+    public void publish(LogRecord record) {
+        messages.add(record.getMessage());
+    }
+
+    @Override
+    public void flush() {}
+
+    @Override
+    public void close() {
+        logger.removeHandler(this);
+    }
+}

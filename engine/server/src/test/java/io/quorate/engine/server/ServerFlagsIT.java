@@ -1,0 +1,386 @@
+package io.quorate.engine.server;
+
+import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
+import static io.quorate.engine.node.settings.FeatureSettings.WARNING_APPLY_DURATION;
+import static io.quorate.engine.node.settings.MemberSettings.ENABLE_V2;
+import static io.quorate.engine.node.settings.MemberSettings.GRPC_KEEPALIVE_INTERVAL;
+import static io.quorate.engine.node.settings.MemberSettings.GRPC_KEEPALIVE_MIN_TIME;
+import static io.quorate.engine.node.settings.MemberSettings.GRPC_KEEPALIVE_TIMEOUT;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.MAX_CONCURRENT_STREAMS;
+import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
+import static io.quorate.engine.node.settings.MemberSettings.MAX_TXN_OPS;
+import static io.quorate.engine.node.settings.MemberSettings.NAME;
+import static io.quorate.engine.node.settings.MemberSettings.WAL_DIR;
+import static io.quorate.engine.node.settings.ObservabilitySettings.METRICS;
+import static io.quorate.engine.node.settings.ObservabilitySettings.WARNING_UNARY_REQUEST_DURATION;
+import static io.quorate.engine.node.settings.SecuritySettings.AUTO_TLS;
+import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
+import static io.quorate.engine.node.settings.SecuritySettings.CERT_FILE;
+import static io.quorate.engine.node.settings.SecuritySettings.HOST_WHITELIST;
+import static io.quorate.engine.node.settings.SecuritySettings.KEY_FILE;
+import static io.quorate.engine.node.settings.SecuritySettings.SELF_SIGNED_CERT_VALIDITY;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import com.google.protobuf.ByteString;
+
+import io.grpc.Status;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.http.http2.frame.Http2Frames;
+import io.quorate.api.proto.AuthGrpc;
+import io.quorate.api.proto.AuthUserAddRequest;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.RequestOp;
+import io.quorate.api.proto.TxnRequest;
+import io.quorate.api.tls.SelfSignedCertificates;
+import io.quorate.api.tls.pem.Pem;
+import io.quorate.engine.node.membership.MemberIds;
+import io.quorate.engine.server.config.ServerConfig;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/** Tests that flags change the behavior of an in-process member. */
+@Tag("ci")
+final class ServerFlagsIT extends ClusterTestBase {
+    @Test
+    @Tag("FL-01")
+    @Tag("FL-08")
+    @Tag("FL-09")
+    @Tag("FL-32")
+    @Tag("FL-35")
+    @Tag("FL-36")
+    @Tag("PE-01")
+    void memberListensOnItsListenUrlsAndPublishesItsAdvertisedUrls() throws Exception {
+        MemberUrl peerUrl = reservePeerUrl("blue");
+        MemberUrl clientUrl = MemberUrl.parse("http://127.0.0.1:" + FreePorts.next());
+        startAndAwaitReady(
+                singleMember()
+                        .with(NAME, "blue")
+                        .with(LISTEN_PEER_URLS, peerUrl)
+                        .with(LISTEN_CLIENT_URLS, clientUrl)
+                        .with(INITIAL_ADVERTISE_PEER_URLS, "http://127.0.0.1:1")
+                        .with(ADVERTISE_CLIENT_URLS, "http://127.0.0.1:2")
+                        .with(INITIAL_CLUSTER_TOKEN, "token"));
+
+        long id = MemberIds.memberId(List.of("http://127.0.0.1:1"), "token");
+        String response = sendGet(peerUrl, "/members", "localhost");
+        assertTrue(
+                response.contains(
+                        "X-Etcd-Cluster-Id: %x\r\n".formatted(MemberIds.clusterId(List.of(id)))),
+                response);
+        assertEquals(
+                """
+                [{"id":%s,"peerURLs":["http://127.0.0.1:1"],"name":"blue",\
+                "clientURLs":["http://127.0.0.1:2"]}]\
+                """
+                        .formatted(Long.toUnsignedString(id)),
+                httpGet(peerUrl, "/members").strip());
+        assertEquals("ok\n", httpGet(clientUrl, "/livez"));
+    }
+
+    @Test
+    @Tag("FL-02")
+    @Tag("FL-03")
+    void walDirHoldsTheLogAndDataDirTheState() throws Exception {
+        Path dataDir = directory.resolve("data");
+        Path walDir = directory.resolve("wal");
+        startAndAwaitReady(TestConfigs.singleMember(dataDir, "file").with(WAL_DIR, walDir));
+        assertTrue(Files.exists(dataDir.resolve("member/state/STAMP")));
+        assertTrue(Files.exists(walDir.resolve("STAMP")));
+        assertFalse(Files.exists(dataDir.resolve("member/log")));
+    }
+
+    @Test
+    @Tag("DD-03")
+    void dataDirThatOthersCanReadLogsWarning() throws Exception {
+        Path dataDir = Files.createDirectory(directory.resolve("data"));
+        Files.setPosixFilePermissions(dataDir, PosixFilePermissions.fromString("rwxr-xr-x"));
+        try (var log = new CapturedLog()) {
+            startAndAwaitReady(TestConfigs.singleMember(dataDir, "file"));
+            assertTrue(log.contains("check file permission"));
+        }
+    }
+
+    @Test
+    @Tag("FL-18")
+    @Tag("FL-19")
+    void requestsAboveTheConfiguredLimitsAreRejected() throws Exception {
+        EtcdServer server =
+                startAndAwaitReady(
+                        singleMember().with(MAX_TXN_OPS, 2).with(MAX_REQUEST_BYTES, 1000));
+        put(server, "k", "x".repeat(900));
+        assertRejected(
+                "etcdserver: request is too large",
+                Status.Code.INVALID_ARGUMENT,
+                () -> put(server, "k", "x".repeat(1000)));
+
+        var kv = KVGrpc.newBlockingStub(channel(server));
+        var read =
+                RequestOp.newBuilder()
+                        .setRequestRange(
+                                RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")));
+        var txn = TxnRequest.newBuilder().addSuccess(read).addSuccess(read);
+        assertEquals(2, kv.txn(txn.build()).getResponsesCount());
+        txn.addSuccess(read);
+        assertRejected(
+                "etcdserver: too many operations in txn request",
+                Status.Code.INVALID_ARGUMENT,
+                () -> kv.txn(txn.build()));
+    }
+
+    @Test
+    @Tag("FL-20")
+    void maxConcurrentStreamsIsAnnounced() throws Exception {
+        try (var client =
+                new FrameClient(
+                        startAndAwaitReady(singleMember().with(MAX_CONCURRENT_STREAMS, 7)))) {
+            ByteBuffer payload = client.readUntil(Http2Frames.SETTINGS).payload();
+            Map<Integer, Integer> settings = new HashMap<>();
+            while (payload.hasRemaining()) settings.put((int) payload.getShort(), payload.getInt());
+            assertEquals(7, settings.get(Http2Frames.SETTING_MAX_CONCURRENT_STREAMS));
+        }
+    }
+
+    @ParameterizedTest
+    @Tag("FL-21")
+    @CsvSource({"1ns, true", "1h, false"})
+    void keepaliveMinTimeLimitsClientPings(String minTime, boolean allowed) throws Exception {
+        try (var client =
+                new FrameClient(
+                        startAndAwaitReady(
+                                singleMember().with(GRPC_KEEPALIVE_MIN_TIME, minTime)))) {
+            client.openWatch();
+            boolean acknowledged = true;
+            for (int i = 0; i < 10 && acknowledged; i++) {
+                client.write(Http2Frames.ping(false, i));
+                acknowledged = client.readUntil(Http2Frames.PING).type() == Http2Frames.PING;
+            }
+            assertEquals(allowed, acknowledged);
+        }
+    }
+
+    @Test
+    @Tag("FL-22")
+    @Tag("FL-23")
+    void serverPingsIdleClientAndDisconnectsItWithoutResponse() throws Exception {
+        ServerConfig config =
+                singleMember()
+                        .with(GRPC_KEEPALIVE_INTERVAL, "100ms")
+                        .with(GRPC_KEEPALIVE_TIMEOUT, "500ms");
+        try (var client = new FrameClient(startAndAwaitReady(config))) {
+            assertEquals(Http2Frames.PING, client.readUntil(Http2Frames.PING).type());
+            // Just below the default timeout.
+            client.socket.setSoTimeout(19_000);
+            client.in.readAllBytes();
+        }
+    }
+
+    @ParameterizedTest
+    @Tag("FX-01")
+    @CsvSource({"true, 200", "false, 404"})
+    void enableV2ControlsTheV2Api(boolean enabled, int status) throws Exception {
+        EtcdServer server = startAndAwaitReady(singleMember().with(ENABLE_V2, enabled));
+        assertEquals(status, statusOf(server, "/v2/keys", "localhost"));
+    }
+
+    @Test
+    @Tag("FL-74")
+    @Tag("HT-20")
+    void hostWhitelistAppliesToAllHttpApis() throws Exception {
+        EtcdServer server = startAndAwaitReady(singleMember().with(HOST_WHITELIST, "db.example"));
+        assertEquals(200, statusOf(server, "/version", "db.example"));
+        for (String path : List.of("/version", "/v2/keys", "/v3/kv/range")) {
+            assertEquals(421, statusOf(server, path, "other.example"), path);
+        }
+    }
+
+    @Test
+    @Tag("FL-71")
+    void selfSignedCertificateHasTheConfiguredValidity() throws Exception {
+        ServerConfig config =
+                singleMember()
+                        .with(LISTEN_CLIENT_URLS, "https://127.0.0.1:0")
+                        .with(AUTO_TLS, true)
+                        .with(SELF_SIGNED_CERT_VALIDITY, 3);
+        startAndAwaitReady(config);
+        X509Certificate certificate =
+                Pem.certificates(config.dataDir().resolve("fixtures/client/cert.pem")).getFirst();
+        assertEquals(
+                Duration.ofDays(3 * 365),
+                Duration.between(
+                        certificate.getNotBefore().toInstant(),
+                        certificate.getNotAfter().toInstant()));
+    }
+
+    @Test
+    @Tag("TL-01")
+    void httpUrlIgnoresCertificateWithWarning() throws Exception {
+        var files =
+                SelfSignedCertificates.loadOrGenerate(directory.resolve("keys"), List.of("a"), 1);
+        try (var log = new CapturedLog()) {
+            EtcdServer server =
+                    startAndAwaitReady(
+                            singleMember()
+                                    .with(CERT_FILE, files.certificate())
+                                    .with(KEY_FILE, files.key()));
+            assertEquals(200, statusOf(server, "/version", "localhost"));
+            assertTrue(
+                    log.contains(
+                            "scheme is http or unix while key and cert files are present;"
+                                    + " ignoring key and cert files"));
+        }
+    }
+
+    @Test
+    @Tag("FL-77")
+    void passwordsAreHashedWithTheConfiguredCost() throws Exception {
+        EtcdServer server = startAndAwaitReady(singleMember().with(BCRYPT_COST, 5));
+        AuthGrpc.newBlockingStub(channel(server))
+                .userAdd(AuthUserAddRequest.newBuilder().setName("u").setPassword("p").build());
+        assertEquals(
+                "$2a$05$",
+                new String(server.node().state().auth().passwordHash("u"), 0, 7, US_ASCII));
+    }
+
+    @ParameterizedTest
+    @Tag("FL-80")
+    @CsvSource({"basic, false", "extensive, true"})
+    void extensiveMetricsIncludeLatencyHistograms(String level, boolean included) throws Exception {
+        EtcdServer server = startAndAwaitReady(singleMember().with(METRICS, level));
+        put(server, "k", "v");
+        String metrics = httpGet(server.clientUrls().getFirst(), "/metrics");
+        assertEquals(included, metrics.contains("\ngrpc_server_handling_seconds_bucket{"));
+    }
+
+    @Test
+    @Tag("FL-88")
+    @Tag("FL-97")
+    void requestsAboveTheWarningDurationsAreLogged() throws Exception {
+        EtcdServer server =
+                startAndAwaitReady(
+                        singleMember()
+                                .with(WARNING_UNARY_REQUEST_DURATION, "1ns")
+                                .with(WARNING_APPLY_DURATION, "1ns"));
+        // The first request may exceed even the default durations.
+        put(server, "k", "v");
+        try (var log = new CapturedLog()) {
+            put(server, "k", "w");
+            await(() ->
+                    log.contains("request stats") && log.contains("apply request took too long"));
+        }
+    }
+
+    private ServerConfig singleMember() {
+        return TestConfigs.singleMember(directory.resolve("data"), "memory");
+    }
+
+    private EtcdServer startAndAwaitReady(ServerConfig config) throws Exception {
+        EtcdServer server = start(config);
+        server.ready().get(60, TimeUnit.SECONDS);
+        return server;
+    }
+
+    private static int statusOf(EtcdServer server, String path, String host) throws IOException {
+        return Integer.parseInt(sendGet(server.clientUrls().getFirst(), path, host).split(" ")[1]);
+    }
+
+    /** Returns the whole response. The JDK's HTTP clients cannot set the {@code Host} header. */
+    private static String sendGet(MemberUrl url, String path, String host) throws IOException {
+        try (Socket socket = new Socket(url.host(), url.port())) {
+            socket.setSoTimeout(60_000);
+            String request = "GET %s HTTP/1.1\r\nHost: %s\r\nConnection: close\r\n\r\n";
+            socket.getOutputStream().write(request.formatted(path, host).getBytes(US_ASCII));
+            return new String(socket.getInputStream().readAllBytes(), US_ASCII);
+        }
+    }
+
+    private record Frame(int type, ByteBuffer payload) {}
+
+    /** An HTTP/2 client that responds to nothing by itself. */
+    private static final class FrameClient implements AutoCloseable {
+        private final Socket socket;
+        private final DataInputStream in;
+
+        FrameClient(EtcdServer server) throws IOException {
+            MemberUrl url = server.clientUrls().getFirst();
+            socket = new Socket(url.host(), url.port());
+            socket.setSoTimeout(60_000);
+            in = new DataInputStream(socket.getInputStream());
+            write(Http2Frames.preface());
+            write(Http2Frames.settings());
+        }
+
+        /** Starts a call that stays open. The headers are literals (RFC 7541, section 6.2.2). */
+        void openWatch() throws IOException {
+            var block = new ByteArrayOutputStream();
+            for (String header :
+                    List.of(
+                            ":method POST",
+                            ":scheme http",
+                            ":path /etcdserverpb.Watch/Watch",
+                            ":authority localhost",
+                            "content-type application/grpc",
+                            "te trailers")) {
+                block.write(0);
+                for (String text : header.split(" ", 2)) {
+                    block.write(text.length());
+                    block.writeBytes(text.getBytes(US_ASCII));
+                }
+            }
+            byte[] head = new byte[Http2Frames.HEADER_BYTES];
+            Http2Frames.putHeader(
+                    head, 0, block.size(), Http2Frames.HEADERS, Http2Frames.FLAG_END_HEADERS, 1);
+            write(head);
+            write(block.toByteArray());
+        }
+
+        void write(byte[] bytes) throws IOException {
+            socket.getOutputStream().write(bytes);
+        }
+
+        /** Returns the next frame that has the given type or is a GOAWAY. */
+        Frame readUntil(int type) throws IOException {
+            while (true) {
+                int lengthAndType = in.readInt();
+                in.skipNBytes(Http2Frames.HEADER_BYTES - Integer.BYTES);
+                var frame =
+                        new Frame(
+                                lengthAndType & 0xff,
+                                ByteBuffer.wrap(in.readNBytes(lengthAndType >>> 8)));
+                if (frame.type == type || frame.type == Http2Frames.GOAWAY) return frame;
+            }
+        }
+
+        @Override
+        public void close() throws IOException {
+            socket.close();
+        }
+    }
+}
