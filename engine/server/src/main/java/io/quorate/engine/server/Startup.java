@@ -1,5 +1,6 @@
 package io.quorate.engine.server;
 
+import java.util.List;
 import static io.quorate.engine.node.settings.BackupSettings.BACKUP_MAX_LOG_SIZE;
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
 import static io.quorate.engine.node.settings.FeatureSettings.BOOTSTRAP_DEFRAG_THRESHOLD_MEGABYTES;
@@ -340,7 +341,7 @@ final class Startup {
                                     ? new IdentityFile(config.memberDir())
                                     : IdentityStore.NONE);
             return Node.start(
-                    nodeConfig(cluster.membership),
+                    nodeConfig(cluster),
                     environment,
                     stores.log(),
                     stores.state(),
@@ -353,17 +354,21 @@ final class Startup {
         }
     }
 
-    private NodeConfig nodeConfig(InitialMembership membership) {
+    private NodeConfig nodeConfig(Cluster cluster) {
+        InitialMembership membership = cluster.membership;
+        List<String> advertisedUrls = MemberUrl.toStrings(config.get(INITIAL_ADVERTISE_PEER_URLS));
         StorageProvider log =
                 plugins.findStoragePlugin(config.get(STORAGE_LOG), Part.LOG).provider();
         StorageProvider state =
                 plugins.findStoragePlugin(config.get(STORAGE_STATE), Part.STATE).provider();
         return new NodeConfig(
                 config.settings(),
-                // Peers know an initial member by its discovered URLs, which may be spelled
-                // differently.
+                // Peers know a member by the URLs with which it was added or discovered, which
+                // may be spelled differently from the advertised ones.
                 config.joinsExistingCluster()
-                        ? MemberUrl.toStrings(config.get(INITIAL_ADVERTISE_PEER_URLS))
+                        ? cluster.existing
+                                .map(existing -> InitialMembership.registeredUrls(existing, advertisedUrls))
+                                .orElse(advertisedUrls)
                         : membership.localPeerUrls(),
                 membership.peerUrlsByName(),
                 membership.token(),

@@ -1,5 +1,7 @@
 package io.quorate.engine.server;
 
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
+import java.net.InetAddress;
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
 import static io.quorate.engine.node.settings.FeatureSettings.FORCE_NEW_CLUSTER;
 
@@ -333,5 +335,22 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         assertTrue(
                 otherUrlError.contains("PeerURLs: no match found for existing member"),
                 otherUrlError);
+    }
+
+    @Test
+    @Tag("CS-04")
+    @Tag("RC-09")
+    void memberThatWasAddedByHostNameJoinsByAddress() throws Exception {
+        String hostName = InetAddress.getLocalHost().getHostName();
+        assumeFalse(hostName.equals("localhost"), "this host has no name other than localhost");
+        EtcdServer first = bootstrap("a").getFirst();
+        int port = FreePorts.next();
+        String addedUrl = "http://" + hostName + ":" + port;
+        retryChange(() -> addLearner(first, addedUrl));
+
+        String address = InetAddress.getByName(hostName).getHostAddress();
+        peerUrlsByName.put("b", MemberUrl.of("http", address, port));
+        start(config("b", "b", true)).ready().get(60, TimeUnit.SECONDS);
+        assertEquals("b", memberWithPeerUrl(addedUrl, first).getName());
     }
 }

@@ -1,5 +1,7 @@
 package io.quorate.engine.server;
 
+import io.quorate.api.proto.AuthEnableRequest;
+import io.quorate.api.proto.AuthUserGrantRoleRequest;
 import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
@@ -93,7 +95,7 @@ final class ServerFlagsIT extends ClusterTestBase {
         String response = sendGet(peerUrl, "/members", "localhost");
         assertTrue(
                 response.contains(
-                        "X-Etcd-Cluster-Id: %x\r\n".formatted(MemberIds.clusterId(List.of(id)))),
+                        "X-Etcd-Cluster-ID: %x\r\n".formatted(MemberIds.clusterId(List.of(id)))),
                 response);
         assertEquals(
                 """
@@ -262,11 +264,13 @@ final class ServerFlagsIT extends ClusterTestBase {
     @Tag("FL-77")
     void passwordsAreHashedWithTheConfiguredCost() throws Exception {
         EtcdServer server = startAndAwaitReady(singleMember().with(BCRYPT_COST, 5));
-        AuthGrpc.newBlockingStub(channel(server))
-                .userAdd(AuthUserAddRequest.newBuilder().setName("u").setPassword("p").build());
+        var auth = AuthGrpc.newBlockingStub(channel(server));
+        auth.userAdd(AuthUserAddRequest.newBuilder().setName("root").setPassword("p").build());
+        auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build());
+        auth.authEnable(AuthEnableRequest.getDefaultInstance());
         assertEquals(
                 "$2a$05$",
-                new String(server.node().state().auth().passwordHash("u"), 0, 7, US_ASCII));
+                new String(server.node().state().auth().passwordHash("root"), 0, 7, US_ASCII));
     }
 
     @ParameterizedTest

@@ -62,8 +62,9 @@ final class V2MembersIT extends ClusterTestBase {
     void leaderStatsListEachFollower() throws Exception {
         assertEquals(
                 """
-                {"leader":"%x","followers":{"%s":{"latency":{"current":0,"average":0,\
-                "standardDeviation":0,"minimum":0,"maximum":0},"counts":{"fail":N,"success":0}}}}\
+                {"leader":"%x","followers":{"%s":{"latency":{"current":0.0,"average":0.0,\
+                "standardDeviation":0.0,"minimum":0.0,"maximum":0.0},\
+                "counts":{"fail":N,"success":0}}}}\
                 """
                         .formatted(leader.node().cluster().memberId(), learnerId),
                 send("GET", "/v2/stats/leader", "").body().replaceFirst("(?<=\"fail\":)\\d+", "N"));

@@ -1,5 +1,7 @@
 package io.quorate.engine.server.bootstrap;
 
+import io.quorate.engine.state.model.Member;
+import io.quorate.engine.node.membership.ExistingCluster;
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
@@ -128,6 +130,19 @@ public final class InitialMembership {
         TreeSet<String> left = new TreeSet<>(first);
         TreeSet<String> right = new TreeSet<>(second);
         return left.equals(right) || resolve(left).equals(resolve(right));
+    }
+
+    /**
+     * Returns the peer URLs under which a running cluster lists the member with the given
+     * advertised URLs, or those URLs if it lists no such member. As in etcd, a host name matches
+     * its address. Blocks to resolve names, unless there is a literal match.
+     */
+    public static List<String> registeredUrls(ExistingCluster cluster, List<String> advertised) {
+        List<List<String>> listed = cluster.members().stream().map(Member::peerUrls).toList();
+        if (listed.stream().map(Set::copyOf).anyMatch(Set.copyOf(advertised)::equals)) {
+            return advertised;
+        }
+        return listed.stream().filter(urls -> isSameUrlSet(urls, advertised)).findFirst().orElse(advertised);
     }
 
     /**

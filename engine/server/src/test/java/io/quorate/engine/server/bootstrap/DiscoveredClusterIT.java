@@ -1,5 +1,6 @@
 package io.quorate.engine.server.bootstrap;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_STATE;
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
 import static io.quorate.engine.node.settings.ClusteringSettings.STRICT_RECONFIG_CHECK;
@@ -69,11 +70,12 @@ final class DiscoveredClusterIT extends ClusterTestBase {
 
             // With the state "existing", the records are those of the cluster to join.
             int port = reservePeerUrl("d").port();
-            retryChange(() -> addMember(servers.getFirst(), "http://localhost:" + port));
+            String url = "http://localhost:" + port;
+ retryChange(() -> addMember(servers.getFirst(), url));
             records.add(new Service(0, 0, port, "localhost"));
             nameServer.serve(srvName, records.toArray(Service[]::new));
             EtcdServer joinedMember =
-                    start(config("d", bootstrap).with(INITIAL_CLUSTER_STATE, "existing"));
+                    start(config("d", bootstrap).with(INITIAL_CLUSTER_STATE, "existing").with(INITIAL_ADVERTISE_PEER_URLS, url));
             joinedMember.ready().get(60, TimeUnit.SECONDS);
             assertEquals("value", get(joinedMember, "key"));
         }
