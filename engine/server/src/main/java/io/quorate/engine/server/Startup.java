@@ -1,6 +1,5 @@
 package io.quorate.engine.server;
 
-import java.util.List;
 import static io.quorate.engine.node.settings.BackupSettings.BACKUP_MAX_LOG_SIZE;
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
 import static io.quorate.engine.node.settings.FeatureSettings.BOOTSTRAP_DEFRAG_THRESHOLD_MEGABYTES;
@@ -8,12 +7,10 @@ import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.MEMORY_MLOCK;
-import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static io.quorate.engine.node.settings.MemberSettings.SOCKET_REUSE_PORT;
 import static io.quorate.engine.node.settings.ObservabilitySettings.LISTEN_METRICS_URLS;
 import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_URLS;
 import static io.quorate.engine.node.settings.PluginSettings.PLUGINS;
-import static io.quorate.engine.node.settings.PluginSettings.PLUGINS_DIR;
 import static io.quorate.engine.node.settings.PluginSettings.STORAGE_LOG;
 import static io.quorate.engine.node.settings.PluginSettings.STORAGE_STATE;
 import static io.quorate.engine.node.settings.SecuritySettings.CLIENT_CERT_AUTH;
@@ -33,17 +30,13 @@ import io.quorate.api.http.server.HttpListener;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.tls.x509.CommonName;
 import io.quorate.engine.node.Node;
-import io.quorate.engine.node.automation.Formation;
-import io.quorate.engine.node.automation.Origin;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.membership.ClusterEnvironment;
 import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.node.membership.IdentityStore;
 import io.quorate.engine.node.metrics.StorageMetrics;
 import io.quorate.engine.node.settings.FeatureGate;
-import io.quorate.engine.server.bootstrap.ClusterJoiner;
 import io.quorate.engine.server.bootstrap.InitialMembership;
-import io.quorate.engine.server.bootstrap.MembershipDiscovery;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.lifecycle.ServerLifecycle;
 import io.quorate.engine.server.network.ClientListeners;
@@ -77,11 +70,11 @@ import io.quorate.engine.service.http.HttpRoutes;
 import io.quorate.engine.service.pipeline.Pipeline;
 import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.spi.storage.LogIdentity;
-import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.StorageProvider.Part;
 import io.quorate.spi.transport.TransportException;
 
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -331,7 +324,8 @@ final class Startup {
             Cluster cluster =
                     !directory.isNew() && stores.isUninitialized()
                             ? probeCluster(
-                                    mode.discover(plugins, true), Optional.ofNullable(stores.log().identity()))
+                                    mode.discover(plugins, true),
+                                    Optional.ofNullable(stores.log().identity()))
                             : found;
             var environment =
                     new ClusterEnvironment(
@@ -367,7 +361,8 @@ final class Startup {
                 // may be spelled differently from the advertised ones.
                 config.joinsExistingCluster()
                         ? cluster.existing
-                                .map(existing -> InitialMembership.registeredUrls(existing, advertisedUrls))
+                                .map(existing ->
+                                        InitialMembership.registeredUrls(existing, advertisedUrls))
                                 .orElse(advertisedUrls)
                         : membership.localPeerUrls(),
                 membership.peerUrlsByName(),

@@ -1,7 +1,5 @@
 package io.quorate.engine.server;
 
-import io.quorate.api.proto.AuthEnableRequest;
-import io.quorate.api.proto.AuthUserGrantRoleRequest;
 import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
@@ -37,8 +35,10 @@ import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.http2.frame.Http2Frames;
+import io.quorate.api.proto.AuthEnableRequest;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.AuthUserAddRequest;
+import io.quorate.api.proto.AuthUserGrantRoleRequest;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RequestOp;
@@ -266,7 +266,8 @@ final class ServerFlagsIT extends ClusterTestBase {
         EtcdServer server = startAndAwaitReady(singleMember().with(BCRYPT_COST, 5));
         var auth = AuthGrpc.newBlockingStub(channel(server));
         auth.userAdd(AuthUserAddRequest.newBuilder().setName("root").setPassword("p").build());
-        auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build());
+        auth.userGrantRole(
+                AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build());
         auth.authEnable(AuthEnableRequest.getDefaultInstance());
         assertEquals(
                 "$2a$05$",

@@ -1,7 +1,5 @@
 package io.quorate.engine.server.bootstrap;
 
-import io.quorate.engine.state.model.Member;
-import io.quorate.engine.node.membership.ExistingCluster;
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
@@ -9,7 +7,9 @@ import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.MemberUrl;
+import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.state.model.Member;
 import io.quorate.spi.discovery.InitialCluster;
 
 import java.util.ArrayList;
@@ -142,7 +142,10 @@ public final class InitialMembership {
         if (listed.stream().map(Set::copyOf).anyMatch(Set.copyOf(advertised)::equals)) {
             return advertised;
         }
-        return listed.stream().filter(urls -> isSameUrlSet(urls, advertised)).findFirst().orElse(advertised);
+        return listed.stream()
+                .filter(urls -> isSameUrlSet(urls, advertised))
+                .findFirst()
+                .orElse(advertised);
     }
 
     /**

@@ -71,11 +71,14 @@ final class DiscoveredClusterIT extends ClusterTestBase {
             // With the state "existing", the records are those of the cluster to join.
             int port = reservePeerUrl("d").port();
             String url = "http://localhost:" + port;
- retryChange(() -> addMember(servers.getFirst(), url));
+            retryChange(() -> addMember(servers.getFirst(), url));
             records.add(new Service(0, 0, port, "localhost"));
             nameServer.serve(srvName, records.toArray(Service[]::new));
             EtcdServer joinedMember =
-                    start(config("d", bootstrap).with(INITIAL_CLUSTER_STATE, "existing").with(INITIAL_ADVERTISE_PEER_URLS, url));
+                    start(
+                            config("d", bootstrap)
+                                    .with(INITIAL_CLUSTER_STATE, "existing")
+                                    .with(INITIAL_ADVERTISE_PEER_URLS, url));
             joinedMember.ready().get(60, TimeUnit.SECONDS);
             assertEquals("value", get(joinedMember, "key"));
         }
