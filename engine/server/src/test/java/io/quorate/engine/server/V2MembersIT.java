@@ -1,5 +1,11 @@
 package io.quorate.engine.server;
 
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import io.quorate.api.http.client.TlsLayer;
+import io.quorate.api.http.client.Response;
+import io.quorate.api.http.client.Request;
+import io.quorate.api.http.client.HttpClient;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -8,18 +14,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.util.Optional;
 
 /** Tests the v2 members and statistics APIs in a cluster with one voter and one learner. */
 @Tag("ci")
 final class V2MembersIT extends ClusterTestBase {
-    @AutoClose private final HttpClient client = HttpClient.newHttpClient();
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+    @AutoClose private final HttpClient client = new HttpClient(TlsLayer.DEFAULT, TIMEOUT, 1);
     private EtcdServer leader;
     private String learnerId;
 
@@ -39,22 +41,22 @@ final class V2MembersIT extends ClusterTestBase {
         String body = "{\"peerURLs\":[\"%s\"]}";
         assertEquals(
                 409,
-                send("PUT", path, body.formatted(peerUrlsByName.get("a").text())).statusCode());
-        assertEquals(204, send("PUT", path, body.formatted("http://127.0.0.1:2")).statusCode());
-        HttpResponse<String> list = send("GET", "/v2/members", "");
+                send("PUT", path, body.formatted(peerUrlsByName.get("a").text())).status());
+        assertEquals(204, send("PUT", path, body.formatted("http://127.0.0.1:2")).status());
+        Response list = send("GET", "/v2/members", "");
         String learner =
                 "{\"id\":\"%s\",\"name\":\"\",\"peerURLs\":[\"http://127.0.0.1:2\"],\"clientURLs\":[]}";
-        assertTrue(list.body().contains(learner.formatted(learnerId)), list::body);
+        assertTrue(list.text().contains(learner.formatted(learnerId)), list::text);
         assertEquals(
                 Optional.of(Long.toHexString(leader.node().cluster().clusterId())),
-                list.headers().firstValue("X-Etcd-Cluster-Id"));
+                list.header("X-Etcd-Cluster-Id"));
 
-        assertEquals(204, send("DELETE", path, "").statusCode());
+        assertEquals(204, send("DELETE", path, "").status());
         assertEquals(1, members(leader).size());
-        HttpResponse<String> repeated = send("DELETE", path, "");
-        assertEquals(410, repeated.statusCode());
+        Response repeated = send("DELETE", path, "");
+        assertEquals(410, repeated.status());
         assertEquals(
-                "{\"message\":\"Member permanently removed: " + learnerId + "\"}", repeated.body());
+                "{\"message\":\"Member permanently removed: " + learnerId + "\"}", repeated.text());
     }
 
     @Test
@@ -67,15 +69,10 @@ final class V2MembersIT extends ClusterTestBase {
                 "counts":{"fail":N,"success":0}}}}\
                 """
                         .formatted(leader.node().cluster().memberId(), learnerId),
-                send("GET", "/v2/stats/leader", "").body().replaceFirst("(?<=\"fail\":)\\d+", "N"));
+                send("GET", "/v2/stats/leader", "").text().replaceFirst("(?<=\"fail\":)\\d+", "N"));
     }
 
-    private HttpResponse<String> send(String method, String path, String body) throws Exception {
-        return client.send(
-                HttpRequest.newBuilder(URI.create(leader.clientUrls().getFirst().text() + path))
-                        .header("Content-Type", "application/json")
-                        .method(method, BodyPublishers.ofString(body))
-                        .build(),
-                BodyHandlers.ofString());
+    private Response send(String method, String path, String body) throws Exception {
+        return client.send(leader.clientUrls().getFirst(), Request.of(method, path, TIMEOUT).withBody("application/json", body.getBytes(StandardCharsets.UTF_8)));
     }
 }
