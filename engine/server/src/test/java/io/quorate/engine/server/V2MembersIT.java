@@ -1,19 +1,20 @@
 package io.quorate.engine.server;
 
-import java.nio.charset.StandardCharsets;
-import java.time.Duration;
-import io.quorate.api.http.client.TlsLayer;
-import io.quorate.api.http.client.Response;
-import io.quorate.api.http.client.Request;
-import io.quorate.api.http.client.HttpClient;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.api.http.client.HttpClient;
+import io.quorate.api.http.client.Request;
+import io.quorate.api.http.client.Response;
+import io.quorate.api.http.client.TlsLayer;
 
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Optional;
 
 /** Tests the v2 members and statistics APIs in a cluster with one voter and one learner. */
@@ -40,8 +41,7 @@ final class V2MembersIT extends ClusterTestBase {
         String path = "/v2/members/" + learnerId;
         String body = "{\"peerURLs\":[\"%s\"]}";
         assertEquals(
-                409,
-                send("PUT", path, body.formatted(peerUrlsByName.get("a").text())).status());
+                409, send("PUT", path, body.formatted(peerUrlsByName.get("a").text())).status());
         assertEquals(204, send("PUT", path, body.formatted("http://127.0.0.1:2")).status());
         Response list = send("GET", "/v2/members", "");
         String learner =
@@ -73,6 +73,9 @@ final class V2MembersIT extends ClusterTestBase {
     }
 
     private Response send(String method, String path, String body) throws Exception {
-        return client.send(leader.clientUrls().getFirst(), Request.of(method, path, TIMEOUT).withBody("application/json", body.getBytes(StandardCharsets.UTF_8)));
+        return client.send(
+                leader.clientUrls().getFirst(),
+                Request.of(method, path, TIMEOUT)
+                        .withBody("application/json", body.getBytes(StandardCharsets.UTF_8)));
     }
 }
