@@ -145,7 +145,6 @@ final class ClusterIT {
     @ParameterizedTest
     @ValueSource(strings = {"http2", "tcp"})
     @Tag("SE-25")
-    @Tag("RA-03")
     @Tag("T12")
     @Tag("T16")
     @Tag("T24")
