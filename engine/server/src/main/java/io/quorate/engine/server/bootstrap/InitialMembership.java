@@ -7,7 +7,9 @@ import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.MemberUrl;
+import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.state.model.Member;
 import io.quorate.spi.discovery.InitialCluster;
 
 import java.util.ArrayList;
@@ -128,6 +130,22 @@ public final class InitialMembership {
         TreeSet<String> left = new TreeSet<>(first);
         TreeSet<String> right = new TreeSet<>(second);
         return left.equals(right) || resolve(left).equals(resolve(right));
+    }
+
+    /**
+     * Returns the peer URLs under which a running cluster lists the member with the given
+     * advertised URLs, or those URLs if it lists no such member. As in etcd, a host name matches
+     * its address. Blocks to resolve names, unless there is a literal match.
+     */
+    public static List<String> registeredUrls(ExistingCluster cluster, List<String> advertised) {
+        List<List<String>> listed = cluster.members().stream().map(Member::peerUrls).toList();
+        if (listed.stream().map(Set::copyOf).anyMatch(Set.copyOf(advertised)::equals)) {
+            return advertised;
+        }
+        return listed.stream()
+                .filter(urls -> isSameUrlSet(urls, advertised))
+                .findFirst()
+                .orElse(advertised);
     }
 
     /**

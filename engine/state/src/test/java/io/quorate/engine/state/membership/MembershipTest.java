@@ -122,6 +122,7 @@ class MembershipTest {
     @Test
     @Tag("CL-10")
     @Tag("CL-11")
+    @Tag("ER-21")
     void learnerCanBePromotedOnlyOnce() {
         Member learner =
                 new Member(5, "b", List.of("http://b:2380"), List.of("http://b:2379"), true);
@@ -136,7 +137,6 @@ class MembershipTest {
     }
 
     @Test
-    @Tag("PE-01")
     void memberListRoundTripsAsJson() {
         Member learner = new Member(5, "b\"", List.of("http://b:2380"), List.of(), true);
         List<Member> members = List.of(FIRST_MEMBER, learner);
