@@ -90,7 +90,6 @@ final class ProgramTest {
     }
 
     @Test
-    @Tag("CT-01")
     void flagsAreAcceptedInAnyPositionAndForm() {
         assertEquals(
                 0, run("--hex", "--endpoints=a,b", "put", "k", "-l5", "--endpoints", "c", "v"));
@@ -183,7 +182,6 @@ final class ProgramTest {
 
     @Test
     @Tag("CT-16")
-    @Tag("CT-62")
     void helpGroupsCommandsAndOmitsHiddenFlags() {
         String expected =
                 """
@@ -230,7 +228,6 @@ final class ProgramTest {
     }
 
     @Test
-    @Tag("CT-60")
     void argumentMustBeOneOfChoices() {
         assertEquals(0, run("shell", "a"));
         assertEquals(1, run("shell", "c"));

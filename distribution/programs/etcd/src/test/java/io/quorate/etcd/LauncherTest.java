@@ -255,6 +255,7 @@ class LauncherTest {
     @Test
     @Tag("FL-49")
     @Tag("FL-50")
+    @Tag("SD-19")
     void discoverySrvSelectsDnsPlugin() {
         ServerConfig config =
                 buildConfig(
@@ -322,6 +323,7 @@ class LauncherTest {
     @Test
     @Tag("SD-01")
     @Tag("SD-89")
+    @Tag("SD-02")
     void defaultsDescribeSingleMemberOnLocalhost() throws UsageException {
         ServerConfig config =
                 launcher(Map.of()).configure(List.of(), CommandLine.parse(List.of())).orElseThrow();
@@ -333,6 +335,25 @@ class LauncherTest {
                 List.of("http://localhost:2380"),
                 MemberUrl.toStrings(config.get(LISTEN_PEER_URLS)));
         assertEquals("default=http://localhost:2380", config.discovery().initialCluster());
+    }
+
+    @Test
+    @Tag("SD-01")
+    void peerListenerIsSetByEnvironmentVariable() throws UsageException {
+        ServerConfig config = configFrom(Map.of("ETCD_LISTEN_PEER_URLS", "http://0.0.0.0:7001"));
+        assertEquals(
+                List.of("http://0.0.0.0:7001"), MemberUrl.toStrings(config.get(LISTEN_PEER_URLS)));
+    }
+
+    @Test
+    @Tag("SD-57")
+    void v2ApiIsSwitchedByEnvironmentVariable() throws UsageException {
+        assertTrue(configFrom(Map.of("ETCD_ENABLE_V2", "true")).get(MemberSettings.ENABLE_V2));
+        assertFalse(configFrom(Map.of("ETCD_ENABLE_V2", "false")).get(MemberSettings.ENABLE_V2));
+    }
+
+    private ServerConfig configFrom(Map<String, String> environment) throws UsageException {
+        return launcher(environment).configure(List.of(), CommandLine.parse(List.of())).orElseThrow();
     }
 
     @Test
@@ -372,6 +393,7 @@ class LauncherTest {
     @Tag("FX-03")
     @Tag("DS-07")
     @Tag("FL-48")
+    @Tag("SD-17")
     void discoveryUrlSelectsUrlPlugin() {
         var bootstrap =
                 buildConfig("--discovery https://d/1 --discovery-proxy=p:3128")

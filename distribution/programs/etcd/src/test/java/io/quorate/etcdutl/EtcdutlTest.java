@@ -7,6 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.cli.terminal.Terminal;
 import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.formats.bbolt.BoltWriter;
+import io.quorate.engine.server.offline.OfflineState;
+import io.quorate.engine.state.schema.Keyspaces;
+import io.quorate.spi.storage.StateStore.Durability;
+import io.quorate.spi.storage.WriteBatch;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -21,8 +25,12 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.stream.Stream;
 
 /** Runs the commands in-process on a small snapshot. */
 class EtcdutlTest {
@@ -97,7 +105,6 @@ class EtcdutlTest {
 
     @Test
     @Tag("UT-03")
-    @Tag("UT-06")
     @Tag("UT-07")
     @Tag("UT-08")
     void restoredDataDirectoryHasSameHashAsSnapshot() {
@@ -119,6 +126,39 @@ class EtcdutlTest {
         assertTrue(err().contains("cannot migrate storage version \"3.7.0\""), err());
         assertEquals(1, run("hashkv", dataDir.toString(), "--rev", "7"));
         assertEquals("Error: mvcc: required revision is a future revision\n", err());
+    }
+
+    @Test
+    @Tag("UT-06")
+    void defragReclaimsSpaceOfDeletedData() throws IOException {
+        Path dataDir = directory.resolve("data");
+        assertEquals(0, restore(dataDir));
+        byte[] value = new byte[1 << 20];
+        new Random(1).nextBytes(value);
+        WriteBatch put = new WriteBatch();
+        put.put(Keyspaces.META, utf8("garbage"), value);
+        WriteBatch delete = new WriteBatch();
+        delete.delete(Keyspaces.META, utf8("garbage"));
+        for (WriteBatch batch : List.of(put, delete)) {
+            try (OfflineState state = openState(dataDir)) {
+                state.store().commit(batch, state.store().applied(), Durability.SYNC).join();
+            }
+        }
+        assertTrue(sizeOnDisk(dataDir) > value.length);
+
+        assertEquals(0, run("defrag", "--data-dir", dataDir.toString()));
+
+        assertTrue(sizeOnDisk(dataDir) < value.length);
+    }
+
+    private static long sizeOnDisk(Path dataDir) throws IOException {
+        try (Stream<Path> files = Files.walk(dataDir.resolve("member/state"))) {
+            return files.mapToLong(file -> file.toFile().length()).sum();
+        }
+    }
+
+    private static OfflineState openState(Path dataDir) {
+        return OfflineState.open(dataDir, Optional.empty(), Map.of(), Duration.ofSeconds(10));
     }
 
     @Test
@@ -179,6 +219,30 @@ class EtcdutlTest {
         assertEquals(expected, err());
         assertEquals(128, run("snapshot", "restore", "f", "--mark-compacted"));
         assertEquals(expected, err());
+    }
+
+    @Test
+    @Tag("UT-09")
+    void versionAndCompletionNameTheTool() {
+        assertEquals(0, run("version"));
+        assertEquals("etcdutl version: 3.7.3\nAPI version: 3.7\n", out());
+        assertEquals(0, run("completion", "bash"));
+        assertTrue(out().contains("__etcdutl_complete"), out());
+    }
+
+    @Test
+    @Tag("UT-10")
+    void backupIncludesV3KeysByDefault() {
+        Path dataDir = directory.resolve("data");
+        Path backupDir = directory.resolve("backup");
+        assertEquals(0, restore(dataDir));
+        assertEquals(0, run("hashkv", dataDir.toString()));
+        String hash = out();
+
+        assertEquals(0, run("backup", "--data-dir=" + dataDir, "--backup-dir=" + backupDir));
+
+        assertEquals(0, run("hashkv", backupDir.toString()));
+        assertEquals(hash, out());
     }
 
     private int restore(Path dataDir) {

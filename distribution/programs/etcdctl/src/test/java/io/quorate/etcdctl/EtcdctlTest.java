@@ -45,6 +45,7 @@ final class EtcdctlTest {
 
     @ParameterizedTest
     @Tag("CT-05")
+    @Tag("CT-19")
     @CsvSource(
             delimiter = '|',
             value = {
@@ -178,6 +179,7 @@ final class EtcdctlTest {
 
     @Test
     @Tag("CT-04")
+    @Tag("CT-03")
     void apiVariableOtherThanTwoIsUnrecognized() {
         assertEquals(
                 4,
@@ -206,8 +208,21 @@ final class EtcdctlTest {
                 "etcdctl version: 3.7.3\nAPI version: 3.7\n", Latin1Strings.of(out.toByteArray()));
     }
 
+    @ParameterizedTest
+    @Tag("CT-60")
+    @CsvSource({
+        "bash, __etcdctl_complete",
+        "zsh, #compdef etcdctl",
+        "fish, complete -c etcdctl",
+        "powershell, Register-ArgumentCompleter"
+    })
+    void completionPrintsScriptForShell(String shell, String expected) {
+        assertEquals(0, run("completion " + shell));
+        String script = Latin1Strings.of(out.toByteArray());
+        assertTrue(script.contains(expected), script);
+    }
+
     @Test
-    @Tag("CT-02")
     @Tag("CT-16")
     void optionsListsGlobalFlags() {
         assertEquals(0, run("options"));

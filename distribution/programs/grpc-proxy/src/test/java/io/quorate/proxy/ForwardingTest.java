@@ -61,8 +61,8 @@ final class ForwardingTest {
     }
 
     @Test
-    @Tag("GP-01")
-    @Tag("GP-02")
+    @Tag("GP-16")
+    @Tag("GP-17")
     void forwardsKvLeaseLockAndMaintenanceRpcs() throws Exception {
         client.kv().put("a", "1");
         assertEquals("1", client.kv().get("a").orElseThrow().getValue().toStringUtf8());

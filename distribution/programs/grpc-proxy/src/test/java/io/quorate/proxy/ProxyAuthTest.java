@@ -156,6 +156,7 @@ final class ProxyAuthTest {
     @Test
     @Tag("GP-04")
     @Tag("GP-12")
+    @Tag("GP-05")
     void onlyAuthorizedUsersShareUpstreamWatch() {
         long baseRevision = member.revision();
         try (Client alice = connect("alice", "pw");

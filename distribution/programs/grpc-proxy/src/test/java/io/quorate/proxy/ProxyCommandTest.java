@@ -24,6 +24,7 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -149,11 +150,43 @@ final class ProxyCommandTest {
         assertEquals(Optional.of(new ProxyConfig.Registry("p", 60)), config.registry());
     }
 
+    @Test
+    @Tag("GP-01")
+    @Tag("GP-02")
+    void connectionFlagsConfigureListenerAndUpstreamSeparately() throws Exception {
+        ProxyConfig config =
+                parseConfig(
+                        "--grpc-keepalive-min-time=1s",
+                        "--grpc-keepalive-interval=2s",
+                        "--grpc-keepalive-timeout=3s",
+                        "--max-concurrent-streams=4",
+                        "--endpoints-auto-sync-interval=5s",
+                        "--dial-keepalive-time=16s",
+                        "--dial-keepalive-timeout=7s",
+                        "--permit-without-stream",
+                        "--max-send-bytes=8",
+                        "--max-recv-bytes=9");
+        var listener = config.listener().connections();
+        assertEquals("http://127.0.0.1:23790", config.listener().listen().text());
+        assertEquals(Duration.ofSeconds(1), listener.permitKeepAliveTime());
+        assertEquals(Duration.ofSeconds(2), listener.keepAliveInterval());
+        assertEquals(Duration.ofSeconds(3), listener.keepAliveTimeout());
+        assertEquals(4, listener.maxConcurrentStreams());
+        var upstream = config.upstream().client();
+        assertEquals(Duration.ofSeconds(5), config.upstream().syncInterval());
+        assertEquals(Duration.ofSeconds(16), upstream.keepAliveInterval());
+        assertEquals(Duration.ofSeconds(7), upstream.keepAliveTimeout());
+        assertTrue(upstream.keepAliveWithoutCalls());
+        assertEquals(8, upstream.maxSendBytes());
+        assertEquals(9, upstream.maxReceiveBytes());
+    }
+
     /** One proxy serves TLS, both to a client and to a second proxy in front of it. */
     @Test
     @Tag("GP-01")
     @Tag("GP-13")
     @Tag("GP-15")
+    @Tag("GP-02")
     void proxyTerminatesAndOriginatesTls() throws Exception {
         try (TestMember member = new TestMember();
                 ClientListener listener = member.openListener();

@@ -94,6 +94,7 @@ class GatewayTest {
     @Tag("GT-05")
     @Tag("GT-06")
     @Tag("SD-46")
+    @Tag("SD-61")
     void failedEndpointIsDeactivatedAndReactivated() throws Exception {
         ServerSocket healthyServer = startServer(0);
         // Refuses connections, and keeps other processes from taking the port.

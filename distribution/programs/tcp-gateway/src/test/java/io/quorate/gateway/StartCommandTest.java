@@ -94,7 +94,6 @@ class StartCommandTest {
 
     @Test
     @Tag("GT-01")
-    @Tag("SD-45")
     void helpListsEtcdFlagsAndDefaults() {
         assertEquals(0, runCommand("gateway start --help"));
         for (String flag :

@@ -51,6 +51,7 @@ final class ClusterIT {
     @Tag("RA-03")
     @Tag("SE-22")
     @Tag("T12")
+    @Tag("SD-38")
     void partitionedLeaderServesNeitherReadsNorWrites() {
         try (TestCluster cluster = TestCluster.of(3)) {
             Replica oldLeader = cluster.leader();
@@ -93,7 +94,6 @@ final class ClusterIT {
     }
 
     @Test
-    @Tag("T2")
     void voteRequestsWaitUntilTermIsDurable() {
         try (TestCluster cluster = TestCluster.unstarted(3)) {
             cluster.start("a", TestCluster.memoryProvider(), null);

@@ -20,6 +20,7 @@ import java.util.concurrent.CountDownLatch;
 class ForwardedProposalBufferTest {
     @Test
     @Tag("RA-07")
+    @Tag("T20")
     void putsForwardedDuringTransferAreAppliedOnce() {
         try (TestCluster cluster = TestCluster.of(3)) {
             Replica oldLeader = cluster.leader();

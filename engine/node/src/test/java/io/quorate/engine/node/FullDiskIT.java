@@ -38,7 +38,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
 /** Tests that a full disk blocks writes, and that writes resume when space is available again. */
-@Tag("T22")
 @Tag("EX-11")
 @Tag("ci")
 class FullDiskIT {
@@ -104,6 +103,7 @@ class FullDiskIT {
 
     @ParameterizedTest
     @MethodSource("backends")
+    @Tag("T22")
     void failedLogWriteIsRetriedWhenSpaceReturns(StorageProvider backend) {
         SimulatedDisk logDisk = new SimulatedDisk();
         SimulatedDisk stateDisk = new SimulatedDisk();
@@ -150,6 +150,7 @@ class FullDiskIT {
 
     @ParameterizedTest
     @MethodSource("backends")
+    @Tag("T22")
     void fullStateDiskLosesNoAcknowledgedWrite(StorageProvider backend) {
         SimulatedDisk logDisk = new SimulatedDisk();
         SimulatedDisk stateDisk = new SimulatedDisk();
@@ -224,6 +225,7 @@ class FullDiskIT {
     }
 
     @Test
+    @Tag("T22")
     void snapshotIsResentAfterFullDisk() {
         try (TestCluster cluster = TestCluster.unstarted(3, 40)) {
             SimulatedStore state = new SimulatedStore();

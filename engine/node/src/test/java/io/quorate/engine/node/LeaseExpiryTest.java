@@ -223,7 +223,6 @@ class LeaseExpiryTest {
 
     @Test
     @Tag("SE-71")
-    @Tag("T27")
     void simultaneousExpiriesAreRevokedInOneScanDespiteNoSpaceAlarm() {
         TestCluster.until(() -> !member.node.state().protocol().isEtcdCompatible());
         List<CompletableFuture<Result>> grants = new ArrayList<>();

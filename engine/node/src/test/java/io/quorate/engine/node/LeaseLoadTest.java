@@ -10,7 +10,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.time.Duration;
@@ -31,7 +30,6 @@ class LeaseLoadTest {
     private static final long LARGE_LEASE_ID = Long.MAX_VALUE;
 
     @Test
-    @Tag("T27")
     void massExpiryDoesNotBlockOtherWrites() {
         try (var member = new TestMember(new SimulatedLog(), new SimulatedStore()).awaitReady()) {
             Deque<CompletableFuture<?>> pendingRequests = new ArrayDeque<>();

@@ -244,6 +244,7 @@ class NodeTest {
     @Tag("SE-21")
     @Tag("SE-23")
     @Tag("ME-05")
+    @Tag("ME-04")
     void readTimesOutWhileApplyIsBlocked() {
         member.awaitReady();
         await(member.put("k", "v"));
@@ -258,12 +259,14 @@ class NodeTest {
             Thread.onSpinWait();
         }
         assertFalse(read.isDone());
+        assertTrue(member.metricsText().contains("etcd_server_proposals_pending 1\n"));
         member.advanceClock(Duration.ofSeconds(8));
         assertEquals(EtcdError.TIMEOUT, errorOf(read));
         assertTrue(member.metricsText().contains("etcd_server_read_indexes_failed_total 1\n"));
         store.release();
         assertEquals(EtcdError.TIMEOUT, errorOf(write));
         assertEquals("w", text(member.get("k").value()));
+        assertTrue(member.metricsText().contains("etcd_server_proposals_failed_total 1\n"));
     }
 
     @Test
@@ -351,6 +354,7 @@ class NodeTest {
     @Tag("ME-12")
     @Tag("ME-17")
     @Tag("ME-21")
+    @Tag("ME-09")
     void metricsUseEtcdNames() {
         member.awaitReady();
         await(member.put("k", "value"));

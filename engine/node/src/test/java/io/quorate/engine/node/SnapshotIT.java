@@ -147,6 +147,7 @@ final class SnapshotIT {
 
     @Test
     @Tag("T24")
+    @Tag("T25")
     void snapshotsBetweenAllBackendsYieldSameHash() {
         List<StorageProvider> plugins =
                 List.of(
@@ -498,6 +499,7 @@ final class SnapshotIT {
     }
 
     @Test
+    @Tag("ME-15")
     void newLearnerReceivesSnapshotAndIsPromoted() {
         try (TestCluster cluster = TestCluster.of(1, SNAPSHOT_COUNT)) {
             Replica leader = cluster.leader();
@@ -514,6 +516,7 @@ final class SnapshotIT {
             assertTrue(cluster.network.snapshotCountTo(joinedReplica.id()) > 0);
             await(leader.node.cluster().reconfigure(new Command.MemberPromote(addedMember.id())));
             until(() -> !joinedReplica.node.maintenance().status().learner());
+            until(() -> leader.metric("etcd_server_learner_promote_successes") == 1);
             await(leader.node.cluster().moveLeader(joinedReplica.id()));
             await(joinedReplica.put("last", "value"));
             assertTrue(cluster.hashesMatch());

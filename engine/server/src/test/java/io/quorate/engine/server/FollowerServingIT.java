@@ -225,7 +225,6 @@ final class FollowerServingIT extends ClusterTestBase {
     @Tag("ME-24")
     @Tag("ME-25")
     @Tag("ME-26")
-    @Tag("ME-44")
     void leaderlessMemberIsUnhealthyButServesLocalReads() throws Exception {
         List<EtcdServer> servers = bootstrap("a", "b");
         EtcdServer survivor = servers.get(0);

@@ -63,6 +63,7 @@ class RotatingFileTest {
     }
 
     @Test
+    @Tag("PK-18")
     void keepsOnlyNewestBackups() throws IOException {
         try (RotatingFile log = openLog(new RotationConfig(1, 0, 2, false, false))) {
             for (String line : List.of("a", "b", "c", "d", "e")) {
@@ -77,6 +78,7 @@ class RotatingFileTest {
     }
 
     @Test
+    @Tag("PK-18")
     void deletesExpiredBackupsButNotUnrelatedFiles() throws IOException {
         Files.writeString(directory.resolve("etcd-unrelated.log"), "");
         Files.writeString(directory.resolve("etcd-2026-01-01T00-00-00.000.log.gz"), "");

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
@@ -15,7 +14,6 @@ class MetricRegistryTest {
     private final MetricRegistry registry = new MetricRegistry();
 
     @Test
-    @Tag("ME-03")
     void gaugesMayEndInTotalAndFamiliesAreSorted() throws IOException {
         registry.counter("etcd_mvcc_put_total", "Total number of puts.").add(3);
         registry.gauge("a_total", "A gauge.", () -> 12);
@@ -115,7 +113,6 @@ class MetricRegistryTest {
     }
 
     @Test
-    @Tag("ME-18")
     void exponentialBucketsDouble() {
         double[] buckets = Histogram.exponentialBuckets(0.001, 2, 14);
         assertEquals(14, buckets.length);

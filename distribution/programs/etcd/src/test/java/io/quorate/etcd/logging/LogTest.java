@@ -227,6 +227,7 @@ class LogTest {
 
     @Test
     @Tag("FL-83")
+    @Tag("PK-17")
     void invalidOutputsAreRejected() {
         Log log = capturedLog.log();
         Path missingFile = directory.resolve("no").resolve("x");

@@ -11,11 +11,16 @@ import io.quorate.api.proto.AlarmResponse;
 import io.quorate.api.proto.AlarmType;
 import io.quorate.api.proto.AuthRoleGetResponse;
 import io.quorate.api.proto.AuthUserListResponse;
+import io.quorate.api.proto.DeleteRangeResponse;
 import io.quorate.api.proto.LeaseGrantResponse;
+import io.quorate.api.proto.LeaseKeepAliveResponse;
 import io.quorate.api.proto.LeaseLeasesResponse;
+import io.quorate.api.proto.LeaseRevokeResponse;
+import io.quorate.api.proto.LeaseStatus;
 import io.quorate.api.proto.LeaseTimeToLiveResponse;
 import io.quorate.api.proto.Member;
 import io.quorate.api.proto.MemberAddResponse;
+import io.quorate.api.proto.MemberPromoteResponse;
 import io.quorate.api.proto.PutResponse;
 import io.quorate.api.proto.RangeResponse;
 import io.quorate.api.proto.ResponseHeader;
@@ -168,8 +173,54 @@ final class PrinterTest {
     }
 
     @Test
+    @Tag("CT-32")
+    @Tag("CT-33")
+    @Tag("CT-35")
+    @Tag("CT-36")
+    void leaseIdsArePrintedAsSixteenHexDigits() {
+        var grant = LeaseGrantResponse.newBuilder().setID(31).setTTL(9).build();
+        var renewal = LeaseKeepAliveResponse.newBuilder().setID(31).setTTL(9).build();
+        var leases = LeaseLeasesResponse.newBuilder().addLeases(LeaseStatus.newBuilder().setID(31));
+        assertEquals(
+                """
+                lease 000000000000001f granted with TTL(9s)
+                lease 000000000000001f keepalived with TTL(9)
+                found 1 leases
+                000000000000001f
+                lease 000000000000001f revoked
+                """,
+                captureOutput("simple", false, printer -> {
+                    printer.grant(grant);
+                    printer.keepAlive(renewal);
+                    printer.leases(leases.build());
+                    printer.revoke(31, LeaseRevokeResponse.getDefaultInstance());
+                }));
+    }
+
+    @Test
+    @Tag("CT-22")
+    void deletePrintsCountAndPreviousKeys() {
+        var response =
+                DeleteRangeResponse.newBuilder()
+                        .setDeleted(1)
+                        .addAllPrevKvs(RANGE_RESPONSE.getKvsList())
+                        .build();
+        assertEquals(
+                "1\nfoo\n\u00ff\"b\n",
+                captureOutput("simple", false, printer -> printer.delete(response)));
+    }
+
+    @Test
+    @Tag("CT-39")
+    void promotionNamesMemberAndCluster() {
+        var response = MemberPromoteResponse.newBuilder().setHeader(HEADER).build();
+        assertEquals(
+                "Member              abc promoted in cluster fedcba9876543210\n",
+                captureOutput("simple", false, printer -> printer.memberPromote(0xabc, response)));
+    }
+
+    @Test
     @Tag("CT-27")
-    @Tag("CT-31")
     void watchJsonMatchesGoClientType() {
         var response =
                 WatchResponse.newBuilder()

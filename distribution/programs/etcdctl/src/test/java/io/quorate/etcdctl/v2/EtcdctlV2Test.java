@@ -155,6 +155,50 @@ final class EtcdctlV2Test {
         }
     }
 
+    @Test
+    @Tag("C2-17")
+    void memberRemoveDeletesMemberById() {
+        String listResponse = okResponse("{\"members\":[{\"id\":\"a\",\"name\":\"m\"}]}");
+        try (var member =
+                new FakeMember(request ->
+                        request.startsWith("DELETE")
+                                ? "HTTP/1.1 204 No Content\r\n\r\n"
+                                : listResponse)) {
+            assertEquals(0, run(member.url(), LONG_TIMEOUTS + "--no-sync member remove a"), this::err);
+            assertEquals("Removed member a from cluster\n", out());
+            assertEquals(List.of("GET /v2/members", "DELETE /v2/members/a"), member.requests());
+        }
+    }
+
+    @Test
+    @Tag("C2-19")
+    void clusterWithUnstartedMemberIsDegraded() {
+        String listJson = "{\"members\":[{\"id\":\"a\",\"clientURLs\":[\"%s\"]},{\"id\":\"b\"}]}";
+        try (var healthy = new FakeMember(request -> okResponse("{\"health\":\"true\"}"));
+                var seed = new FakeMember(request -> okResponse(listJson.formatted(healthy.url())))) {
+            assertEquals(5, run(seed.url(), LONG_TIMEOUTS + "cluster-health"), this::err);
+            assertEquals(
+                    """
+                    member a is healthy: got healthy result from %s
+                    member b is unreachable: no available published client urls
+                    cluster is degraded
+                    """
+                            .formatted(healthy.url()),
+                    out());
+        }
+    }
+
+    @ParameterizedTest
+    @Tag("C2-01")
+    @CsvSource({"--endpoints", "--endpoint", "--peers", "-C"})
+    void everyEndpointFlagSelectsTheServer(String flag) {
+        String eventJson = "{\"action\":\"get\",\"node\":{\"key\":\"/a\",\"value\":\"1\"}}";
+        try (var member = new FakeMember(request -> okResponse(eventJson))) {
+            assertEquals(0, run("", flag + " " + member.url() + " --no-sync get /a"), this::err);
+            assertEquals("1\n", out());
+        }
+    }
+
     /**
      * The member may have applied the request before it disconnected, so a retry could create two
      * keys.

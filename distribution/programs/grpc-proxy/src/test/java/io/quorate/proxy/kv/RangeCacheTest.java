@@ -15,18 +15,20 @@ import io.quorate.proxy.upstream.UnaryCall;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 
 /** Tests the cache against a fake upstream that numbers its responses. */
-@Tag("GP-07")
 final class RangeCacheTest {
     private static final CallerMetadata ANONYMOUS = new CallerMetadata("", false, "");
     private static final CallerMetadata ALICE = new CallerMetadata("token", false, "");
 
     private long nowNanos;
     private int upstreamCalls;
-    private final RangeCache cache = new RangeCache(new MetricRegistry(), () -> nowNanos);
+    private final MetricRegistry metrics = new MetricRegistry();
+    private final RangeCache cache = new RangeCache(metrics, () -> nowNanos);
     private final UnaryCall upstream = (request, caller) -> bytes("response " + ++upstreamCalls);
     private final UnaryCall cachedRangeCall = cache.cacheReads(upstream);
 
@@ -53,12 +55,23 @@ final class RangeCacheTest {
     }
 
     @Test
-    void serializableReadIsServedFromCache() {
+    @Tag("GP-07")
+    @Tag("SD-48")
+    @Tag("ME-41")
+    void serializableReadIsServedFromCache() throws IOException {
         assertEquals("response 1", read(keyRequest("a"), ANONYMOUS));
         assertEquals("response 1", readSerializable(keyRequest("a")));
         assertEquals("response 2", read(keyRequest("a"), ANONYMOUS));
         assertEquals("response 2", readSerializable(keyRequest("a")));
         assertEquals("response 3", readSerializable(keyRequest("a").setKeysOnly(true)));
+        StringBuilder text = new StringBuilder();
+        metrics.writeText(text);
+        assertEquals(
+                List.of(
+                        "etcd_grpc_proxy_cache_hits_total 2",
+                        "etcd_grpc_proxy_cache_keys_total 2",
+                        "etcd_grpc_proxy_cache_misses_total 1"),
+                text.toString().lines().filter(line -> !line.startsWith("#")).toList());
     }
 
     @Test
@@ -68,6 +81,7 @@ final class RangeCacheTest {
     }
 
     @Test
+    @Tag("GP-07")
     void writesInvalidateOverlappingEntries() {
         readSerializable(keyRequest("a"));
         readSerializable(keyRequest("b"));
@@ -133,6 +147,7 @@ final class RangeCacheTest {
     }
 
     @Test
+    @Tag("GP-07")
     void leastRecentlyUsedEntryIsEvicted() {
         for (int i = 0; i < 2048; i++) {
             readSerializable(keyRequest("k" + i));

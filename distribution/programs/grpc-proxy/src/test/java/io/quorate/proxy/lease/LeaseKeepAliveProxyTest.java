@@ -32,6 +32,7 @@ final class LeaseKeepAliveProxyTest {
 
     @Test
     @Tag("GP-06")
+    @Tag("SD-48")
     void clientsShareOneUpstreamStreamAcrossFailover() {
         try (TestMember member = new TestMember()) {
             assertKeepAlivesSurviveFailover(member, member.openListener(), member.openListener());

@@ -35,7 +35,6 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Tests two proxies with different namespaces, observed by a client that connects directly. */
-@Tag("GP-08")
 @Timeout(120)
 final class NamespaceTest {
     private static TestMember member;
@@ -72,6 +71,7 @@ final class NamespaceTest {
     }
 
     @Test
+    @Tag("GP-08")
     void unboundedRangeIsLimitedToNamespace() {
         directClient.kv().put("a0", "just past namespace a/");
         clientA.kv().put("k", "value-a");
@@ -104,6 +104,7 @@ final class NamespaceTest {
     }
 
     @Test
+    @Tag("GP-08")
     void transactionsAreNamespaced() {
         directClient.kv().put("t", "outside");
         Compare keyIsAbsent =
@@ -146,6 +147,7 @@ final class NamespaceTest {
     }
 
     @Test
+    @Tag("GP-08")
     void watchLockAndLeaseKeysAreNamespaced() {
         long baseRevision = member.revision();
         long leaseId = clientA.leases().grant(60).getID();

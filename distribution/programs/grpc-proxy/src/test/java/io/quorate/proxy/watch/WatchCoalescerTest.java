@@ -26,6 +26,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
@@ -105,7 +109,8 @@ final class WatchCoalescerTest {
     @Test
     @Tag("GP-04")
     @Tag("SD-48")
-    void watchesOnSameRangeShareOneUpstreamWatch() {
+    @Tag("ME-41")
+    void watchesOnSameRangeShareOneUpstreamWatch() throws IOException {
         List<TestWatchStream> streams = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
             TestWatchStream watch = openWatchStream();
@@ -126,13 +131,24 @@ final class WatchCoalescerTest {
             }
             assertEquals(List.of(0L, 1L, 2L, 3L), ids.stream().sorted().toList());
         }
+        assertProxyMetric("etcd_grpc_proxy_watchers_coalescing_total 19");
+        assertProxyMetric("etcd_grpc_proxy_events_coalescing_total 19");
         streams.subList(1, 5).forEach(TestWatchStream::close);
         directClient.kv().put("one", "y");
         assertEquals(List.of(2L, 2L, 2L, 2L), streams.getFirst().nextRevisions(4));
         assertEquals(1, member.watcherCount());
     }
 
+    private void assertProxyMetric(String sample) throws IOException {
+        URI uri = URI.create(proxy.address().text() + "/proxy/metrics");
+        try (InputStream in = uri.toURL().openStream()) {
+            String metrics = new String(in.readAllBytes(), StandardCharsets.UTF_8);
+            assertTrue(metrics.contains("\n" + sample + "\n"), metrics);
+        }
+    }
+
     @Test
+    @Tag("GP-04")
     void historicalWatchCatchesUpBeforeCoalescing() {
         for (int i = 1; i <= 50; i++) {
             directClient.kv().put("past", "v" + i);

@@ -22,12 +22,12 @@ import java.util.Map;
  * Tests SRV discovery in Quorate's etcdctl against a test DNS server, selected by a JNDI system
  * property.
  */
-@Tag("CT-12")
 @Tag("ci")
 final class DiscoverySrvIT {
     @RegisterExtension final Members members = Members.perTest();
 
     @Test
+    @Tag("CT-12")
     void discoversSecureEndpointsBeforeInsecureOnes() throws Exception {
         Member member = members.start("quorate", Binaries.quorate());
         int unusedPort = Member.freePort();

@@ -1,6 +1,7 @@
 package io.quorate.e2e.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.e2e.framework.Binaries;
@@ -66,7 +67,8 @@ final class EtcdctlLongRunningIT {
 
     @Test
     @Tag("SE-42")
-    void requestAboveClientLimitIsRejectedLocally() {
+    @Tag("CT-02")
+    void messageAboveClientLimitIsRejectedLocally() {
         Member member = members.start("quorate", Binaries.quorate(), "--max-request-bytes=4194304");
         String value = "x".repeat(3 << 20);
         List<String> outputs = new ArrayList<>();
@@ -81,6 +83,9 @@ final class EtcdctlLongRunningIT {
             outputs.add(maskSizes(format(rejected)) + format(acceptedResult));
         }
         assertSameOutput(outputs);
+        Exec.Result tooLarge =
+                etcdctl(Binaries.quorateEtcdctl(), member, "--max-recv-bytes=1024", "get", "k");
+        assertTrue(tooLarge.stderr().contains("ResourceExhausted"), tooLarge::stderr);
     }
 
     /** Masks the reported message size, which differs between gRPC implementations. */
@@ -129,6 +134,62 @@ final class EtcdctlLongRunningIT {
                 }
             }
             outputs.add(outputs.removeLast() + format(etcdctl(etcdctlBinary, member, "elect")));
+        }
+        assertSameOutput(outputs);
+    }
+
+    /** The lock passes from Quorate's etcdctl to etcd's, and back. */
+    @Test
+    @Tag("CT-50")
+    @Tag("SD-29")
+    void lockIsHandedOverOnInterrupt() throws Exception {
+        Member member = members.start("quorate", Binaries.quorate());
+        // With this TTL, only a release can end the wait.
+        String[] lock = {"lock", "mutex1", "--ttl=3600"};
+        try (EtcdctlProcess first = start(Binaries.quorateEtcdctl(), member, lock)) {
+            assertEquals("mutex1/ID\n\n", readLockKey(first));
+            try (EtcdctlProcess second = start(Binaries.etcdctl37(), member, lock)) {
+                handOver(member, first, second);
+                try (EtcdctlProcess third = start(Binaries.quorateEtcdctl(), member, lock)) {
+                    handOver(member, second, third);
+                }
+            }
+        }
+    }
+
+    private static void handOver(Member member, EtcdctlProcess holder, EtcdctlProcess waiter)
+            throws IOException {
+        // A contender watches the key of its predecessor.
+        Cluster.await(
+                () ->
+                        member.metric("etcd_debugging_mvcc_keys_total") == 2
+                                && member.metric("etcd_debugging_mvcc_watcher_total") == 1,
+                member::diagnostics);
+        assertFalse(waiter.out.ready(), "two clients hold the lock");
+        holder.interrupt();
+        assertEquals("mutex1/ID\n\n", readLockKey(waiter));
+    }
+
+    private static String readLockKey(EtcdctlProcess holder) throws IOException {
+        return holder.readLines(2).replaceFirst("/\\p{XDigit}+", "/ID");
+    }
+
+    @Test
+    @Tag("CT-58")
+    void downgradeIsEnabledAndCanceled() {
+        Member member = members.start("quorate", Binaries.quorate());
+        List<String> outputs = new ArrayList<>();
+        for (Path etcdctlBinary : etcdctlBinaries()) {
+            String output = "";
+            for (String line : List.of("downgrade enable 3.6", "downgrade cancel")) {
+                Exec.Result result = etcdctl(etcdctlBinary, member, line.split(" "));
+                assertEquals(0, result.exitCode(), result::stderr);
+                output += result.stdout();
+            }
+            // The cluster version follows the request asynchronously.
+            outputs.add(output.replaceAll("3\\.[67]", "X.Y"));
+            Cluster.await(
+                    () -> member.metric("etcd_cluster_version", "\"3.7\"") == 1, member::diagnostics);
         }
         assertSameOutput(outputs);
     }
@@ -259,6 +320,7 @@ final class EtcdctlLongRunningIT {
     @Tag("CT-39")
     @Tag("CT-48")
     @Tag("SE-80")
+    @Tag("CT-38")
     void membershipCommandsTakeHexIds() {
         List<String> outputs = new ArrayList<>();
         for (Path etcdctlBinary : etcdctlBinaries()) {

@@ -40,8 +40,7 @@ import java.util.stream.Stream;
  * codes and output must be identical after normalization by {@link EtcdctlRunner}. The reference is
  * etcdctl 3.7 (or 3.4, where a session lists it) against etcd 3.7.
  *
- * <p>{@code -Dsession=NAME,NAME} runs only those sessions. The {@code help} session, which covers
- * the help of every command, runs only when selected that way.
+ * <p>{@code -Dsession=NAME,NAME} runs only those sessions.
  */
 @Tag("ci")
 final class EtcdctlSessionIT {
@@ -67,7 +66,9 @@ final class EtcdctlSessionIT {
                     "lock",
                     "auth",
                     "auth-status",
-                    "usage");
+                    "usage",
+                    "watch-canceled",
+                    "help");
 
     /** IDs of the leases to which sessions attach keys. */
     private static final List<Long> LEASE_IDS = List.of(0x1234L, 0x5678L);
@@ -146,10 +147,11 @@ final class EtcdctlSessionIT {
                                     .map(format -> Arguments.of(session.name(), format)));
         }
 
-        /** Quorate's etcdctl runs the sessions of etcdctl 3.7. */
+        /** Quorate's etcdctl also runs the sessions of etcdctl 3.7. */
         private boolean appliesTo(SessionScript session) {
-            return session.clientVersions()
-                    .contains(client.equals(QUORATE_VERSION_LABEL) ? "3.7" : client);
+            List<String> versions = session.clientVersions();
+            return versions.contains(client)
+                    || client.equals(QUORATE_VERSION_LABEL) && versions.contains("3.7");
         }
 
         /**
@@ -217,12 +219,10 @@ final class EtcdctlSessionIT {
         @ParameterizedTest(name = "{0}, -w {1}")
         @MethodSource("sessions")
         @Execution(ExecutionMode.SAME_THREAD)
-        @Tag("CT-01")
         @Tag("CT-06")
         @Tag("CT-07")
         @Tag("CT-08")
         @Tag("CT-14")
-        @Tag("CT-17")
         @Tag("TX-27")
         @Tag("KV-08")
         @Tag("KV-41")

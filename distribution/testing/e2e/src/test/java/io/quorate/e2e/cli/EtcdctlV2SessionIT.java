@@ -52,6 +52,8 @@ final class EtcdctlV2SessionIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"v2-keys", "v2-members", "v2-auth"})
+    @Tag("CT-04")
+    @Tag("C2-22")
     void outputMatchesEtcdctl34(String name) {
         Path referenceBinary = Binaries.etcdctl34();
         String referenceEndpoint = startServer("reference");
@@ -77,6 +79,7 @@ final class EtcdctlV2SessionIT {
      */
     @ParameterizedTest
     @CsvSource({"1s, 1m, exceeded header timeout", "1m, 3s, context deadline exceeded"})
+    @Tag("C2-01")
     void timeoutErrorsMatchEtcdctl34(String timeout, String totalTimeout, String expected)
             throws IOException {
         try (var unresponsiveServer = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {

@@ -15,6 +15,7 @@ import io.quorate.e2e.framework.Processes;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -94,6 +95,48 @@ final class EtcdctlWatchIT {
                 List.of("watch", "--prefix", "w/", "--rev=1", "--", "sh", "-c", script));
     }
 
+    @Test
+    @Tag("CT-28")
+    @Tag("CT-30")
+    void interactiveWatchTakesRangeFromEnvironmentAndReportsProgress() throws Exception {
+        String expected = captureInteractiveOutput(Binaries.etcdctl37(), etcd, etcdClient);
+        assertEquals("PUT\ni/b\nhistory\nPUT\ni/a\nlive\nprogress notify: ", expected);
+        assertEquals(
+                expected, captureInteractiveOutput(Binaries.quorateEtcdctl(), quorate, quorateClient));
+    }
+
+    private static String captureInteractiveOutput(Path etcdctl, Member member, EtcdClient client)
+            throws Exception {
+        put(client, "i/c", "outside");
+        put(client, "i/b", "history");
+        ProcessBuilder builder = processBuilder(etcdctl, member, List.of("watch", "-i"));
+        builder.environment().put("ETCDCTL_WATCH_KEY", "i/a");
+        builder.environment().put("ETCDCTL_WATCH_RANGE_END", "i/c");
+        Process process = builder.start();
+        try {
+            OutputCollector output = new OutputCollector(process.getInputStream());
+            process.outputWriter().append("watch --rev=1\n").flush();
+            output.await("history");
+            long revision = put(client, "i/a", "live");
+            output.await("live");
+            process.outputWriter().append("progress\n").flush();
+            return output.await("progress notify: " + revision).replaceFirst("\\d+$", "");
+        } finally {
+            Processes.kill(process);
+        }
+    }
+
+    private static ProcessBuilder processBuilder(Path etcdctl, Member member, List<String> args) {
+        List<String> command = new ArrayList<>();
+        command.addAll(List.of(etcdctl.toString(), "--endpoints=" + member.endpoint()));
+        command.add("--dial-timeout=60s");
+        command.addAll(args);
+        ProcessBuilder builder = new ProcessBuilder(command);
+        builder.environment().keySet().removeIf(key -> key.startsWith("ETCD"));
+        builder.environment().put("ETCDCTL_API", "3");
+        return builder.redirectError(ProcessBuilder.Redirect.DISCARD);
+    }
+
     private static void assertSameOutput(String version, String format, List<String> command)
             throws Exception {
         Path referenceBinary = version.equals("3.4") ? Binaries.etcdctl34() : Binaries.etcdctl37();
@@ -117,16 +160,9 @@ final class EtcdctlWatchIT {
         String historyRound = "first-" + round;
         String liveRound = "second-" + round;
         writeRound(client, historyRound);
-        List<String> command = new ArrayList<>();
-        command.addAll(List.of(etcdctl.toString(), "--endpoints=" + member.endpoint()));
-        command.add("--dial-timeout=60s");
-        if (!format.equals("simple")) command.add("--write-out=" + format);
-        command.addAll(args);
-        ProcessBuilder builder = new ProcessBuilder(command);
-        builder.environment().keySet().removeIf(key -> key.startsWith("ETCD"));
-        builder.environment().put("ETCDCTL_API", "3");
-        builder.redirectError(ProcessBuilder.Redirect.DISCARD);
-        Process process = builder.start();
+        List<String> command = new ArrayList<>(args);
+        if (!format.equals("simple")) command.addFirst("--write-out=" + format);
+        Process process = processBuilder(etcdctl, member, command).start();
         try {
             OutputCollector output = new OutputCollector(process.getInputStream());
             output.await(marker(historyRound, format));
@@ -160,12 +196,14 @@ final class EtcdctlWatchIT {
         put(client, "w/z-" + round, "\1\377");
     }
 
-    private static void put(EtcdClient client, String key, String value) {
-        client.kvBlocking.put(
+    /** Returns the revision of the put. */
+    private static long put(EtcdClient client, String key, String value) {
+        PutRequest request =
                 PutRequest.newBuilder()
                         .setKey(ByteString.copyFromUtf8(key))
                         .setValue(ByteString.copyFromUtf8(value))
-                        .build());
+                        .build();
+        return client.kvBlocking.put(request).getHeader().getRevision();
     }
 
     /** Collects the output of a process. */

@@ -193,6 +193,7 @@ final class StartFlagsIT {
             })
     @Tag("FL-86")
     @Tag("FL-87")
+    @Tag("PK-18")
     void invalidLogRotationConfigIsRejected(String outputs, String json, String expected) {
         for (var server : serverBinaries().entrySet()) {
             Member member =

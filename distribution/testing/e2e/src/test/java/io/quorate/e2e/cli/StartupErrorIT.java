@@ -214,6 +214,7 @@ public final class StartupErrorIT {
     }
 
     @Test
+    @Tag("T32")
     void dataOfAnotherPluginIsRejectedUnchanged() throws IOException {
         Member member = members.start("file", Binaries.quorate());
         put(member, "key1");

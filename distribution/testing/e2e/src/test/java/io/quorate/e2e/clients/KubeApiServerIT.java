@@ -49,6 +49,7 @@ final class KubeApiServerIT {
     @RegisterExtension final Members members = Members.perTest();
 
     @Test
+    @Tag("SD-92")
     void apiServerLosesNothingAndEndsInSameStateAsOnEtcd() throws Exception {
         System.out.println("-Dkube.seed=" + SEED);
         Certificates certificates = new Certificates(members.newDirectory("keys"));

@@ -29,6 +29,7 @@ final class AdministrationIT {
     @RegisterExtension final Members members = Members.perTest();
 
     @Test
+    @Tag("CT-46")
     void alarmOfAnUnknownTypeCanBeDisarmed() throws Exception {
         Member member = members.start("alarm", Binaries.quorate());
         try (RawHttpConnection connection = new RawHttpConnection(member.clientPort())) {

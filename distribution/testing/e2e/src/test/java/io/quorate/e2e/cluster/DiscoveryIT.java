@@ -123,7 +123,6 @@ final class DiscoveryIT {
     @Test
     @Tag("DS-08")
     @Tag("DS-09")
-    @Tag("SD-11")
     void v2DiscoveryHostedByEtcd() throws Exception {
         Member service = members.start("service", Binaries.etcd34(), "--enable-v2");
         String discoveryUrl = "http://" + service.endpoint() + "/v2/keys/discovery/test-token";

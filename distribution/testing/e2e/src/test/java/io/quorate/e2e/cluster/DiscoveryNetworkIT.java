@@ -71,6 +71,7 @@ final class DiscoveryNetworkIT {
     @ParameterizedTest
     @ValueSource(strings = {"http", "https"})
     @Tag("SD-05")
+    @Tag("SD-21")
     void staticBootstrapWithMultiAddressHostNames(String scheme) throws IOException {
         Path hostsFile = members.newDirectory("names").resolve("hosts");
         Files.writeString(
@@ -178,7 +179,6 @@ final class DiscoveryNetworkIT {
     @Test
     @Tag("DN-04")
     @Tag("SD-18")
-    @Tag("SD-19")
     void dnsSrvDiscovery() throws Exception {
         Process nameServer =
                 network.addHost(NamespaceNetwork.NAME_SERVER).start(ExampleDnsServer.command());

@@ -61,6 +61,9 @@ final class ReadmeClusterIT {
     @Tag("CL-09")
     @Tag("PK-24")
     @Tag("SD-22")
+    @Tag("SD-05")
+    @Tag("SD-23")
+    @Tag("SD-31")
     void documentedCommandsFormClusterThatSurvivesLeaderKill() throws IOException {
         directory = members.newDirectory("readme");
         List<String> blocks = readShellBlocks();

@@ -59,6 +59,7 @@ final class RestoredClusterIT {
     @Tag("EX-08")
     @Tag("PK-22")
     @Tag("SD-39")
+    @Tag("UT-04")
     void survivingOldMemberNeitherJoinsNorDisruptsRestoredCluster(String server)
             throws IOException {
         boolean isQuorate = server.equals("quorate");

@@ -109,15 +109,12 @@ final class LinearizabilityIT {
     private final Map<Fault, Integer> faultCounts = new TreeMap<>();
 
     @Test
-    @Tag("T6")
     @Tag("T12")
     @Tag("T15")
     @Tag("T19")
     @Tag("T20")
     @Tag("T23")
     @Tag("T24")
-    @Tag("T25")
-    @Tag("T31")
     void historyIsStrictlySerializableUnderFaults() throws Exception {
         System.out.printf(
                 "history test: -Dseed=%d -Dhistory.seconds=%d -Dhistory.storage=%s"

@@ -2,15 +2,18 @@ package io.quorate.e2e.framework;
 
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.CRLReason;
 import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
 import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.cert.X509v2CRLBuilder;
 import org.bouncycastle.cert.X509v3CertificateBuilder;
 import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.ContentSigner;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.bouncycastle.util.io.pem.PemObject;
 import org.bouncycastle.util.io.pem.PemWriter;
@@ -26,6 +29,7 @@ import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.KeyStore;
 import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
 import java.time.Duration;
 import java.time.Instant;
@@ -139,6 +143,17 @@ public final class Certificates {
                 name, "CN=" + name, Instant.now().minus(Duration.ofDays(3)), LOOPBACK_NAMES);
     }
 
+    /** Writes a revocation list with the certificate of this name, and returns its path. */
+    public String revoke(String name) throws Exception {
+        X509Certificate certificate;
+        try (InputStream in = Files.newInputStream(Path.of(certificate(name)))) {
+            certificate = (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(in);
+        }
+        Date now = Date.from(Instant.now());
+        var list = new X509v2CRLBuilder(ISSUER, now).addCRLEntry(certificate.getSerialNumber(), now, CRLReason.keyCompromise);
+        return Files.write(directory.resolve(name + ".crl"), list.build(signer()).getEncoded()).toString();
+    }
+
     private void issue(
             String name,
             String subject,
@@ -227,9 +242,11 @@ public final class Certificates {
     }
 
     private byte[] signAndEncode(X509v3CertificateBuilder builder) throws Exception {
-        var signer =
-                new JcaContentSignerBuilder("SHA384withECDSA").build(issuerKeyPair.getPrivate());
-        return builder.build(signer).getEncoded();
+        return builder.build(signer()).getEncoded();
+    }
+
+    private ContentSigner signer() throws Exception {
+        return new JcaContentSignerBuilder("SHA384withECDSA").build(issuerKeyPair.getPrivate());
     }
 
     private static KeyPair generateKeyPair() throws GeneralSecurityException {

@@ -12,7 +12,7 @@ import java.util.List;
  *
  * <pre>{@code
  * @formats simple json      the -w formats to run the session with
- * @clients 3.4 3.7          the etcdctl versions to run it with
+ * @clients 3.4 3.7          the etcdctl versions to run it with; "quorate" for only ours
  * @needs leases             leases 1234 and 5678 exist at the start
  * @needs fresh              the servers are newly started
  * # covers: CT-20 CT-21     the requirements covered; see docs/reference/compatibility.md

@@ -116,7 +116,6 @@ final class Http2StreamIT {
 
     /** Responses for clients that do not read wait on the server while other clients are served. */
     @Test
-    @Tag("T7")
     void slowReadersDoNotBlockOtherClients() throws Exception {
         long rssBefore = member.residentBytes();
         List<SlowReader> slowReaders = new ArrayList<>();
@@ -137,7 +136,6 @@ final class Http2StreamIT {
     /** Calls are canceled immediately; the connection and its other calls must survive. */
     @Test
     @Tag("KV-24")
-    @Tag("T29")
     void canceledCallsDoNotAffectOtherCalls() throws Exception {
         long rssBefore = member.residentBytes();
         AtomicInteger unexpectedFailures = new AtomicInteger();
@@ -159,7 +157,6 @@ final class Http2StreamIT {
 
     /** The server may disconnect a client that only cancels calls, but must keep serving others. */
     @Test
-    @Tag("T29")
     void resetFloodDoesNotAffectOtherConnections() throws Exception {
         long rssBefore = member.residentBytes();
         AtomicInteger ignoredFailures = new AtomicInteger();

@@ -2,6 +2,7 @@ package io.quorate.e2e.http;
 
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -15,10 +16,12 @@ import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.http.PrometheusText.Family;
 
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvFileSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
@@ -28,10 +31,12 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
@@ -75,38 +80,25 @@ final class MetricsIT {
                     "grpc_server_handled_total",
                     "process_resident_memory_bytes");
 
-    @RegisterExtension final Members members = Members.perTest();
+    @RegisterExtension static final Members MEMBERS = Members.perClass();
+
+    private static String etcdMetrics;
+    private static String quorateMetrics;
+
+    @BeforeAll
+    static void scrapeBothServers() throws Exception {
+        String gates = "--feature-gates=LeaseCheckpoint=true";
+        etcdMetrics = scrapeAfterWorkload(MEMBERS.start("etcd", Binaries.etcd37(), gates));
+        quorateMetrics = scrapeAfterWorkload(MEMBERS.start("quorate", Binaries.quorate(), gates));
+    }
 
     @Test
     @Tag("HT-13")
-    @Tag("ME-05")
-    @Tag("ME-09")
-    @Tag("ME-10")
-    @Tag("ME-13")
-    @Tag("ME-14")
-    @Tag("ME-15")
-    @Tag("ME-16")
-    @Tag("ME-19")
-    @Tag("ME-20")
-    @Tag("ME-26")
-    @Tag("ME-30")
-    @Tag("ME-31")
-    @Tag("ME-32")
-    @Tag("ME-33")
-    @Tag("ME-34")
-    @Tag("ME-35")
-    @Tag("ME-40")
-    @Tag("ME-42")
-    @Tag("ME-45")
-    @Tag("ME-46")
-    void exportsEveryEtcdMetricFamily() throws Exception {
-        Map<String, Family> etcd =
-                PrometheusText.parse(scrapeAfterWorkload(members.start("etcd", Binaries.etcd37())))
-                        .families();
-        Map<String, Family> quorate =
-                PrometheusText.parse(
-                                scrapeAfterWorkload(members.start("quorate", Binaries.quorate())))
-                        .families();
+    @Tag("ME-18")
+    @Tag("ME-36")
+    void exportsEveryEtcdMetricFamily() {
+        Map<String, Family> etcd = PrometheusText.parse(etcdMetrics).families();
+        Map<String, Family> quorate = PrometheusText.parse(quorateMetrics).families();
         Set<String> expected = new TreeSet<>(etcd.keySet());
         expected.removeAll(ETCD_ONLY_METRICS);
         expected.removeIf(name -> name.startsWith("go_"));
@@ -125,6 +117,26 @@ final class MetricsIT {
         MIXIN_METRICS.forEach(name -> assertTrue(quorate.containsKey(name), name));
     }
 
+    @ParameterizedTest(name = "{0} {1}")
+    @CsvFileSource(resources = "/metrics.tsv", delimiter = '\t', quoteCharacter = '\'')
+    void samplesReflectTheWorkload(String feature, String prefix, String expectation) {
+        Map<String, Double> expected = samples(etcdMetrics, prefix);
+        Map<String, Double> actual = samples(quorateMetrics, prefix);
+        assertFalse(actual.isEmpty());
+        if (expectation.equals("equal")) assertEquals(expected, actual);
+        else assertTrue(Collections.min(actual.values()) > 0, actual::toString);
+    }
+
+    /** Returns the values of the samples whose line starts with the prefix, by name and labels. */
+    private static Map<String, Double> samples(String metrics, String prefix) {
+        Map<String, Double> samples = new TreeMap<>();
+        for (String line : metrics.lines().filter(line -> line.startsWith(prefix)).toList()) {
+            int space = line.lastIndexOf(' ');
+            samples.put(line.substring(0, space), Double.valueOf(line.substring(space)));
+        }
+        return samples;
+    }
+
     /**
      * promtool must report no problem that it does not also report for etcd, some of whose metric
      * names violate its rules.
@@ -138,7 +150,7 @@ final class MetricsIT {
                 Map.of("etcd", Binaries.etcd37(), "quorate", Binaries.quorate()).entrySet()) {
             String metricsAddress = "127.0.0.1:" + Member.freePort();
             Member member =
-                    members.start(
+                    MEMBERS.start(
                             server.getKey(),
                             server.getValue(),
                             "--listen-metrics-urls=http://" + metricsAddress,
@@ -167,8 +179,8 @@ final class MetricsIT {
     }
 
     /** Triggers every operation that creates a series, then scrapes the metrics. */
-    private String scrapeAfterWorkload(Member member) throws IOException, InterruptedException {
-        Path file = members.newDirectory("files").resolve("snapshot.db");
+    private static String scrapeAfterWorkload(Member member) throws IOException, InterruptedException {
+        Path file = MEMBERS.newDirectory("files").resolve("snapshot.db");
         for (String line :
                 List.of(
                         "put a b",
@@ -176,8 +188,9 @@ final class MetricsIT {
                         "get a",
                         "get a --rev=99",
                         "del a",
+                        "put b c",
                         "lease grant 100",
-                        "compaction 3",
+                        "compaction 3 --physical",
                         "endpoint hashkv",
                         "defrag",
                         "snapshot save " + file,
@@ -214,10 +227,11 @@ final class MetricsIT {
     @Test
     @Tag("ME-47")
     @Tag("HT-22")
+    @Tag("ME-20")
     void servesKubernetesProbesAndDatabaseSize() throws Exception {
         String metricsAddress = "127.0.0.1:" + Member.freePort();
         Member member =
-                members.start(
+                MEMBERS.start(
                         "quorate",
                         Binaries.quorate(),
                         "--listen-metrics-urls=http://" + metricsAddress);

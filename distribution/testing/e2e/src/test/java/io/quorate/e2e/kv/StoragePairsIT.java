@@ -25,7 +25,6 @@ class StoragePairsIT {
 
     @Test
     @Tag("SE-14")
-    @Tag("T1")
     @Tag("T2")
     void everyPluginPairGivesSameResponsesAndHashes() {
         StorageComparison comparison = new StorageComparison();

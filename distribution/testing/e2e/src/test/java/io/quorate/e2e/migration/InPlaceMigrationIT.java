@@ -69,6 +69,8 @@ final class InPlaceMigrationIT {
 
     @Test
     @Timeout(900)
+    @Tag("PK-23")
+    @Tag("T26")
     void clusterMovesToQuorateAndBackWithoutLosingWritesOrEvents() throws Exception {
         startEtcdCluster();
         // A new etcd member reports 3.5.0 until it has migrated its storage in the background.

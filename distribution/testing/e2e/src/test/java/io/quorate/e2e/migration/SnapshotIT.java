@@ -94,7 +94,6 @@ class SnapshotIT {
      */
     @Test
     @Tag("UT-03")
-    @Tag("UT-04")
     @Tag("SD-41")
     void quorateRestoresEtcdSnapshot() throws IOException {
         Member etcd = members.start("etcd", Binaries.etcd37());
@@ -115,7 +114,8 @@ class SnapshotIT {
                                 "-w",
                                 "json")
                         .contains(hash));
-        quorate.start();
+        // Without --initial-cluster: the restored directory defines the membership.
+        quorate.asClusterMember().addFlags("--name=m1").start();
         assertEquals(hash, kvHash(quorate));
         assertEquals(keys, etcdctl(quorate, "get", "", "--prefix"));
         etcdctl(quorate, "put", "after", "restore");
@@ -218,9 +218,7 @@ class SnapshotIT {
     /** Compares exit codes and output for command lines that need no data. */
     @Test
     @Tag("UT-01")
-    @Tag("UT-06")
     @Tag("UT-08")
-    @Tag("UT-09")
     void helpAndUsageErrorsMatchEtcdutl() {
         for (String commandLine :
                 List.of(

@@ -81,7 +81,6 @@ final class V2MigrationIT {
     }
 
     @Test
-    @Tag("PK-29")
     void startupErrorIncludesWorkingConversionCommand() {
         Member member = members.createIn(etcd.directory(), "rejected", Binaries.quorate());
         member.launch();
@@ -99,6 +98,7 @@ final class V2MigrationIT {
     @Tag("SD-33")
     @Tag("CT-61")
     @Tag("C2-20")
+    @Tag("PK-29")
     void guideCommandsMigrateData() throws IOException {
         Path directory = members.newDirectory("guide");
         List<String> blocks =

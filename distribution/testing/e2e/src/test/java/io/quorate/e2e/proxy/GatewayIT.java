@@ -3,7 +3,9 @@ package io.quorate.e2e.proxy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.api.dns.testing.FakeNameServer;
 import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Certificates;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
@@ -35,14 +37,20 @@ final class GatewayIT {
     /** A gateway process on its own port. */
     private record Gateway(Process process, int port) implements AutoCloseable {
         static Gateway start(Path executable, int targetPort) throws IOException {
+            return start(executable, Map.of(), "--endpoints=127.0.0.1:" + targetPort);
+        }
+
+        static Gateway start(Path executable, Map<String, String> environment, String... flags)
+                throws IOException {
             int port = Member.freePort();
             ProcessBuilder builder =
                     new ProcessBuilder(
                             executable.toString(),
                             "gateway",
                             "start",
-                            "--endpoints=127.0.0.1:" + targetPort,
                             "--listen-addr=127.0.0.1:" + port);
+            builder.command().addAll(List.of(flags));
+            builder.environment().putAll(environment);
             builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
             Process process = builder.redirectErrorStream(true).start();
             var log = process.inputReader();
@@ -72,7 +80,7 @@ final class GatewayIT {
 
     @Test
     @Tag("GT-09")
-    @Tag("SD-61")
+    @Tag("GT-01")
     void forwardsClientsToMember() throws Exception {
         Member member = members.start("quorate", Binaries.quorate());
         try (Gateway gateway = Gateway.start(Binaries.quorate(), member.clientPort())) {
@@ -85,7 +93,53 @@ final class GatewayIT {
     }
 
     @Test
-    @Tag("GT-01")
+    @Tag("GT-07")
+    @Tag("GT-09")
+    @Tag("SD-45")
+    void forwardsTlsToDiscoveredMemberOnlyIfItsCertificateIsTrusted() throws Exception {
+        Certificates certificates = new Certificates(members.newDirectory("keys"));
+        certificates.issue("server");
+        Member member =
+                members.create(
+                                "quorate",
+                                Binaries.quorate(),
+                                "--peer-auto-tls",
+                                "--cert-file=" + certificates.certificate("server"),
+                                "--key-file=" + certificates.key("server"))
+                        .withTls();
+        member.start();
+        try (FakeNameServer dns = new FakeNameServer(Map.of())) {
+            dns.serve(
+                    "_etcd-client-ssl._tcp.example.com",
+                    new FakeNameServer.Service(0, 0, member.clientPort(), "localhost"));
+            var environment = Map.of("QUORATE_JAVA_OPTS", "-Djava.naming.provider.url=" + dns.url());
+            String srvFlag = "--discovery-srv=example.com";
+            String caFlag = "--trusted-ca-file=" + certificates.ca();
+            try (Gateway gateway = Gateway.start(Binaries.quorate(), environment, srvFlag, caFlag)) {
+                List<String> command =
+                        List.of(
+                                Binaries.etcdctl37().toString(),
+                                "--endpoints=https://127.0.0.1:" + gateway.port,
+                                "--cacert=" + certificates.ca(),
+                                "put",
+                                "a",
+                                "b");
+                Exec.Result put = Exec.runEtcdctl(command, Map.of(), "");
+                assertEquals("OK\n", put.stdout(), put::stderr);
+            }
+
+            String otherCaFlag = "--trusted-ca-file=" + new Certificates(members.newDirectory("other")).ca();
+            List<String> command =
+                    List.of(Binaries.quorate().toString(), "gateway", "start", srvFlag, otherCaFlag);
+            Exec.Result rejected = Exec.run(command, environment, "");
+            assertEquals(1, rejected.exitCode(), rejected::stderr);
+            assertTrue(
+                    rejected.stderr().contains("failed to validate discovered endpoints"),
+                    rejected::stderr);
+        }
+    }
+
+    @Test
     void memoryIsBoundedWhileForwarding() throws Exception {
         try (ServerSocket server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
             Thread.ofPlatform().daemon().start(() -> echo(server));

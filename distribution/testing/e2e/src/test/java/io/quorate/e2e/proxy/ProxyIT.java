@@ -106,6 +106,8 @@ final class ProxyIT {
     @Tag("SD-50")
     @Tag("SD-52")
     @Tag("SD-53")
+    @Tag("GP-14")
+    @Tag("GP-15")
     void examplesFromEtcdDocumentationWork() throws Exception {
         Certificates certificates = new Certificates(members.newDirectory("keys"));
         certificates.issue("server");
@@ -213,8 +215,6 @@ final class ProxyIT {
     }
 
     @Test
-    @Tag("GP-04")
-    @Tag("GP-05")
     void historyThroughProxyIsLinearizableWhileMembersAreKilled() throws Exception {
         System.out.printf("proxy test: -Dseed=%d -Dproxy.kills=%d%n", SEED, KILL_COUNT);
         List<Client> clients = new ArrayList<>();

@@ -102,6 +102,7 @@ final class SecurityIT {
     }
 
     @Test
+    @Tag("CT-02")
     void etcdctlAuthenticatesWithGivenJwtInsteadOfUser() throws Exception {
         Path key = Files.writeString(members.newDirectory("keys").resolve("key"), "k".repeat(32));
         Member member =

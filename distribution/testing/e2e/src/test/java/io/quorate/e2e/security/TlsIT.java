@@ -255,6 +255,35 @@ final class TlsIT {
         }
     }
 
+    /** etcd once ignored the CRL on the gRPC listener if HTTP had its own (GHSA-3wh4-j44w-pg92). */
+    @Test
+    @Tag("T30")
+    void everyListenerRejectsRevokedCertificate() throws Exception {
+        Certificates ca = new Certificates(members.newDirectory("ca"));
+        ca.issue("valid");
+        ca.issue("revoked");
+        String crl = ca.revoke("revoked");
+        String httpUrl = "https://127.0.0.1:" + Member.freePort();
+        String metricsUrl = "https://127.0.0.1:" + Member.freePort();
+        Member member = members.create("m", Binaries.quorate(), tlsFlags(ca, "valid", "tcp")).withTls();
+        member.addFlags("--client-crl-file=" + crl, "--peer-crl-file=" + crl)
+                .addFlags("--listen-client-http-urls=" + httpUrl, "--listen-metrics-urls=" + metricsUrl)
+                .start();
+
+        for (String url : List.of(member.endpoint(), httpUrl, metricsUrl, member.peerUrl())) {
+            assertTrue(getsResponse(url, ca, "valid"), url);
+            assertFalse(getsResponse(url, ca, "revoked"), url);
+        }
+    }
+
+    /** Returns whether a request with this client certificate gets a response of any status. */
+    private static boolean getsResponse(String url, Certificates ca, String name) {
+        List<String> command = new ArrayList<>(List.of("curl", "--silent", "--noproxy", "*", url));
+        command.addAll(List.of("--cacert", ca.ca()));
+        command.addAll(List.of("--cert", ca.certificate(name), "--key", ca.key(name)));
+        return Exec.run(command, Map.of(), "").exitCode() == 0;
+    }
+
     private static Member withPeerCertificate(
             Certificates certificates, String name, Member member) {
         return member.addFlags(

@@ -60,7 +60,6 @@ final class V2DocumentationIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"v2-examples", "v2-cluster"})
-    @Tag("SD-57")
     void documentedCommandsMatchEtcd(String scriptName) {
         Member etcd = startServer("etcd", Binaries.etcd34());
         Member quorate = startServer("quorate", Binaries.quorate());

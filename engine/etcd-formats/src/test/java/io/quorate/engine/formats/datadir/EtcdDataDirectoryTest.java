@@ -9,7 +9,6 @@ import io.quorate.engine.v2store.V2Path;
 import io.quorate.engine.v2store.V2Result;
 import io.quorate.spi.storage.StorageException;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -66,7 +65,6 @@ class EtcdDataDirectoryTest {
      */
     @ParameterizedTest
     @ValueSource(strings = {"2.3.8", "3.4.23"})
-    @Tag("PK-29")
     void readsDirectoriesWrittenByEtcd(String version) throws IOException {
         unzipFixture("/etcd-" + version + ".zip");
         String expected;

@@ -110,7 +110,6 @@ class LessorTest {
     }
 
     @Test
-    @Tag("T13")
     @Tag("LE-07")
     void renewalOnFollowerWaitsForLeadershipOrTimesOut() throws Exception {
         elect(memberA);

@@ -11,7 +11,6 @@ import org.junit.jupiter.api.Test;
 import java.io.IOException;
 import java.time.Duration;
 
-@Tag("ME-05")
 final class HeartbeatDelayDetectorTest {
     private static final String METRIC_NAME = "etcd_server_heartbeat_send_failures_total";
 
@@ -23,6 +22,7 @@ final class HeartbeatDelayDetectorTest {
     private long nowMillis = 5_000;
 
     @Test
+    @Tag("ME-05")
     void heartbeatAfterMoreThanTwoIntervalsIsLate() throws IOException {
         sendHeartbeat(1);
         sendHeartbeat(2);

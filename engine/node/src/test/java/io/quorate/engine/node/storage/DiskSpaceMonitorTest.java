@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.spi.storage.StorageException;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.ArrayList;
@@ -14,7 +13,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 
 /** Tests when the NOSPACE alarm is proposed after a failed write. */
-@Tag("T22")
 class DiskSpaceMonitorTest {
     private static final StorageException.NoSpaceException NO_SPACE =
             new StorageException.NoSpaceException("the simulated disk is full", null);

@@ -14,14 +14,12 @@ import io.quorate.engine.raft.protocol.Entry;
 import io.quorate.engine.raft.protocol.EntryType;
 import io.quorate.engine.raft.protocol.HardState;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.List;
 import java.util.stream.LongStream;
 
 /** Tests the order of log writes when a full disk rolls some of them back. */
-@Tag("T22")
 class LogWriteQueueTest {
     private final SimulatedLog log = new SimulatedLog();
     private final LogWriteQueue writeQueue =

@@ -46,6 +46,7 @@ class BackendChangeTest {
     }
 
     @Test
+    @Tag("T26")
     void eachStoreChangesSeparatelyWithAWalDirectory() throws Exception {
         MemberLayout layout =
                 new MemberLayout(directory.resolve("data"), Optional.of(directory.resolve("wal")));

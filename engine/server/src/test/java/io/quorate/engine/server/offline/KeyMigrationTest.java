@@ -29,7 +29,6 @@ import java.util.Optional;
 
 /** Tests the offline migration of v2 keys to v3. */
 @Timeout(120)
-@Tag("CT-61")
 class KeyMigrationTest {
     @TempDir Path tempDir;
 
@@ -58,6 +57,7 @@ class KeyMigrationTest {
     }
 
     @Test
+    @Tag("CT-61")
     void indexesBecomeRevisionsInEmptyV3Store() throws Exception {
         long lastIndex;
         try (LiveMember member = start("member")) {
@@ -107,6 +107,7 @@ class KeyMigrationTest {
     }
 
     @Test
+    @Tag("CT-61")
     void transformerProducesTheKeys() throws Exception {
         try (LiveMember member = start("member")) {
             member.v2Request("/dir/foo", "value=bar");

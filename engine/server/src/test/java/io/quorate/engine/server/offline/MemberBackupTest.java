@@ -25,8 +25,6 @@ import java.util.Optional;
 
 /** Checks that the backup of a stopped member starts as a separate cluster. */
 @Timeout(120)
-@Tag("C2-20")
-@Tag("UT-10")
 class MemberBackupTest {
     @TempDir Path directory;
 
@@ -81,6 +79,9 @@ class MemberBackupTest {
     }
 
     @Test
+    @Tag("C2-20")
+    @Tag("UT-10")
+    @Tag("PK-29")
     void backupContainsRequestedDataWithNewIds() throws Exception {
         String v2Response;
         long memberId;

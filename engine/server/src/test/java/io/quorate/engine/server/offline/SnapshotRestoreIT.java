@@ -57,7 +57,6 @@ class SnapshotRestoreIT {
 
     @Test
     @Tag("UT-03")
-    @Tag("UT-04")
     void restoredMemberServesSnapshotData() throws Exception {
         Path snapshot = directory.resolve("snapshot.db");
         int hash;
@@ -179,7 +178,6 @@ class SnapshotRestoreIT {
      */
     @ParameterizedTest
     @ValueSource(strings = {"2.3.8", "3.4.23"})
-    @Tag("PK-29")
     void restoresV2KeysFromEtcdDataDirectory(String version) throws Exception {
         Path etcdDataDir = directory.resolve("etcd");
         unpack(Path.of("../etcd-formats/src/test/resources/etcd-" + version + ".zip"), etcdDataDir);

@@ -26,7 +26,6 @@ import java.util.Map;
 import java.util.Optional;
 
 /** Checks that a faulty or misconfigured plugin fails the start with a one-line explanation. */
-@Tag("T32")
 @Timeout(120)
 class FaultyPluginTest {
     private static final String OPEN_LOG_SIGNATURE = "public RaftLog openLog(StorageEnv env)";
@@ -50,6 +49,7 @@ class FaultyPluginTest {
     }
 
     @Test
+    @Tag("T32")
     void pluginExceptionIsReportedWithRootCause() throws IOException {
         TestPluginBuilder.storage()
                 .withMethod(
@@ -125,6 +125,7 @@ class FaultyPluginTest {
     }
 
     @Test
+    @Tag("T32")
     void duplicatePluginNameFailsStartEvenIfUnused() throws IOException {
         TestPluginBuilder.storage().install(pluginsDir(), "one");
         TestPluginBuilder.storage().install(pluginsDir(), "two");
@@ -133,6 +134,7 @@ class FaultyPluginTest {
     }
 
     @Test
+    @Tag("T32")
     void incompatibleSpiMajorVersionFailsStart() throws IOException {
         TestPluginBuilder.storage()
                 .withMethod("public int spiMajor()", "return 2;")

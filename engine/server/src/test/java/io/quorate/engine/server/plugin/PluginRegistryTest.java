@@ -20,7 +20,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-@Tag("T32")
 class PluginRegistryTest {
     @TempDir Path directory;
 
@@ -59,6 +58,7 @@ class PluginRegistryTest {
     }
 
     @Test
+    @Tag("T32")
     void unknownNameErrorListsInstalledPluginsAndSuggestion() {
         PluginRegistry plugins = PluginRegistry.load(Optional.of(directory.resolve("missing")));
         assertEquals(
@@ -145,6 +145,7 @@ class PluginRegistryTest {
     }
 
     @Test
+    @Tag("T32")
     void constructorFailureIsReportedWithCause() throws IOException {
         TestPluginBuilder.storage()
                 .withMethod(

@@ -457,6 +457,7 @@ class AuthTest {
     @Test
     @Tag("SE-97")
     @Tag("TX-26")
+    @Tag("T18")
     void txnRequiresPermissionForAllComparesAndBranches() {
         Caller user =
                 enableAuthWithUser(

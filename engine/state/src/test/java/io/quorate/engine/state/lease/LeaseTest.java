@@ -211,7 +211,6 @@ class LeaseTest {
 
     /** The duration is only logged; the test asserts that a single revision is used. */
     @Test
-    @Tag("T27")
     void revokesLeaseWithManyKeysInOneRevision() {
         int keyCount = Integer.getInteger("quorate.state.leaseKeys", 20_000);
         fixture.apply(new Command.LeaseGrant(7, 60));

@@ -104,7 +104,6 @@ class CompactorTest {
     }
 
     @Test
-    @Tag("T9")
     void tombstonesAtCompactRevisionUseNeitherMemoryNorQuotaAfterCrashAtAnyStep() {
         long emptyMemoryBytes = fixture.state.storage().memoryBytes();
         for (int crashStep = 0; crashStep <= 21; crashStep++) {

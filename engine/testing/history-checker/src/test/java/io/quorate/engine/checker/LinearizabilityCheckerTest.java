@@ -10,7 +10,6 @@ import io.quorate.engine.checker.RegisterModel.Output;
 import io.quorate.engine.checker.RegisterModel.Read;
 import io.quorate.engine.checker.RegisterModel.Write;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.ArrayList;
@@ -19,7 +18,6 @@ import java.util.Optional;
 import java.util.Random;
 
 /** Runs the checker on histories that are known to be linearizable or not. */
-@Tag("T19")
 class LinearizabilityCheckerTest {
     private static final long SEED = Long.getLong("seed", new Random().nextLong());
 
@@ -83,7 +81,6 @@ class LinearizabilityCheckerTest {
     }
 
     @Test
-    @Tag("T20")
     void unknownWriteMayTakeEffectLateOrNever() {
         addWrite("a", 1, 2);
         addWithUnknownOutcome(new Write("b"), 3);
@@ -96,7 +93,6 @@ class LinearizabilityCheckerTest {
     }
 
     @Test
-    @Tag("T20")
     void unknownWriteTakesEffectAtMostOnce() {
         addWithUnknownOutcome(new Write("b"), 1);
         addRead("b", 2, 3);

@@ -9,7 +9,6 @@ import io.quorate.engine.checker.ListAppendModel.Read;
 import io.quorate.engine.checker.ListAppendModel.Step;
 import io.quorate.engine.checker.ListAppendModel.Txn;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -20,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 
-@Tag("T19")
 class ListAppendModelTest {
     private static final long SEED = Long.getLong("seed", new Random().nextLong());
 
@@ -65,7 +63,6 @@ class ListAppendModelTest {
     }
 
     @Test
-    @Tag("T20")
     void unknownAppendTakesEffectAtMostOnce() {
         history.add(new Operation<>(0, new Txn(List.of(new Append("x", "1"))), null, 1, 0));
         addTxn(2, 3, List.of(new Read("x")), List.of("1", "1"));

@@ -13,14 +13,12 @@ import io.quorate.engine.checker.WatchValidator.Response;
 import io.quorate.engine.checker.WatchValidator.Session;
 
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.ArrayList;
 import java.util.List;
 
 /** Injects each kind of violation once to show that the validator detects it. */
-@Tag("T23")
 class WatchValidatorTest {
     private static final Request WATCH_ALL_KEYS = new Request(key -> true, 2, true, true, true);
     private static final ObservedEvent A2 = new ObservedEvent("a", "1", 2, 2, 1, null);

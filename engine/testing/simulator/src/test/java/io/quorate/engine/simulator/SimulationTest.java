@@ -37,8 +37,6 @@ class SimulationTest {
     @Tag("T3")
     @Tag("T12")
     @Tag("T15")
-    @Tag("T16")
-    @Tag("T17")
     @Tag("T20")
     @Tag("T24")
     @Tag("T31")

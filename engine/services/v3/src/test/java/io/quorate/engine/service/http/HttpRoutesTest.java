@@ -170,6 +170,7 @@ class HttpRoutesTest {
     @Tag("HT-10")
     @Tag("HT-11")
     @Tag("ME-07")
+    @Tag("ME-06")
     void stoppedMemberIsNotReady() throws Exception {
         serveClientRoutes(singleMemberConfig());
         node.close();
@@ -205,6 +206,7 @@ class HttpRoutesTest {
                         "type",
                         "readyz");
         assertEquals(2, errors.value());
+        assertMetric("etcd_server_health_failures 1\n");
     }
 
     private double lastReadinessResult(String check) {

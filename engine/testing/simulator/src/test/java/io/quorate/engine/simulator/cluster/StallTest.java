@@ -11,6 +11,7 @@ import io.quorate.engine.raft.protocol.MessageType;
 import io.quorate.engine.state.command.Command;
 
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -55,6 +56,7 @@ class StallTest {
         "BLOCKED_RAFT_LOOP, 5000, the Raft loop is stalled",
         "SLOW_DISK, 7000,"
     })
+    @Tag("T20")
     void leaderIsReplacedAndForwardedWritesAreAppliedOnce(
             GrayFailure fault, long millis, String stallReason) {
         for (seed = 1; seed <= SEEDS; seed++) {

@@ -197,7 +197,6 @@ class GrpcPipelineTest {
 
     @Test
     @Tag("ME-38")
-    @Tag("ME-43")
     void extensiveMetricsRecordLatency() throws IOException {
         nanoClock.set(0);
         callDuration = Duration.ofMillis(30);

@@ -26,7 +26,6 @@ import java.util.Optional;
 import java.util.concurrent.ForkJoinPool;
 
 /** Tests stream failures, which a real client cannot trigger deterministically. */
-@Tag("ME-28")
 final class RpcMetricsTest {
     private static final String FAILURE_SAMPLE_FORMAT =
             "etcd_network_server_stream_failures_total{API=\"watch\",Type=\"%s\"} ";
@@ -40,6 +39,7 @@ final class RpcMetricsTest {
     }
 
     @Test
+    @Tag("ME-28")
     void brokenStreamIsCountedButClientCancellationIsNot() throws IOException {
         cancelCallWith(Status.CANCELLED);
         assertEquals(List.of(), failureSamples());
@@ -49,6 +49,7 @@ final class RpcMetricsTest {
     }
 
     @Test
+    @Tag("ME-28")
     void sendFailureIsCounted() throws IOException {
         var _ =
                 startCall((call, _, _) -> {

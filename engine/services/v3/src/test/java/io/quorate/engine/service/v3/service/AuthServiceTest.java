@@ -332,6 +332,7 @@ class AuthServiceTest {
     @Tag("SE-93")
     @Tag("CL-13")
     @Tag("MA-09")
+    @Tag("T18")
     void protectedMethodsRejectAnonymousCaller() {
         enableAuth();
         var statusByMethod = new TreeMap<String, Status>();
@@ -420,6 +421,7 @@ class AuthServiceTest {
     @Tag("WA-30")
     @Tag("SE-111")
     @Tag("SE-113")
+    @Tag("T18")
     void unauthorizedWatchIsRejectedWithinStream() throws Exception {
         enableAuth();
         String token = userToken();

@@ -61,6 +61,7 @@ class KvServiceTest {
     }
 
     @Test
+    @Tag("ME-21")
     void rangeRequestsAreCounted() {
         server.kv.range(get("k"));
         server.kv.range(get("k"));

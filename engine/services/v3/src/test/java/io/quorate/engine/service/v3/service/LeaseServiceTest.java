@@ -182,7 +182,6 @@ class LeaseServiceTest {
 
     /** A client that sends without reading must cause backpressure, not unbounded buffering. */
     @Test
-    @Tag("T27")
     void slowReaderReceivesAllRenewalResponses() throws InterruptedException {
         int renewalCount = 20_000;
         for (int id = 1; id <= 100; id++) {

@@ -179,6 +179,7 @@ class MaintenanceServiceTest {
         assertNotEquals(
                 hashBeforeWrite.getHash(),
                 server.maintenance.hash(HashRequest.getDefaultInstance()).getHash());
+        assertTrue(server.metricsText().contains("\netcd_mvcc_hash_duration_seconds_count 3\n"));
     }
 
     @Test
