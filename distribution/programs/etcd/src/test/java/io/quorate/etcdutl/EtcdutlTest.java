@@ -157,7 +157,7 @@ class EtcdutlTest {
         }
     }
 
-    private static OfflineState openState(Path dataDir) {
+    private static OfflineState openState(Path dataDir) throws IOException {
         return OfflineState.open(dataDir, Optional.empty(), Map.of(), Duration.ofSeconds(10));
     }
 

@@ -209,8 +209,12 @@ final class V2KeyCommands {
         V2Context context = new V2Context(invocation);
         V2Client client = context.connect();
         String key = invocation.arguments().isEmpty() ? "/" : invocation.arguments().getFirst();
-        V2Event.Node root =
-                readKey(context, client, key, invocation.flags().getBoolean("recursive")).node();
+        V2Event event = readKey(context, client, key, invocation.flags().getBoolean("recursive"));
+        if (!context.flags().getString("output").equals("simple")) {
+            print(context, event);
+            return;
+        }
+        V2Event.Node root = event.node();
         if (!root.directory()) invocation.terminal().println(root.key());
         for (V2Event.Node node : root.nodes()) {
             print(node, invocation.flags().getBoolean("p"), invocation.terminal());

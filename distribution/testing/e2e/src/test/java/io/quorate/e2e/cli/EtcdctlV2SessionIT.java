@@ -120,9 +120,13 @@ final class EtcdctlV2SessionIT {
         return Map.of("ETCDCTL_API", "2", "ETCDCTL_ENDPOINTS", "http://" + endpoint);
     }
 
-    /** Masks variable output. etcdctl 3.4 prints one extra space per role before the role list. */
+    /**
+     * Masks variable output. etcdctl 3.4 prints one extra space per role before the role list, and
+     * a link to its documentation.
+     */
     private static String normalize(String endpoint, String text) {
         return text.replaceAll("Roles: +", "Roles: ")
+                .replaceAll("For more details, read the documentation at .*\\R", "")
                 .replace(endpoint, "ENDPOINT")
                 .replaceAll("\"expiration\":\"[^\"]*\"", "\"expiration\":TIME")
                 .replaceAll("(\"ttl\":|TTL: )[1-9]\\d*", "$1N");

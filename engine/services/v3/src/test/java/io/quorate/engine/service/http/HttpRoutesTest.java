@@ -206,7 +206,7 @@ class HttpRoutesTest {
                         "type",
                         "readyz");
         assertEquals(2, errors.value());
-        assertMetric("etcd_server_health_failures 1\n");
+        assertEquals(1, metrics.counter("etcd_server_health_failures", "").value());
     }
 
     private double lastReadinessResult(String check) {
