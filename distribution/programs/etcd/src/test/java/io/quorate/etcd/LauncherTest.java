@@ -356,7 +356,9 @@ class LauncherTest {
     }
 
     private ServerConfig configFrom(Map<String, String> environment) throws UsageException {
-        return launcher(environment).configure(List.of(), CommandLine.parse(List.of())).orElseThrow();
+        return launcher(environment)
+                .configure(List.of(), CommandLine.parse(List.of()))
+                .orElseThrow();
     }
 
     @Test

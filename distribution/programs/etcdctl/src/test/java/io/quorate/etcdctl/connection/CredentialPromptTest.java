@@ -1,11 +1,11 @@
 package io.quorate.etcdctl.connection;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.quorate.cli.terminal.Terminal;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.quorate.api.client.connection.ClientConfig.Credentials;
+import io.quorate.cli.terminal.Terminal;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;

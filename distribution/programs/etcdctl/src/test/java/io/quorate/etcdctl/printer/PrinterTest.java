@@ -189,12 +189,15 @@ final class PrinterTest {
                 000000000000001f
                 lease 000000000000001f revoked
                 """,
-                captureOutput("simple", false, printer -> {
-                    printer.grant(grant);
-                    printer.keepAlive(renewal);
-                    printer.leases(leases.build());
-                    printer.revoke(31, LeaseRevokeResponse.getDefaultInstance());
-                }));
+                captureOutput(
+                        "simple",
+                        false,
+                        printer -> {
+                            printer.grant(grant);
+                            printer.keepAlive(renewal);
+                            printer.leases(leases.build());
+                            printer.revoke(31, LeaseRevokeResponse.getDefaultInstance());
+                        }));
     }
 
     @Test

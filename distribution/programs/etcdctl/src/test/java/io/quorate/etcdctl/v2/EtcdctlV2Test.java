@@ -164,7 +164,8 @@ final class EtcdctlV2Test {
                         request.startsWith("DELETE")
                                 ? "HTTP/1.1 204 No Content\r\n\r\n"
                                 : listResponse)) {
-            assertEquals(0, run(member.url(), LONG_TIMEOUTS + "--no-sync member remove a"), this::err);
+            assertEquals(
+                    0, run(member.url(), LONG_TIMEOUTS + "--no-sync member remove a"), this::err);
             assertEquals("Removed member a from cluster\n", out());
             assertEquals(List.of("GET /v2/members", "DELETE /v2/members/a"), member.requests());
         }
@@ -175,7 +176,8 @@ final class EtcdctlV2Test {
     void clusterWithUnstartedMemberIsDegraded() {
         String listJson = "{\"members\":[{\"id\":\"a\",\"clientURLs\":[\"%s\"]},{\"id\":\"b\"}]}";
         try (var healthy = new FakeMember(request -> okResponse("{\"health\":\"true\"}"));
-                var seed = new FakeMember(request -> okResponse(listJson.formatted(healthy.url())))) {
+                var seed =
+                        new FakeMember(request -> okResponse(listJson.formatted(healthy.url())))) {
             assertEquals(5, run(seed.url(), LONG_TIMEOUTS + "cluster-health"), this::err);
             assertEquals(
                     """

@@ -189,7 +189,8 @@ final class EtcdctlLongRunningIT {
             // The cluster version follows the request asynchronously.
             outputs.add(output.replaceAll("3\\.[67]", "X.Y"));
             Cluster.await(
-                    () -> member.metric("etcd_cluster_version", "\"3.7\"") == 1, member::diagnostics);
+                    () -> member.metric("etcd_cluster_version", "\"3.7\"") == 1,
+                    member::diagnostics);
         }
         assertSameOutput(outputs);
     }

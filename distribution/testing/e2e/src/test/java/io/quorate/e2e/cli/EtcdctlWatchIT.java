@@ -102,7 +102,8 @@ final class EtcdctlWatchIT {
         String expected = captureInteractiveOutput(Binaries.etcdctl37(), etcd, etcdClient);
         assertEquals("PUT\ni/b\nhistory\nPUT\ni/a\nlive\nprogress notify: ", expected);
         assertEquals(
-                expected, captureInteractiveOutput(Binaries.quorateEtcdctl(), quorate, quorateClient));
+                expected,
+                captureInteractiveOutput(Binaries.quorateEtcdctl(), quorate, quorateClient));
     }
 
     private static String captureInteractiveOutput(Path etcdctl, Member member, EtcdClient client)

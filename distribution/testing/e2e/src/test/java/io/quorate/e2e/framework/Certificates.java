@@ -147,11 +147,16 @@ public final class Certificates {
     public String revoke(String name) throws Exception {
         X509Certificate certificate;
         try (InputStream in = Files.newInputStream(Path.of(certificate(name)))) {
-            certificate = (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(in);
+            certificate =
+                    (X509Certificate)
+                            CertificateFactory.getInstance("X.509").generateCertificate(in);
         }
         Date now = Date.from(Instant.now());
-        var list = new X509v2CRLBuilder(ISSUER, now).addCRLEntry(certificate.getSerialNumber(), now, CRLReason.keyCompromise);
-        return Files.write(directory.resolve(name + ".crl"), list.build(signer()).getEncoded()).toString();
+        var list =
+                new X509v2CRLBuilder(ISSUER, now)
+                        .addCRLEntry(certificate.getSerialNumber(), now, CRLReason.keyCompromise);
+        return Files.write(directory.resolve(name + ".crl"), list.build(signer()).getEncoded())
+                .toString();
     }
 
     private void issue(

@@ -179,7 +179,8 @@ final class MetricsIT {
     }
 
     /** Triggers every operation that creates a series, then scrapes the metrics. */
-    private static String scrapeAfterWorkload(Member member) throws IOException, InterruptedException {
+    private static String scrapeAfterWorkload(Member member)
+            throws IOException, InterruptedException {
         Path file = MEMBERS.newDirectory("files").resolve("snapshot.db");
         for (String line :
                 List.of(

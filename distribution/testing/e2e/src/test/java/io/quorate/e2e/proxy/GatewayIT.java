@@ -112,10 +112,12 @@ final class GatewayIT {
             dns.serve(
                     "_etcd-client-ssl._tcp.example.com",
                     new FakeNameServer.Service(0, 0, member.clientPort(), "localhost"));
-            var environment = Map.of("QUORATE_JAVA_OPTS", "-Djava.naming.provider.url=" + dns.url());
+            var environment =
+                    Map.of("QUORATE_JAVA_OPTS", "-Djava.naming.provider.url=" + dns.url());
             String srvFlag = "--discovery-srv=example.com";
             String caFlag = "--trusted-ca-file=" + certificates.ca();
-            try (Gateway gateway = Gateway.start(Binaries.quorate(), environment, srvFlag, caFlag)) {
+            try (Gateway gateway =
+                    Gateway.start(Binaries.quorate(), environment, srvFlag, caFlag)) {
                 List<String> command =
                         List.of(
                                 Binaries.etcdctl37().toString(),
@@ -128,9 +130,15 @@ final class GatewayIT {
                 assertEquals("OK\n", put.stdout(), put::stderr);
             }
 
-            String otherCaFlag = "--trusted-ca-file=" + new Certificates(members.newDirectory("other")).ca();
+            String otherCaFlag =
+                    "--trusted-ca-file=" + new Certificates(members.newDirectory("other")).ca();
             List<String> command =
-                    List.of(Binaries.quorate().toString(), "gateway", "start", srvFlag, otherCaFlag);
+                    List.of(
+                            Binaries.quorate().toString(),
+                            "gateway",
+                            "start",
+                            srvFlag,
+                            otherCaFlag);
             Exec.Result rejected = Exec.run(command, environment, "");
             assertEquals(1, rejected.exitCode(), rejected::stderr);
             assertTrue(

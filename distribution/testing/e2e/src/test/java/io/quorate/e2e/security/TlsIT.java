@@ -265,9 +265,12 @@ final class TlsIT {
         String crl = ca.revoke("revoked");
         String httpUrl = "https://127.0.0.1:" + Member.freePort();
         String metricsUrl = "https://127.0.0.1:" + Member.freePort();
-        Member member = members.create("m", Binaries.quorate(), tlsFlags(ca, "valid", "tcp")).withTls();
+        Member member =
+                members.create("m", Binaries.quorate(), tlsFlags(ca, "valid", "tcp")).withTls();
         member.addFlags("--client-crl-file=" + crl, "--peer-crl-file=" + crl)
-                .addFlags("--listen-client-http-urls=" + httpUrl, "--listen-metrics-urls=" + metricsUrl)
+                .addFlags(
+                        "--listen-client-http-urls=" + httpUrl,
+                        "--listen-metrics-urls=" + metricsUrl)
                 .start();
 
         for (String url : List.of(member.endpoint(), httpUrl, metricsUrl, member.peerUrl())) {
