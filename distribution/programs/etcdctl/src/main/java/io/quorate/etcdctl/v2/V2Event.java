@@ -134,7 +134,14 @@ record V2Event(String action, Node node, Optional<Node> previousNode, String ind
     private static void writeNode(JsonWriter json, Node node) {
         json.beginObject().name("key").value(Latin1Strings.decodeUtf8(node.key()));
         if (node.directory()) json.name("dir").value(true);
-        json.name("value").value(Latin1Strings.decodeUtf8(node.value())).name("nodes").nullValue();
+        json.name("value").value(Latin1Strings.decodeUtf8(node.value())).name("nodes");
+        if (node.nodes().isEmpty()) {
+            json.nullValue();
+        } else {
+            json.beginArray();
+            node.nodes().forEach(child -> writeNode(json, child));
+            json.endArray();
+        }
         json.name("createdIndex").value(node.createdIndex());
         json.name("modifiedIndex").value(node.modifiedIndex());
         if (!node.expiration().isEmpty()) json.name("expiration").value(node.expiration());
