@@ -38,7 +38,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
 /** Tests that a full disk blocks writes, and that writes resume when space is available again. */
-@Tag("EX-11")
 @Tag("ci")
 class FullDiskIT {
     private static final Path DIRECTORY = Path.of("/simulated/data");
@@ -102,6 +101,7 @@ class FullDiskIT {
     }
 
     @ParameterizedTest
+    @Tag("EX-11")
     @MethodSource("backends")
     @Tag("T22")
     void failedLogWriteIsRetriedWhenSpaceReturns(StorageProvider backend) {

@@ -320,7 +320,6 @@ final class EtcdctlLongRunningIT {
     @Test
     @Tag("CT-39")
     @Tag("CT-48")
-    @Tag("SE-80")
     @Tag("CT-38")
     void membershipCommandsTakeHexIds() {
         List<String> outputs = new ArrayList<>();
