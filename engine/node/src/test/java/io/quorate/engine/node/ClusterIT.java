@@ -52,6 +52,7 @@ final class ClusterIT {
     @Tag("SE-22")
     @Tag("SE-20")
     @Tag("T12")
+    @Tag("SD-38")
     void partitionedLeaderServesNeitherReadsNorWrites() {
         try (TestCluster cluster = TestCluster.of(3)) {
             Replica oldLeader = cluster.leader();
@@ -96,7 +97,6 @@ final class ClusterIT {
     }
 
     @Test
-    @Tag("T2")
     void voteRequestsWaitUntilTermIsDurable() {
         try (TestCluster cluster = TestCluster.unstarted(3)) {
             cluster.start("a", TestCluster.memoryProvider(), null);

@@ -60,6 +60,9 @@ final class ReadmeClusterIT {
     @Tag("CS-01")
     @Tag("PK-24")
     @Tag("SD-22")
+    @Tag("SD-05")
+    @Tag("SD-23")
+    @Tag("SD-31")
     void documentedCommandsFormClusterThatSurvivesLeaderKill() throws IOException {
         directory = members.newDirectory("readme");
         List<String> blocks = readShellBlocks();

@@ -113,7 +113,6 @@ final class Http2StreamIT {
 
     /** Responses for clients that do not read wait on the server while other clients are served. */
     @Test
-    @Tag("T7")
     void slowReadersDoNotBlockOtherClients() throws Exception {
         long rssBefore = member.residentBytes();
         List<SlowReader> slowReaders = new ArrayList<>();
@@ -133,7 +132,6 @@ final class Http2StreamIT {
 
     /** Calls are canceled immediately; the connection and its other calls must survive. */
     @Test
-    @Tag("T29")
     void canceledCallsDoNotAffectOtherCalls() throws Exception {
         long rssBefore = member.residentBytes();
         AtomicInteger unexpectedFailures = new AtomicInteger();
@@ -155,7 +153,6 @@ final class Http2StreamIT {
 
     /** The server may disconnect a client that only cancels calls, but must keep serving others. */
     @Test
-    @Tag("T29")
     void resetFloodDoesNotAffectOtherConnections() throws Exception {
         long rssBefore = member.residentBytes();
         AtomicInteger ignoredFailures = new AtomicInteger();

@@ -123,7 +123,6 @@ class LessorTest {
     }
 
     @Test
-    @Tag("T13")
     void renewalOnFollowerWaitsForLeadershipOrTimesOut() throws Exception {
         elect(memberA);
         grant(7, 10);

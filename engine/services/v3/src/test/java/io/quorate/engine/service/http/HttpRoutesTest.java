@@ -171,6 +171,7 @@ class HttpRoutesTest {
     @Tag("HT-10")
     @Tag("HT-11")
     @Tag("ME-07")
+    @Tag("ME-06")
     void stoppedMemberIsNotReady() throws Exception {
         serveClientRoutes(singleMemberConfig());
         node.close();
@@ -206,6 +207,7 @@ class HttpRoutesTest {
                         "type",
                         "readyz");
         assertEquals(2, errors.value());
+        assertEquals(1, metrics.counter("etcd_server_health_failures", "").value());
     }
 
     private double lastReadinessResult(String check) {
