@@ -19,7 +19,7 @@ import java.util.concurrent.CountDownLatch;
 
 class ForwardedProposalBufferTest {
     @Test
-    @Tag("RA-07")
+    @Tag("T20")
     void putsForwardedDuringTransferAreAppliedOnce() {
         try (TestCluster cluster = TestCluster.of(3)) {
             Replica oldLeader = cluster.leader();
@@ -50,7 +50,6 @@ class ForwardedProposalBufferTest {
     }
 
     @Test
-    @Tag("RA-07")
     void putForwardedDuringFailedTransferIsAppliedOnce() {
         try (TestCluster cluster = TestCluster.of(3)) {
             Replica leader = cluster.leader();

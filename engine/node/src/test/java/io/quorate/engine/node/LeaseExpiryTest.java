@@ -223,7 +223,6 @@ class LeaseExpiryTest {
 
     @Test
     @Tag("SE-71")
-    @Tag("T27")
     void simultaneousExpiriesAreRevokedInOneScanDespiteNoSpaceAlarm() {
         TestCluster.until(() -> !member.node.state().protocol().isEtcdCompatible());
         List<CompletableFuture<Result>> grants = new ArrayList<>();
@@ -238,6 +237,7 @@ class LeaseExpiryTest {
     @Test
     @Tag("SE-24")
     @Tag("SE-77")
+    @Tag("ER-52")
     void leaseRequestsTimeOutAfterOneSecondOfSlowApply() {
         grant(7, 10);
         long slowReadsBefore = slowReadCount(); // Startup may have caused a slow read.

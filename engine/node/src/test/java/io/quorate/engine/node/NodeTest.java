@@ -192,6 +192,7 @@ class NodeTest {
 
     @Test
     @Tag("SE-26")
+    @Tag("ER-26")
     void applyBacklogRejectsProposals() {
         member.awaitReady();
         await(member.put("k", "v"));
@@ -216,6 +217,8 @@ class NodeTest {
 
     @Test
     @Tag("SE-23")
+    @Tag("SE-33")
+    @Tag("ER-49")
     void timedOutWriteMayStillBeAppliedOnce() {
         member.awaitReady();
         // The member is ready just before its start-up proposals complete; they must not time out.
@@ -241,9 +244,10 @@ class NodeTest {
     }
 
     @Test
-    @Tag("SE-21")
     @Tag("SE-23")
+    @Tag("SE-20")
     @Tag("ME-05")
+    @Tag("ME-04")
     void readTimesOutWhileApplyIsBlocked() {
         member.awaitReady();
         await(member.put("k", "v"));
@@ -258,12 +262,14 @@ class NodeTest {
             Thread.onSpinWait();
         }
         assertFalse(read.isDone());
+        assertTrue(member.metricsText().contains("etcd_server_proposals_pending 1\n"));
         member.advanceClock(Duration.ofSeconds(8));
         assertEquals(EtcdError.TIMEOUT, errorOf(read));
         assertTrue(member.metricsText().contains("etcd_server_read_indexes_failed_total 1\n"));
         store.release();
         assertEquals(EtcdError.TIMEOUT, errorOf(write));
         assertEquals("w", text(member.get("k").value()));
+        assertTrue(member.metricsText().contains("etcd_server_proposals_failed_total 1\n"));
     }
 
     @Test
@@ -351,6 +357,7 @@ class NodeTest {
     @Tag("ME-12")
     @Tag("ME-17")
     @Tag("ME-21")
+    @Tag("ME-09")
     void metricsUseEtcdNames() {
         member.awaitReady();
         await(member.put("k", "value"));

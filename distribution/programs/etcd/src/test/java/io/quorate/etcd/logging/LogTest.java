@@ -166,7 +166,6 @@ class LogTest {
     }
 
     @Test
-    @Tag("FL-84")
     void parsesLevelNamesAndDisablesDebugByDefault() {
         assertEquals(Log.Level.WARN, parseLevel("warn"));
         assertEquals(Log.Level.INFO, parseLevel(""));
@@ -227,6 +226,7 @@ class LogTest {
 
     @Test
     @Tag("FL-83")
+    @Tag("PK-17")
     void invalidOutputsAreRejected() {
         Log log = capturedLog.log();
         Path missingFile = directory.resolve("no").resolve("x");

@@ -52,6 +52,8 @@ final class EtcdctlV2SessionIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"v2-keys", "v2-members", "v2-auth"})
+    @Tag("CT-04")
+    @Tag("C2-22")
     void outputMatchesEtcdctl34(String name) {
         Path referenceBinary = Binaries.etcdctl34();
         String referenceEndpoint = startServer("reference");
@@ -77,6 +79,7 @@ final class EtcdctlV2SessionIT {
      */
     @ParameterizedTest
     @CsvSource({"1s, 1m, exceeded header timeout", "1m, 3s, context deadline exceeded"})
+    @Tag("C2-01")
     void timeoutErrorsMatchEtcdctl34(String timeout, String totalTimeout, String expected)
             throws IOException {
         try (var unresponsiveServer = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
@@ -117,9 +120,13 @@ final class EtcdctlV2SessionIT {
         return Map.of("ETCDCTL_API", "2", "ETCDCTL_ENDPOINTS", "http://" + endpoint);
     }
 
-    /** Masks variable output. etcdctl 3.4 prints one extra space per role before the role list. */
+    /**
+     * Masks variable output. etcdctl 3.4 prints one extra space per role before the role list, and
+     * a link to its documentation.
+     */
     private static String normalize(String endpoint, String text) {
         return text.replaceAll("Roles: +", "Roles: ")
+                .replaceAll("For more details, read the documentation at .*\\R", "")
                 .replace(endpoint, "ENDPOINT")
                 .replaceAll("\"expiration\":\"[^\"]*\"", "\"expiration\":TIME")
                 .replaceAll("(\"ttl\":|TTL: )[1-9]\\d*", "$1N");

@@ -58,9 +58,11 @@ final class ReadmeClusterIT {
 
     @Test
     @Tag("CS-01")
-    @Tag("CL-09")
     @Tag("PK-24")
     @Tag("SD-22")
+    @Tag("SD-05")
+    @Tag("SD-23")
+    @Tag("SD-31")
     void documentedCommandsFormClusterThatSurvivesLeaderKill() throws IOException {
         directory = members.newDirectory("readme");
         List<String> blocks = readShellBlocks();

@@ -72,7 +72,6 @@ final class Http2StreamIT {
     }
 
     @Test
-    @Tag("GS-08")
     void thousandConcurrentCallsShareOneConnection() throws Exception {
         for (int round = 0; round < 3; round++) {
             List<ListenableFuture<RangeResponse>> calls = new ArrayList<>();
@@ -82,7 +81,6 @@ final class Http2StreamIT {
     }
 
     @Test
-    @Tag("GS-05")
     void largeResponsesShareFlowControlWindow() throws Exception {
         long rssBefore = member.residentBytes();
         for (int round = 0; round < 5; round++) {
@@ -96,7 +94,6 @@ final class Http2StreamIT {
     }
 
     @Test
-    @Tag("GS-04")
     void largeRequestsShareFlowControlWindow() throws Exception {
         byte[] value = new byte[16_000];
         for (int round = 0; round < 5; round++) {
@@ -116,7 +113,6 @@ final class Http2StreamIT {
 
     /** Responses for clients that do not read wait on the server while other clients are served. */
     @Test
-    @Tag("T7")
     void slowReadersDoNotBlockOtherClients() throws Exception {
         long rssBefore = member.residentBytes();
         List<SlowReader> slowReaders = new ArrayList<>();
@@ -136,8 +132,6 @@ final class Http2StreamIT {
 
     /** Calls are canceled immediately; the connection and its other calls must survive. */
     @Test
-    @Tag("KV-24")
-    @Tag("T29")
     void canceledCallsDoNotAffectOtherCalls() throws Exception {
         long rssBefore = member.residentBytes();
         AtomicInteger unexpectedFailures = new AtomicInteger();
@@ -159,7 +153,6 @@ final class Http2StreamIT {
 
     /** The server may disconnect a client that only cancels calls, but must keep serving others. */
     @Test
-    @Tag("T29")
     void resetFloodDoesNotAffectOtherConnections() throws Exception {
         long rssBefore = member.residentBytes();
         AtomicInteger ignoredFailures = new AtomicInteger();

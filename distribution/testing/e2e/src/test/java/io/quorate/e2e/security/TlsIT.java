@@ -42,10 +42,8 @@ final class TlsIT {
     @Tag("TL-04")
     @Tag("TL-20")
     @Tag("FL-56")
-    @Tag("FL-57")
     @Tag("FL-61")
     @Tag("FL-63")
-    @Tag("FL-64")
     @Tag("FL-66")
     @Tag("HT-21")
     @Tag("SD-09")
@@ -218,6 +216,7 @@ final class TlsIT {
     @Tag("DN-07")
     @Tag("SD-20")
     @Tag("T30")
+    @Tag("TL-19")
     void srvDiscoveredPeerCertificateMustMatchDomain() throws Exception {
         Certificates certificates = new Certificates(members.newDirectory("keys"));
         certificates.issueForDomain("example.com", "inside");
@@ -255,6 +254,38 @@ final class TlsIT {
         }
     }
 
+    /** etcd once ignored the CRL on the gRPC listener if HTTP had its own (GHSA-3wh4-j44w-pg92). */
+    @Test
+    @Tag("T30")
+    void everyListenerRejectsRevokedCertificate() throws Exception {
+        Certificates ca = new Certificates(members.newDirectory("ca"));
+        ca.issue("valid");
+        ca.issue("revoked");
+        String crl = ca.revoke("revoked");
+        String httpUrl = "https://127.0.0.1:" + Member.freePort();
+        String metricsUrl = "https://127.0.0.1:" + Member.freePort();
+        Member member =
+                members.create("m", Binaries.quorate(), tlsFlags(ca, "valid", "tcp")).withTls();
+        member.addFlags("--client-crl-file=" + crl, "--peer-crl-file=" + crl)
+                .addFlags(
+                        "--listen-client-http-urls=" + httpUrl,
+                        "--listen-metrics-urls=" + metricsUrl)
+                .start();
+
+        for (String url : List.of(member.endpoint(), httpUrl, metricsUrl, member.peerUrl())) {
+            assertTrue(getsResponse(url, ca, "valid"), url);
+            assertFalse(getsResponse(url, ca, "revoked"), url);
+        }
+    }
+
+    /** Returns whether a request with this client certificate gets a response of any status. */
+    private static boolean getsResponse(String url, Certificates ca, String name) {
+        List<String> command = new ArrayList<>(List.of("curl", "--silent", "--noproxy", "*", url));
+        command.addAll(List.of("--cacert", ca.ca()));
+        command.addAll(List.of("--cert", ca.certificate(name), "--key", ca.key(name)));
+        return Exec.run(command, Map.of(), "").exitCode() == 0;
+    }
+
     private static Member withPeerCertificate(
             Certificates certificates, String name, Member member) {
         return member.addFlags(
@@ -269,6 +300,7 @@ final class TlsIT {
     @Test
     @Tag("SE-104")
     @Tag("SE-106")
+    @Tag("FL-57")
     void certificateCommonNameAuthenticatesUser() throws Exception {
         Certificates trustedCa = new Certificates(members.newDirectory("trusted-ca"));
         for (String name : List.of("server", "root", "alice", "unknown-user")) {
@@ -326,6 +358,10 @@ final class TlsIT {
                 "root-key",
                 "other");
         assertDenied("permission denied", "alice", trustedCa, cluster, member, "user", "list");
+        // Unlike in etcd, a certificate without a common name counts as no credentials.
+        trustedCa.issue("nameless", "O=clients");
+        assertDenied(
+                "user name is empty", "nameless", trustedCa, cluster, member, "member", "list");
         assertDenied(
                 "permission denied",
                 "unknown-user",
@@ -403,7 +439,6 @@ final class TlsIT {
      */
     @Test
     @Tag("GW-14")
-    @Tag("TL-14")
     @Tag("SE-105")
     void jsonGatewayRejectsCommonNameWhileAuthIsEnabled() throws Exception {
         Certificates certificates = new Certificates(members.newDirectory("keys"));

@@ -55,6 +55,7 @@ class LessorTest {
 
     @Test
     @Tag("T13")
+    @Tag("SE-70")
     void deposedLeaderCannotRevokeLeaseRenewedByNewLeader() throws Exception {
         elect(memberA);
         grant(7, 10);
@@ -110,8 +111,18 @@ class LessorTest {
     }
 
     @Test
-    @Tag("T13")
-    @Tag("LE-07")
+    @Tag("ER-46")
+    void timeToLiveFailsIfLeadershipIsLostMeanwhile() {
+        elect(memberA);
+        grant(7, 10);
+        memberA.lagging = true;
+        CompletableFuture<Optional<LeaseTimeToLive>> timeToLive = memberA.lessor.timeToLive(7);
+        memberA.lessor.demote();
+        memberA.quorumConfirmation.complete(null);
+        assertEquals(EtcdError.LEADER_CHANGED, errorOf(timeToLive));
+    }
+
+    @Test
     void renewalOnFollowerWaitsForLeadershipOrTimesOut() throws Exception {
         elect(memberA);
         grant(7, 10);
@@ -183,7 +194,7 @@ class LessorTest {
     }
 
     @Test
-    @Tag("SE-71")
+    @Tag("SE-76")
     void failedRevokeIsRetried() throws Exception {
         elect(memberA);
         grant(7, 10);

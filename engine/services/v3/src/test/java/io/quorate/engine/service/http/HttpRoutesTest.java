@@ -126,6 +126,7 @@ class HttpRoutesTest {
     }
 
     @Test
+    @Tag("HT-08")
     void stalledMemberFailsAllHealthChecks() throws Exception {
         NodeRuntime system = NodeRuntime.system();
         AtomicLong nanos = new AtomicLong();
@@ -170,6 +171,7 @@ class HttpRoutesTest {
     @Tag("HT-10")
     @Tag("HT-11")
     @Tag("ME-07")
+    @Tag("ME-06")
     void stoppedMemberIsNotReady() throws Exception {
         serveClientRoutes(singleMemberConfig());
         node.close();
@@ -205,6 +207,7 @@ class HttpRoutesTest {
                         "type",
                         "readyz");
         assertEquals(2, errors.value());
+        assertEquals(1, metrics.counter("etcd_server_health_failures", "").value());
     }
 
     private double lastReadinessResult(String check) {
@@ -214,7 +217,6 @@ class HttpRoutesTest {
 
     @Test
     @Tag("HT-03")
-    @Tag("HT-05")
     @Tag("ME-06")
     void runningMemberIsHealthy() throws Exception {
         serveClientRoutes(singleMemberConfig());
@@ -467,7 +469,6 @@ class HttpRoutesTest {
 
     /** A peer listener responds like etcd 3.7.3 and serves no client endpoints. */
     @Test
-    @Tag("HT-01")
     @Tag("PE-03")
     @Tag("PE-07")
     @Tag("PE-09")
