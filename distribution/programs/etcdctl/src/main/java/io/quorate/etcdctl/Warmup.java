@@ -11,7 +11,6 @@ import io.quorate.api.client.Keys;
 import io.quorate.api.http.grpc.server.GrpcServer;
 import io.quorate.api.http.grpc.server.GrpcServerConnection;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
-import io.quorate.api.http.grpc.server.TrafficListener;
 import io.quorate.api.http.http2.ByteSink;
 import io.quorate.api.proto.AlarmResponse;
 import io.quorate.api.proto.ClusterGrpc;
@@ -187,8 +186,7 @@ public final class Warmup {
                         GrpcServerSettings.DEFAULTS,
                         Executors.newVirtualThreadPerTaskExecutor(),
                         timer,
-                        Deadline.getSystemTicker(),
-                        TrafficListener.NONE);
+                        Deadline.getSystemTicker());
         try {
             while (true) {
                 Socket socket = listener.accept();

@@ -14,7 +14,6 @@ import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.HttpHandler;
-import io.quorate.api.http.grpc.server.TrafficListener;
 import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.server.FileDescriptors;
 import io.quorate.api.http.server.HttpListener;
@@ -199,8 +198,7 @@ public final class GrpcProxy implements AutoCloseable {
                                     GrpcEndpoint.install(
                                             serverBuilder,
                                             definitions,
-                                            listenerConfig.connections(),
-                                            TrafficListener.NONE);
+                                            listenerConfig.connections());
                         }));
         for (MemberUrl url : listenerConfig.metrics()) {
             HttpRouting.Builder metricsRouting = HttpRouting.builder();

@@ -11,7 +11,6 @@ import io.quorate.api.client.Client;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
-import io.quorate.api.http.grpc.server.TrafficListener;
 import io.quorate.api.http.server.HttpListener;
 import io.quorate.api.http.server.http2.GrpcEndpoint;
 import io.quorate.api.metrics.MetricRegistry;
@@ -155,8 +154,7 @@ public final class TestMember implements AutoCloseable {
                                             GrpcEndpoint.install(
                                                     serverBuilder,
                                                     services,
-                                                    GrpcServerSettings.DEFAULTS,
-                                                    TrafficListener.NONE)));
+                                                    GrpcServerSettings.DEFAULTS)));
         }
 
         public String endpoint() {

@@ -16,7 +16,6 @@ import io.quorate.api.http.grpc.client.GrpcClientSettings;
 import io.quorate.api.http.grpc.server.GrpcServer;
 import io.quorate.api.http.grpc.server.GrpcServerConnection;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
-import io.quorate.api.http.grpc.server.TrafficListener;
 import io.quorate.api.http.http2.ByteSink;
 import io.quorate.transport.common.framed.Pipe;
 import io.quorate.transport.common.framed.PipeFactory;
@@ -86,8 +85,7 @@ final class HttpPipeFactory implements PipeFactory {
                             .withBuffers(WINDOW_BYTES, BUFFER_BYTES, QUEUE_BYTES, BUFFER_BYTES),
                     executor,
                     timer,
-                    Deadline.getSystemTicker(),
-                    TrafficListener.NONE);
+                    Deadline.getSystemTicker());
     private final GrpcClientSettings clientSettings =
             GrpcClientSettings.DEFAULTS
                     .withMaxMessageBytes(2 * GrpcCallPipe.CHUNK_BYTES, 2 * GrpcCallPipe.CHUNK_BYTES)

@@ -21,7 +21,6 @@ import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
-import io.quorate.api.http.grpc.server.TrafficListener;
 import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.server.FileDescriptors;
 import io.quorate.api.http.server.HttpListener;
@@ -73,7 +72,6 @@ public final class ClientListeners implements AutoCloseable {
     private final ServerTls tls;
     private final ClientServices services;
     private final ExtensionListeners extensionListeners;
-    private final MetricRegistry metrics;
     private final ServerLifecycle lifecycle;
 
     // Guarded by this. Filled by start() and released by close().
@@ -104,7 +102,6 @@ public final class ClientListeners implements AutoCloseable {
         this.tls = tls;
         this.services = services;
         this.extensionListeners = extensionListeners;
-        this.metrics = metrics;
         this.lifecycle = lifecycle;
     }
 
@@ -190,8 +187,6 @@ public final class ClientListeners implements AutoCloseable {
             Optional<HttpHandler> handler,
             List<ServerServiceDefinition> grpcServices,
             CompletableFuture<Void> servingGate) {
-        TrafficListener traffic =
-                grpcServices.isEmpty() ? TrafficListener.NONE : new ClientTrafficMetrics(metrics);
         return HttpListener.start(
                 socket,
                 routing,
@@ -205,8 +200,7 @@ public final class ClientListeners implements AutoCloseable {
                                     listener,
                                     grpcServices,
                                     handler,
-                                    connectionSettings(),
-                                    traffic));
+                                    connectionSettings()));
                     GatedConnectionSelector.install(listener, servingGate);
                 });
     }

@@ -29,7 +29,6 @@ import io.quorate.api.http.ResponseHead;
 import io.quorate.api.http.grpc.server.GrpcServer;
 import io.quorate.api.http.grpc.server.GrpcServerConnection;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
-import io.quorate.api.http.grpc.server.TrafficListener;
 import io.quorate.api.http.http2.ByteSink;
 import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.server.accept.ProtocolSelector;
@@ -224,8 +223,7 @@ class HttpListenerFuzzTest {
                                 GrpcServerSettings.DEFAULTS,
                                 tasks::add,
                                 TIMER,
-                                Deadline.getSystemTicker(),
-                                TrafficListener.NONE)
+                                Deadline.getSystemTicker())
                         .open(new DiscardingSink(), Attributes.EMPTY, handler);
         int headerBlockEnd = 0;
         while (headerBlockEnd < input.length && input[headerBlockEnd] != (byte) 0xff) {

@@ -10,7 +10,6 @@ import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
-import io.quorate.api.http.grpc.server.TrafficListener;
 import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.server.http2.GrpcEndpoint;
 import io.quorate.api.http.server.http2.Http2ConnectionSelector;
@@ -139,8 +138,7 @@ final class HttpListenerTest {
                                                         config,
                                                         List.of(),
                                                         Optional.of(HttpHandler.NONE),
-                                                        GrpcServerSettings.DEFAULTS,
-                                                        TrafficListener.NONE)));
+                                                        GrpcServerSettings.DEFAULTS)));
                 Socket client = new Socket("127.0.0.1", listener.boundUrl().port())) {
             client.setSoTimeout(50_000);
             write(client, Http2ConnectionSelector.PREFACE + "\0\0\0\4\0\0\0\0\0");
@@ -234,7 +232,7 @@ final class HttpListenerTest {
         private void installGrpcEndpoint(WebServerConfig.Builder config) {
             endpoint =
                     GrpcEndpoint.install(
-                            config, List.of(), GrpcServerSettings.DEFAULTS, TrafficListener.NONE);
+                            config, List.of(), GrpcServerSettings.DEFAULTS);
         }
 
         /** Connects, and sends the client preface with an empty SETTINGS frame. */

@@ -18,7 +18,6 @@ import java.util.Collection;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
 /**
@@ -73,7 +72,6 @@ public final class Http2Writer {
     private final Executor executor;
     private final ServerMemory memory;
     private final BufferCharge charge;
-    private final LongConsumer sentBytesListener;
     private final int maxStreamQueueBytes;
     private final Runnable onFailure;
 
@@ -111,7 +109,6 @@ public final class Http2Writer {
             ByteSink sink,
             Executor executor,
             ServerMemory memory,
-            LongConsumer sentBytesListener,
             int maxStreamQueueBytes,
             long overloadThresholdBytes,
             Runnable onFailure,
@@ -120,7 +117,6 @@ public final class Http2Writer {
         this.executor = executor;
         this.memory = memory;
         this.charge = new BufferCharge(memory);
-        this.sentBytesListener = sentBytesListener;
         this.maxStreamQueueBytes = maxStreamQueueBytes;
         this.onFailure = onFailure;
         this.scheduler =
@@ -854,7 +850,6 @@ public final class Http2Writer {
     private boolean writeToSink(byte[] bytes, int count) {
         try {
             sink.write(bytes, 0, count);
-            sentBytesListener.accept(count);
             return true;
         } catch (IOException e) {
             // Not logged, because disconnects are routine. The connection's calls are cancelled.

@@ -4,7 +4,6 @@ import io.grpc.ServerServiceDefinition;
 import io.helidon.webserver.http.HttpRouting;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
-import io.quorate.api.http.grpc.server.TrafficListener;
 import io.quorate.api.http.server.HttpListener;
 import io.quorate.api.http.server.http2.GrpcEndpoint;
 
@@ -30,8 +29,7 @@ public final class NativeGrpcServer implements AutoCloseable {
                                         GrpcEndpoint.install(
                                                 config,
                                                 services,
-                                                GrpcServerSettings.DEFAULTS,
-                                                TrafficListener.NONE)));
+                                                GrpcServerSettings.DEFAULTS)));
     }
 
     public int port() {

@@ -245,12 +245,14 @@ class V3ServicesTest {
                 "grpc_server_started_total{grpc_method=\"Watch\","
                         + "grpc_service=\"etcdserverpb.Watch\",grpc_type=\"bidi_stream\"} 0\n");
 
-        server.kv.put(put("k", "v"));
+        int responseBytes = server.kv.put(put("k", "v")).getSerializedSize();
         assertRejected(
                 Status.Code.INVALID_ARGUMENT,
                 "etcdserver: key is not provided",
                 () -> server.kv.put(put("", "v")));
 
+        assertMetric("etcd_network_client_grpc_received_bytes_total 9\n");
+        assertMetric("etcd_network_client_grpc_sent_bytes_total " + responseBytes + "\n");
         assertMetric("grpc_server_started_total" + putLabels + "2\n");
         assertMetric("grpc_server_msg_received_total" + putLabels + "2\n");
         assertMetric("grpc_server_msg_sent_total" + putLabels + "1\n");

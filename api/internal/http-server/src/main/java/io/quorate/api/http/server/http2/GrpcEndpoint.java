@@ -6,7 +6,6 @@ import io.helidon.webserver.ListenerConfig;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.grpc.server.GrpcServer;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
-import io.quorate.api.http.grpc.server.TrafficListener;
 
 import java.time.Duration;
 import java.util.List;
@@ -29,8 +28,7 @@ public final class GrpcEndpoint implements AutoCloseable {
 
     private GrpcEndpoint(
             List<ServerServiceDefinition> services,
-            GrpcServerSettings settings,
-            TrafficListener trafficListener) {
+            GrpcServerSettings settings) {
         ThreadFactory threadFactory = Thread.ofVirtual().name("grpc").factory();
         // Not an ExecutorService, because the final callbacks of a stopped server must never be
         // rejected.
@@ -47,17 +45,15 @@ public final class GrpcEndpoint implements AutoCloseable {
                         settings,
                         executor,
                         timer,
-                        Deadline.getSystemTicker(),
-                        trafficListener);
+                        Deadline.getSystemTicker());
     }
 
     /** Installs HTTP/2 on a gRPC-only listener. */
     public static GrpcEndpoint install(
             ListenerConfig.BuilderBase<?, ?> listener,
             List<ServerServiceDefinition> services,
-            GrpcServerSettings settings,
-            TrafficListener trafficListener) {
-        return install(listener, services, Optional.empty(), settings, trafficListener);
+            GrpcServerSettings settings) {
+        return install(listener, services, Optional.empty(), settings);
     }
 
     /**
@@ -68,16 +64,14 @@ public final class GrpcEndpoint implements AutoCloseable {
      *     ServerInterceptors.intercept})
      * @param httpHandler handles plain HTTP requests ahead of the listener's routing; empty for a
      *     gRPC-only listener
-     * @param trafficListener counts the bytes read and written
      * @throws IllegalArgumentException if two services define the same method
      */
     public static GrpcEndpoint install(
             ListenerConfig.BuilderBase<?, ?> listener,
             List<ServerServiceDefinition> services,
             Optional<HttpHandler> httpHandler,
-            GrpcServerSettings settings,
-            TrafficListener trafficListener) {
-        GrpcEndpoint endpoint = new GrpcEndpoint(services, settings, trafficListener);
+            GrpcServerSettings settings) {
+        GrpcEndpoint endpoint = new GrpcEndpoint(services, settings);
         listener.addConnectionSelector(new Http2ConnectionSelector(endpoint.server, httpHandler));
         return endpoint;
     }

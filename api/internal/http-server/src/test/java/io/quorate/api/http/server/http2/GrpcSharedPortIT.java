@@ -11,7 +11,6 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
 import io.helidon.common.tls.Tls;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
-import io.quorate.api.http.grpc.server.TrafficListener;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -42,9 +41,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
@@ -183,7 +180,6 @@ final class GrpcSharedPortIT {
                         GrpcTestServer.start(
                                 GrpcServerSettings.DEFAULTS,
                                 Optional.of(tls),
-                                TrafficListener.NONE,
                                 service.definition());
                 Socket http1Socket = connectTls(context, server.port(), "http/1.1");
                 Socket http2Socket = connectTls(context, server.port(), "h2")) {
@@ -216,7 +212,6 @@ final class GrpcSharedPortIT {
                         GrpcTestServer.start(
                                 GrpcServerSettings.DEFAULTS,
                                 Optional.of(Tls.builder().sslContext(context).build()),
-                                TrafficListener.NONE,
                                 service.definition());
                 HttpClient client = HttpClient.newBuilder().sslContext(context).build()) {
             URI root = URI.create("https://localhost:" + server.port());
@@ -248,81 +243,24 @@ final class GrpcSharedPortIT {
     }
 
     @Test
-    @Tag("ME-27")
-    void trafficIsCounted() {
-        AtomicLong receivedBytes = new AtomicLong();
-        AtomicLong sentBytes = new AtomicLong();
-        TrafficListener trafficListener =
-                new TrafficListener() {
-                    @Override
-                    public void recordBytesReceived(int bytes) {
-                        receivedBytes.addAndGet(bytes);
-                    }
-
-                    @Override
-                    public void recordBytesSent(int bytes) {
-                        sentBytes.addAndGet(bytes);
-                    }
-                };
-        try (GrpcTestServer server =
-                GrpcTestServer.start(
-                        GrpcServerSettings.DEFAULTS,
-                        Optional.empty(),
-                        trafficListener,
-                        service.definition())) {
-            ManagedChannel channel =
-                    NettyChannelBuilder.forAddress("127.0.0.1", server.port())
-                            .usePlaintext()
-                            .build();
-            try {
-                call(channel, ConformanceService.bytes("big:500000"));
-                assertEquals(
-                        "text",
-                        ConformanceService.text(call(channel, new byte[] {'t', 'e', 'x', 't'})));
-            } finally {
-                channel.shutdownNow();
-            }
-            assertTrue(sentBytes.get() > 500_000 && sentBytes.get() < 520_000, "sent " + sentBytes);
-            assertTrue(
-                    receivedBytes.get() > 50 && receivedBytes.get() < 5_000,
-                    "received " + receivedBytes);
-        }
-    }
-
-    @Test
-    void clientThatNeverReadsDoesNotBlockShutdown(@TempDir Path dir) throws Exception {
+    void clientThatStopsReadingDoesNotBlockShutdown(@TempDir Path dir) throws Exception {
         SSLContext context =
                 createSslContext(
                         KeyStore.getInstance(createSelfSignedKeyStore(dir).toFile(), PASSWORD));
         Tls tls = Tls.builder().sslContext(context).build();
         for (Optional<Tls> optionalTls : List.of(Optional.<Tls>empty(), Optional.of(tls))) {
-            CountDownLatch responseStarted = new CountDownLatch(1);
-            AtomicLong sentBytes = new AtomicLong();
-            TrafficListener trafficListener =
-                    new TrafficListener() {
-                        @Override
-                        public void recordBytesReceived(int bytes) {}
-
-                        @Override
-                        public void recordBytesSent(int bytes) {
-                            if (sentBytes.addAndGet(bytes) > 500_000) {
-                                responseStarted.countDown();
-                            }
-                        }
-                    };
             try (GrpcTestServer server =
                             GrpcTestServer.start(
                                     GrpcServerSettings.DEFAULTS,
                                     optionalTls,
-                                    trafficListener,
                                     service.definition());
                     Socket socket =
                             optionalTls.isPresent()
                                     ? connectTls(context, server.port(), "h2")
                                     : new Socket(InetAddress.getLoopbackAddress(), server.port())) {
                 requestHugeResponse(socket.getOutputStream());
+                socket.getInputStream().skipNBytes(500_000);
                 // From here on, a server write is or will be blocked on the socket.
-                assertTrue(responseStarted.await(30, TimeUnit.SECONDS));
                 server.endpoint().stop(Duration.ofMillis(100)).get(60, TimeUnit.SECONDS);
                 assertEquals(0, server.endpoint().connectionCount());
                 String event;

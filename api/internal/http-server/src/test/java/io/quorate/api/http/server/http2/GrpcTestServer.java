@@ -9,7 +9,6 @@ import io.helidon.webserver.http.ServerRequest;
 import io.helidon.webserver.http.ServerResponse;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
-import io.quorate.api.http.grpc.server.TrafficListener;
 import io.quorate.api.http.server.HttpListener;
 import io.quorate.api.http.server.http1.Http1Selector;
 import io.quorate.api.http.server.http1.ReadHeaderTimeout;
@@ -29,11 +28,10 @@ final class GrpcTestServer implements GrpcConformanceContract.Server {
     private GrpcTestServer(
             GrpcServerSettings settings,
             Optional<Tls> tls,
-            TrafficListener trafficListener,
             List<ServerServiceDefinition> services) {
         WebServerConfig.Builder config = webServerBuilder();
         tls.ifPresent(config::tls);
-        this.endpoint = installProtocols(config, services, settings, trafficListener);
+        this.endpoint = installProtocols(config, services, settings);
         this.webServer = config.build().start();
     }
 
@@ -41,13 +39,12 @@ final class GrpcTestServer implements GrpcConformanceContract.Server {
     private static GrpcEndpoint installProtocols(
             WebServerConfig.Builder config,
             List<ServerServiceDefinition> services,
-            GrpcServerSettings settings,
-            TrafficListener trafficListener) {
+            GrpcServerSettings settings) {
         ReadHeaderTimeout headerTimeout = new ReadHeaderTimeout(HttpListener.READ_HEADER_TIMEOUT);
         config.addConnectionSelector(
                 new Http1Selector(HttpHandler.NONE, headerTimeout, settings.memory()));
         return GrpcEndpoint.install(
-                config, services, Optional.of(HttpHandler.NONE), settings, trafficListener);
+                config, services, Optional.of(HttpHandler.NONE), settings);
     }
 
     /** Returns a builder for a server on an ephemeral port with two HTTP routes. */
@@ -82,15 +79,14 @@ final class GrpcTestServer implements GrpcConformanceContract.Server {
     static GrpcTestServer startPlaintext(
             GrpcServerSettings settings, ServerServiceDefinition... services) {
         return new GrpcTestServer(
-                settings, Optional.empty(), TrafficListener.NONE, List.of(services));
+                settings, Optional.empty(), List.of(services));
     }
 
     static GrpcTestServer start(
             GrpcServerSettings settings,
             Optional<Tls> tls,
-            TrafficListener trafficListener,
             ServerServiceDefinition... services) {
-        return new GrpcTestServer(settings, tls, trafficListener, List.of(services));
+        return new GrpcTestServer(settings, tls, List.of(services));
     }
 
     GrpcEndpoint endpoint() {

@@ -146,7 +146,6 @@ public final class GrpcClientConnection extends Channel {
                         sink,
                         executor,
                         ServerMemory.UNLIMITED,
-                        bytes -> {},
                         settings.streamQueueBytes(),
                         Long.MAX_VALUE,
                         () -> abort(Status.UNAVAILABLE.withDescription("error writing: closed")),

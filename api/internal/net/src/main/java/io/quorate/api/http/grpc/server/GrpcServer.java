@@ -31,7 +31,6 @@ public final class GrpcServer {
     private final Executor executor;
     private final ScheduledExecutorService timer;
     private final Deadline.Ticker ticker;
-    private final TrafficListener trafficListener;
     private final Set<GrpcServerConnection> connections = ConcurrentHashMap.newKeySet();
     private final CompletableFuture<Void> allConnectionsClosed = new CompletableFuture<>();
     private final AtomicBoolean stallCheckScheduled = new AtomicBoolean();
@@ -53,14 +52,12 @@ public final class GrpcServer {
             GrpcServerSettings settings,
             Executor executor,
             ScheduledExecutorService timer,
-            Deadline.Ticker ticker,
-            TrafficListener trafficListener) {
+            Deadline.Ticker ticker) {
         this.methods = new MethodRegistry(services);
         this.settings = settings;
         this.executor = executor;
         this.timer = timer;
         this.ticker = ticker;
-        this.trafficListener = trafficListener;
     }
 
     /** Opens a connection that serves only gRPC. */
@@ -160,10 +157,6 @@ public final class GrpcServer {
 
     Deadline.Ticker ticker() {
         return ticker;
-    }
-
-    TrafficListener trafficListener() {
-        return trafficListener;
     }
 
     DecompressorRegistry decompressors() {

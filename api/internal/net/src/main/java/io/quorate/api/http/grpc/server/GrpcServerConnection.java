@@ -153,7 +153,6 @@ public final class GrpcServerConnection {
                         sink,
                         server.executor(),
                         settings.memory(),
-                        bytes -> server.trafficListener().recordBytesSent((int) bytes),
                         settings.streamQueueBytes(),
                         settings.outboundBufferBytes(),
                         this::abort,
@@ -216,7 +215,6 @@ public final class GrpcServerConnection {
             return false;
         }
         lastReadNanos = server.ticker().nanoTime();
-        server.trafficListener().recordBytesReceived(length);
         try {
             frameReader.receive(bytes, offset, length);
             chargeDecoderMemory();

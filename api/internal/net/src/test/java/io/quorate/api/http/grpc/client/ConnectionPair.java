@@ -11,7 +11,6 @@ import io.quorate.api.http.grpc.server.GrpcServer;
 import io.quorate.api.http.grpc.server.GrpcServerConnection;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
 import io.quorate.api.http.grpc.server.ManualScheduler;
-import io.quorate.api.http.grpc.server.TrafficListener;
 import io.quorate.api.http.http2.ByteSink;
 
 import java.io.ByteArrayOutputStream;
@@ -49,8 +48,7 @@ public final class ConnectionPair {
                         serverSettings,
                         tasks::add,
                         scheduler,
-                        scheduler.ticker(),
-                        TrafficListener.NONE);
+                        scheduler.ticker());
         serverConnection = server.open(toClient, Attributes.EMPTY);
         clientConnection =
                 new GrpcClientConnection(

@@ -84,8 +84,7 @@ final class RawHttp2Client {
                         settings,
                         tasks::add,
                         scheduler,
-                        scheduler.ticker(),
-                        TrafficListener.NONE);
+                        scheduler.ticker());
         connection = server.open(sink, attributes, httpHandler);
     }
 

@@ -1,5 +1,7 @@
 package io.quorate.engine.service.v3.rpc;
 
+import com.google.protobuf.MessageLite;
+
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Deadline;
@@ -111,7 +113,9 @@ final class GrpcCall<ReqT, RespT> extends SimpleForwardingServerCall<ReqT, RespT
     @Override
     public void sendMessage(RespT message) {
         if (isUnary) response = message;
-        if (rpc.isRateLimited()) context.chargeResponse(StreamedResponse.sizeOf(message));
+        int bytes = StreamedResponse.sizeOf(message);
+        if (rpc.isRateLimited()) context.chargeResponse(bytes);
+        metrics.sentBytes.add(bytes);
         try {
             super.sendMessage(message);
         } catch (RuntimeException e) {
@@ -180,6 +184,7 @@ final class GrpcCall<ReqT, RespT> extends SimpleForwardingServerCall<ReqT, RespT
                         OperationSpans.start(parent, rpc.method.getFullMethodName(), message));
             }
             metrics.received.increment();
+            metrics.receivedBytes.add(((MessageLite) message).getSerializedSize());
             if (failedPrecondition) return;
             if (request == null && (isUnary || server.pipeline().isAuditing())) request = message;
             if (onLearner && !Objects.requireNonNull(rpc.servedByLearner).test(message)) {

@@ -40,6 +40,12 @@ public final class RpcMetrics {
     final Counter started;
     final Counter received;
     final Counter sent;
+
+    // Shared by all methods. As in etcd, they count the uncompressed protobuf encoding of each
+    // message, also for the JSON API, and count a response in full before it is sent.
+    final Counter receivedBytes;
+    final Counter sentBytes;
+
     private final Counter[] handledByCode = new Counter[Status.Code.values().length];
 
     /** Null unless latency is recorded. */
@@ -74,6 +80,14 @@ public final class RpcMetrics {
                         "grpc_server_msg_sent_total",
                         "Total number of gRPC stream messages sent by the server.",
                         labels);
+        receivedBytes =
+                metrics.counter(
+                        "etcd_network_client_grpc_received_bytes_total",
+                        "The total number of bytes received from grpc clients.");
+        sentBytes =
+                metrics.counter(
+                        "etcd_network_client_grpc_sent_bytes_total",
+                        "The total number of bytes sent to grpc clients.");
         for (Status.Code code : Status.Code.values()) {
             handledByCode[code.value()] =
                     metrics.counter(
