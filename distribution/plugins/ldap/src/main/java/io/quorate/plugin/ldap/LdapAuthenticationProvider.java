@@ -28,6 +28,6 @@ public final class LdapAuthenticationProvider implements AuthenticationProvider 
 
     @Override
     public Authenticator open(Settings settings) {
-        return new LdapAuthenticator(LdapSettings.read(settings));
+        return new LdapAuthenticator(LdapSettings.read(settings), System::nanoTime);
     }
 }

@@ -1,5 +1,7 @@
 package io.quorate.plugin.ldap;
 
+import static java.lang.System.Logger.Level.WARNING;
+
 import com.unboundid.ldap.sdk.Filter;
 import com.unboundid.ldap.sdk.LDAPConnection;
 import com.unboundid.ldap.sdk.LDAPConnectionOptions;
@@ -22,6 +24,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 
 import javax.net.SocketFactory;
 
@@ -33,9 +37,13 @@ import javax.net.SocketFactory;
  * that would send passwords to servers that are not configured.
  */
 final class LdapAuthenticator implements Authenticator {
+    private static final System.Logger LOG = System.getLogger("io.quorate.plugin.ldap");
+
     private static final int MAX_USER_CHARS = 256;
     private static final int MAX_GROUPS = 1000;
     private static final int MAX_MESSAGE_BYTES = 64 << 10;
+    private static final int MAX_DIAGNOSTIC_CHARS = 180;
+    private static final long WARNING_INTERVAL_NANOS = 1_000_000_000;
 
     /** The results with which directories refuse a wrong password, or a locked account. */
     private static final Set<ResultCode> BIND_REFUSALS =
@@ -46,13 +54,18 @@ final class LdapAuthenticator implements Authenticator {
                     ResultCode.UNWILLING_TO_PERFORM);
 
     private final LdapSettings settings;
+    private final LongSupplier nanoTime;
     private final LDAPConnectionOptions options = new LDAPConnectionOptions();
 
     /** The index of the server to try first. It moves on when that server fails. */
     private final AtomicInteger preferredServer = new AtomicInteger();
 
-    LdapAuthenticator(LdapSettings settings) {
+    private final AtomicLong nextWarningNanos;
+
+    LdapAuthenticator(LdapSettings settings, LongSupplier nanoTime) {
         this.settings = settings;
+        this.nanoTime = nanoTime;
+        this.nextWarningNanos = new AtomicLong(nanoTime.getAsLong());
         options.setConnectTimeoutMillis(Math.toIntExact(settings.timeout().toMillis()));
         options.setMaxMessageSize(MAX_MESSAGE_BYTES);
         options.setFollowReferrals(false);
@@ -128,7 +141,10 @@ final class LdapAuthenticator implements Authenticator {
             if (!e.getResultCode().equals(ResultCode.SIZE_LIMIT_EXCEEDED)) throw e;
             return new Decision.Reject("the user name matches more than one entry");
         }
-        if (entries.isEmpty()) return new Decision.Abstain();
+        if (entries.isEmpty()) {
+            warnOfMissingEntry();
+            return new Decision.Abstain();
+        }
         SearchResultEntry entry = entries.getFirst();
         Optional<String> name = storedName(entry, user);
         if (entries.size() > 1 || name.isEmpty() || entry.getDN().isEmpty()) {
@@ -138,7 +154,7 @@ final class LdapAuthenticator implements Authenticator {
             connection.bind(entry.getDN(), password);
         } catch (LDAPException e) {
             if (!BIND_REFUSALS.contains(e.getResultCode())) throw e;
-            return new Decision.Reject("the directory refused the bind: " + e.getResultCode());
+            return new Decision.Reject("the directory refused the bind: " + reason(e, password));
         }
         bindForSearch(connection);
         List<String> groups = new ArrayList<>();
@@ -157,7 +173,48 @@ final class LdapAuthenticator implements Authenticator {
 
     private void bindForSearch(LDAPConnection connection) throws LDAPException, IOException {
         String dn = settings.bindDn();
-        connection.bind(dn, dn.isEmpty() ? "" : settings.bindPassword());
+        String password = dn.isEmpty() ? "" : settings.bindPassword();
+        try {
+            connection.bind(dn, password);
+        } catch (LDAPException e) {
+            if (!BIND_REFUSALS.contains(e.getResultCode())) throw e;
+            throw new LDAPException(
+                    e.getResultCode(), "cannot bind as bind-dn: " + reason(e, password));
+        }
+    }
+
+    /**
+     * Describes a failed bind for the log. The directory's diagnostic message tells a wrong password
+     * from a locked account. It is omitted if it contains the password, because masking a part of a
+     * well-known message would reveal that part.
+     */
+    private static String reason(LDAPException failure, String password) {
+        String code = failure.getResultCode().toString();
+        String diagnostic = failure.getDiagnosticMessage();
+        if (diagnostic == null || diagnostic.contains(password)) return code;
+        String printable = diagnostic.replaceAll("\\P{Print}", " ").strip();
+        return code
+                + ": "
+                + printable.substring(0, Math.min(printable.length(), MAX_DIAGNOSTIC_CHARS));
+    }
+
+    /**
+     * Explains an abstention, for which the server logs only the user name. Logs at most once per
+     * second, because anyone can send an unknown name.
+     */
+    private void warnOfMissingEntry() {
+        long now = nanoTime.getAsLong();
+        long next = nextWarningNanos.get();
+        if (now - next < 0 || !nextWarningNanos.compareAndSet(next, now + WARNING_INTERVAL_NANOS)) {
+            return;
+        }
+        LOG.log(
+                WARNING,
+                "authentication plugin ldap: no entry matched a login; if the user exists, check that bind-dn can read it, and check user-base-dn (%s), user-attribute (%s) and user-filter %s"
+                        .formatted(
+                                settings.userBaseDn(),
+                                settings.userAttribute(),
+                                settings.userFilter()));
     }
 
     private static List<SearchResultEntry> search(

@@ -51,6 +51,10 @@ record LdapSettings(
         Duration timeout) {
     private static final Pattern PLACEHOLDER = Pattern.compile("\\{(dn|user)}");
 
+    /** The users of 389 Directory Server are {@code nsPerson}, which is not a kind of person. */
+    private static final String DEFAULT_USER_FILTER =
+            "(|(objectClass=person)(objectClass=nsPerson))";
+
     /**
      * Reads the settings.
      *
@@ -64,7 +68,7 @@ record LdapSettings(
         String bindPasswordFile = settings.getString("bind-password-file", "");
         String userBaseDn = settings.getString("user-base-dn", "");
         String userAttribute = settings.getString("user-attribute", "uid");
-        String userFilter = settings.getString("user-filter", "(objectClass=person)");
+        String userFilter = settings.getString("user-filter", DEFAULT_USER_FILTER);
         String groupBaseDn = settings.getString("group-base-dn", "");
         String groupFilter = settings.getString("group-filter", "(member={dn})");
         String roles = settings.getString("roles", "");
