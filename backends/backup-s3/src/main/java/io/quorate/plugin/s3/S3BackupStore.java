@@ -185,7 +185,11 @@ final class S3BackupStore implements BackupStore {
 
     /** Status 404 alone may also mean a missing bucket, or come from a proxy. */
     private static boolean isMissingKey(S3Exception e) {
-        return e.awsErrorDetails() != null && "NoSuchKey".equals(e.awsErrorDetails().errorCode());
+        return hasCode(e, "NoSuchKey");
+    }
+
+    private static boolean hasCode(S3Exception e, String errorCode) {
+        return e.awsErrorDetails() != null && errorCode.equals(e.awsErrorDetails().errorCode());
     }
 
     private String key(String name) {
@@ -215,6 +219,7 @@ final class S3BackupStore implements BackupStore {
             return "; check s3.endpoint and s3.ca-file";
         }
         if (e instanceof S3Exception response) {
+            if (hasCode(response, "AuthorizationHeaderMalformed")) return "; check s3.region";
             return switch (response.statusCode()) {
                 case 301 -> "; check s3.region";
                 case 403 -> "; check the credentials, their permissions and the clock";

@@ -220,6 +220,15 @@ class S3BackupStoreTest {
     }
 
     @Test
+    void signatureForAnotherRegionIsExplained() throws IOException {
+        serve(response(400, "<Error><Code>AuthorizationHeaderMalformed</Code></Error>"));
+        try (BackupStore store = open()) {
+            String message = assertThrows(IOException.class, () -> store.list("")).getMessage();
+            assertTrue(message.endsWith("check s3.region"), message);
+        }
+    }
+
+    @Test
     void closeAbortsCallInProgress() throws Exception {
         settings.put("timeout", "1h");
         BackupStore store = open();

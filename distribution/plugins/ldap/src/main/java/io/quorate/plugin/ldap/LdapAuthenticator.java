@@ -184,9 +184,9 @@ final class LdapAuthenticator implements Authenticator {
     }
 
     /**
-     * Describes a failed bind for the log. The directory's diagnostic message tells a wrong password
-     * from a locked account. It is omitted if it contains the password, because masking a part of a
-     * well-known message would reveal that part.
+     * Describes a failed bind for the log. The directory's diagnostic message tells a wrong
+     * password from a locked account. It is omitted if it contains the password, because masking a
+     * part of a well-known message would reveal that part.
      */
     private static String reason(LDAPException failure, String password) {
         String code = failure.getResultCode().toString();

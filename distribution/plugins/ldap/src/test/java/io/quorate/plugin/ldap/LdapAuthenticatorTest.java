@@ -38,10 +38,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.logging.Logger;
 
-/** Uses the LDAP SDK's in-memory directory, for entries and messages that OpenLDAP does not have. */
+/**
+ * Uses the LDAP SDK's in-memory directory, for entries and messages that OpenLDAP does not have.
+ */
 class LdapAuthenticatorTest {
     private static final String PASSWORD = "sécret";
-    private static final String REFUSED = "the directory refused the bind: 53 (unwilling to perform)";
+    private static final String REFUSED =
+            "the directory refused the bind: 53 (unwilling to perform)";
 
     private final Map<String, String> settings = new HashMap<>();
     private InMemoryDirectoryServer directory;

@@ -129,6 +129,16 @@ public final class Binaries {
         return installed("fault.workload", "workload-3.7.3/workload");
     }
 
+    /** Returns a directory that {@code .ci/install-tools nightly} adds to the cache. */
+    public static Path nightlyTool(String name) {
+        Path directory = CACHE_DIRECTORY.resolve(name);
+        if (!Files.isDirectory(directory)) {
+            throw new IllegalStateException(
+                    directory + " not found; run .ci/install-tools nightly");
+        }
+        return directory;
+    }
+
     private static Path installed(String property, String pathInCache) {
         String defaultPath = CACHE_DIRECTORY.resolve(pathInCache).toString();
         Path program = Path.of(System.getProperty(property, defaultPath));

@@ -31,6 +31,11 @@ public final class Runbook {
 
     /** Reads the page with this file name. */
     public Runbook(String page) {
+        this(page, "sh");
+    }
+
+    /** Reads the blocks of another language, such as {@code yaml}. */
+    public Runbook(String page, String language) {
         this.page = page;
         List<String> blocks = new ArrayList<>();
         for (MatchResult element : ELEMENT.matcher(read(page)).results().toList()) {
@@ -38,7 +43,7 @@ public final class Runbook {
             if (heading != null) {
                 blocks = new ArrayList<>();
                 assertNull(blocksByHeading.put(heading, blocks), () -> "two sections " + heading);
-            } else if (element.group("language").equals("sh")) {
+            } else if (element.group("language").equals(language)) {
                 // Here-documents do not work with the indentation of a list item.
                 blocks.add(element.group("code").stripTrailing().stripIndent() + "\n");
             }

@@ -33,7 +33,9 @@ import java.net.http.HttpResponse;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Checks that Quorate and etcd both count exactly the protobuf bytes of their clients' messages. */
+/**
+ * Checks that Quorate and etcd both count exactly the protobuf bytes of their clients' messages.
+ */
 @Tag("ci")
 final class ByteMetricsIT {
     private static final int KEYS = 8;

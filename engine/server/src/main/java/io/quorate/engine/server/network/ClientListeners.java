@@ -197,10 +197,7 @@ public final class ClientListeners implements AutoCloseable {
                     listener.maxTcpConnections(connectionsPerListener());
                     endpoints.add(
                             GrpcEndpoint.install(
-                                    listener,
-                                    grpcServices,
-                                    handler,
-                                    connectionSettings()));
+                                    listener, grpcServices, handler, connectionSettings()));
                     GatedConnectionSelector.install(listener, servingGate);
                 });
     }

@@ -230,9 +230,7 @@ final class HttpListenerTest {
         }
 
         private void installGrpcEndpoint(WebServerConfig.Builder config) {
-            endpoint =
-                    GrpcEndpoint.install(
-                            config, List.of(), GrpcServerSettings.DEFAULTS);
+            endpoint = GrpcEndpoint.install(config, List.of(), GrpcServerSettings.DEFAULTS);
         }
 
         /** Connects, and sends the client preface with an empty SETTINGS frame. */

@@ -27,9 +27,7 @@ public final class NativeGrpcServer implements AutoCloseable {
                         config ->
                                 endpoint.set(
                                         GrpcEndpoint.install(
-                                                config,
-                                                services,
-                                                GrpcServerSettings.DEFAULTS)));
+                                                config, services, GrpcServerSettings.DEFAULTS)));
     }
 
     public int port() {

@@ -26,9 +26,7 @@ public final class GrpcEndpoint implements AutoCloseable {
     private final GrpcServer server;
     private final ScheduledThreadPoolExecutor timer;
 
-    private GrpcEndpoint(
-            List<ServerServiceDefinition> services,
-            GrpcServerSettings settings) {
+    private GrpcEndpoint(List<ServerServiceDefinition> services, GrpcServerSettings settings) {
         ThreadFactory threadFactory = Thread.ofVirtual().name("grpc").factory();
         // Not an ExecutorService, because the final callbacks of a stopped server must never be
         // rejected.
@@ -40,12 +38,7 @@ public final class GrpcEndpoint implements AutoCloseable {
                         new ThreadPoolExecutor.DiscardPolicy());
         timer.setRemoveOnCancelPolicy(true);
         this.server =
-                new GrpcServer(
-                        services,
-                        settings,
-                        executor,
-                        timer,
-                        Deadline.getSystemTicker());
+                new GrpcServer(services, settings, executor, timer, Deadline.getSystemTicker());
     }
 
     /** Installs HTTP/2 on a gRPC-only listener. */

@@ -43,8 +43,7 @@ final class GrpcTestServer implements GrpcConformanceContract.Server {
         ReadHeaderTimeout headerTimeout = new ReadHeaderTimeout(HttpListener.READ_HEADER_TIMEOUT);
         config.addConnectionSelector(
                 new Http1Selector(HttpHandler.NONE, headerTimeout, settings.memory()));
-        return GrpcEndpoint.install(
-                config, services, Optional.of(HttpHandler.NONE), settings);
+        return GrpcEndpoint.install(config, services, Optional.of(HttpHandler.NONE), settings);
     }
 
     /** Returns a builder for a server on an ephemeral port with two HTTP routes. */
@@ -78,14 +77,11 @@ final class GrpcTestServer implements GrpcConformanceContract.Server {
 
     static GrpcTestServer startPlaintext(
             GrpcServerSettings settings, ServerServiceDefinition... services) {
-        return new GrpcTestServer(
-                settings, Optional.empty(), List.of(services));
+        return new GrpcTestServer(settings, Optional.empty(), List.of(services));
     }
 
     static GrpcTestServer start(
-            GrpcServerSettings settings,
-            Optional<Tls> tls,
-            ServerServiceDefinition... services) {
+            GrpcServerSettings settings, Optional<Tls> tls, ServerServiceDefinition... services) {
         return new GrpcTestServer(settings, tls, List.of(services));
     }
 

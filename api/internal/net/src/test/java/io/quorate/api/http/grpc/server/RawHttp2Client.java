@@ -80,11 +80,7 @@ final class RawHttp2Client {
                         });
         server =
                 new GrpcServer(
-                        List.of(services),
-                        settings,
-                        tasks::add,
-                        scheduler,
-                        scheduler.ticker());
+                        List.of(services), settings, tasks::add, scheduler, scheduler.ticker());
         connection = server.open(sink, attributes, httpHandler);
     }
 
