@@ -46,7 +46,7 @@ final class KeycloakRecipeIT {
                     "distribution/plugins/oidc/target/plugin/oidc",
                     new Runbook("oidc.md", "yaml").blocks("Keycloak").getFirst()
                             + "    ca-file: cert.pem\n    timeout: 50s\n"
-                            + "authentication-timeout: 1m\n");
+                            + "authentication-timeout: 60000000000\n");
             host.enableAuth();
 
             host.setEnv("PASSWORD", "secret");
@@ -54,7 +54,7 @@ final class KeycloakRecipeIT {
 
             host.assertDenied(login(host, "no-groups", "alice"), NO_ROLE);
             host.assertDenied(login(host, "etcd", "bob"), NO_ROLE);
-            host.assertDenied(login(host, "plain", "alice"), "JWT missing required audience");
+            host.assertDenied(login(host, "plain", "alice"), "JWT missing required aud claim");
         }
     }
 

@@ -114,7 +114,7 @@ final class LdapRecipesIT {
         host.startMember(
                 "distribution/plugins/ldap/target/plugin/ldap",
                 new Runbook("ldap.md", "yaml").blocks(heading).getFirst()
-                        + "    timeout: 50s\nauthentication-timeout: 1m\n");
+                        + "    timeout: 50s\nauthentication-timeout: 60000000000\n");
         host.enableAuth();
     }
 }
