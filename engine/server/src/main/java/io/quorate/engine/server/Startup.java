@@ -7,12 +7,10 @@ import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.MEMORY_MLOCK;
-import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static io.quorate.engine.node.settings.MemberSettings.SOCKET_REUSE_PORT;
 import static io.quorate.engine.node.settings.ObservabilitySettings.LISTEN_METRICS_URLS;
 import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_URLS;
 import static io.quorate.engine.node.settings.PluginSettings.PLUGINS;
-import static io.quorate.engine.node.settings.PluginSettings.PLUGINS_DIR;
 import static io.quorate.engine.node.settings.PluginSettings.STORAGE_LOG;
 import static io.quorate.engine.node.settings.PluginSettings.STORAGE_STATE;
 import static io.quorate.engine.node.settings.SecuritySettings.CLIENT_CERT_AUTH;
@@ -32,17 +30,13 @@ import io.quorate.api.http.server.HttpListener;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.tls.x509.CommonName;
 import io.quorate.engine.node.Node;
-import io.quorate.engine.node.automation.Formation;
-import io.quorate.engine.node.automation.Origin;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.membership.ClusterEnvironment;
 import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.node.membership.IdentityStore;
 import io.quorate.engine.node.metrics.StorageMetrics;
 import io.quorate.engine.node.settings.FeatureGate;
-import io.quorate.engine.server.bootstrap.ClusterJoiner;
 import io.quorate.engine.server.bootstrap.InitialMembership;
-import io.quorate.engine.server.bootstrap.MembershipDiscovery;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.lifecycle.ServerLifecycle;
 import io.quorate.engine.server.network.ClientListeners;
@@ -76,11 +70,11 @@ import io.quorate.engine.service.http.HttpRoutes;
 import io.quorate.engine.service.pipeline.Pipeline;
 import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.spi.storage.LogIdentity;
-import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.StorageProvider.Part;
 import io.quorate.spi.transport.TransportException;
 
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -107,7 +101,7 @@ final class Startup {
     private final MetricRegistry metrics = new MetricRegistry();
     private final ServerConfig config;
     private final MemoryBudget memory;
-    private final Optional<ManagedStart> managed;
+    private final StartMode mode;
     private final DataDirectory directory;
     private final ServerTls tls;
     private final PluginRegistry plugins;
@@ -117,8 +111,8 @@ final class Startup {
     private record Cluster(InitialMembership membership, Optional<ExistingCluster> existing) {}
 
     /** Checks the data directory, the certificates, the listen addresses and the plugins. */
-    Startup(ServerConfig config, MemoryBudget memory, Optional<ManagedStart> managed) {
-        this.managed = managed;
+    Startup(ServerConfig config, MemoryBudget memory, StartMode mode) {
+        this.mode = mode;
         this.config = config;
         this.memory = memory;
         this.directory = wrapConfigErrors(() -> DataDirectory.inspect(config));
@@ -142,7 +136,7 @@ final class Startup {
 
     private EtcdServer runSteps() {
         // 1. Find the cluster.
-        InitialMembership membership = discover(directory.isNew());
+        InitialMembership membership = mode.discover(plugins, directory.isNew());
         ConfigLogFields.logStartup(config, directory.isNew(), membership);
         ConfigLogFields.logMemoryBudget(config, memory);
         Cluster cluster =
@@ -152,7 +146,7 @@ final class Startup {
 
         // 2. Open the plugins, which may still reject their settings.
         registerFeatureGauges();
-        managed.ifPresent(present -> present.progress().register(metrics));
+        mode.register(metrics);
         long auxiliaryBytes = memory.auxiliaryBytes();
         RequestPolicies policies =
                 wrapConfigErrors(() ->
@@ -225,9 +219,9 @@ final class Startup {
                                 memory));
         // Only plugins that have accepted their settings are remembered.
         if (isDurable()) MemberDescriptor.of(config).update(MemberLayout.of(config));
-        peerHttp.start(routes, managed.map(ManagedStart::peerEndpoint));
+        peerHttp.start(routes, mode.peerEndpoint());
         logServing(node, network);
-        managed.ifPresent(present -> present.releaseMetricsUrls().run());
+        mode.metricsUrlsRelease().ifPresent(Runnable::run);
         listeners.start(sockets);
         backup.ifPresent(present -> present.start(node, stores.log()));
         return new EtcdServer(config, lifecycle, resources, node, listeners);
@@ -247,16 +241,14 @@ final class Startup {
                 LogFields.of(
                         "listen-client-urls", MemberUrl.toStrings(config.get(LISTEN_CLIENT_URLS))));
         HttpListener.checkBindable(config.allClientListenUrls(), reusePort);
-        if (managed.isEmpty()) {
+        if (mode.metricsUrlsRelease().isEmpty()) {
             HttpListener.checkBindable(config.get(LISTEN_METRICS_URLS), reusePort);
         }
         HttpListener.checkBindable(config.get(LISTEN_EXTENSION_URLS), reusePort);
     }
 
     private PluginRegistry loadPlugins() {
-        PluginRegistry registry =
-                managed.map(ManagedStart::plugins)
-                        .orElseGet(() -> PluginRegistry.load(config.get(PLUGINS_DIR)));
+        PluginRegistry registry = mode.plugins();
         registry.requireInstalled(config.get(PLUGINS));
         for (StoragePlugin plugin : registry.storagePlugins()) {
             LOG.log(
@@ -276,30 +268,9 @@ final class Startup {
         return registry;
     }
 
-    /** Returns the initial members, or only this member if they are not needed. */
-    private InitialMembership discover(boolean isFirstStart) {
-        if (managed.isEmpty()) return MembershipDiscovery.discover(config, plugins, isFirstStart);
-        Optional<Origin> origin = managed.get().origin();
-        if (isFirstStart && origin.isEmpty()) {
-            throw new StorageException.CorruptionException(
-                    config.memberDir() + " holds neither a member's data nor its origin", null);
-        }
-        return origin.orElse(null) instanceof Origin.Founded(Formation formation)
-                ? InitialMembership.of(
-                        Formation.initialCluster(formation.founders()), config.get(NAME))
-                : InitialMembership.alone(config);
-    }
-
     private Cluster probeCluster(
             InitialMembership membership, Optional<LogIdentity> storedIdentity) {
-        if (managed.isPresent()) {
-            return managed.get().origin().orElse(null) instanceof Origin.Joined joined
-                    ? new Cluster(membership, Optional.of(joined.cluster()))
-                    : new Cluster(membership, Optional.empty());
-        }
-        return new Cluster(
-                membership,
-                ClusterJoiner.findRunningCluster(config, membership, tls, storedIdentity));
+        return new Cluster(membership, mode.findRunningCluster(membership, tls, storedIdentity));
     }
 
     private void registerFeatureGauges() {
@@ -353,7 +324,8 @@ final class Startup {
             Cluster cluster =
                     !directory.isNew() && stores.isUninitialized()
                             ? probeCluster(
-                                    discover(true), Optional.ofNullable(stores.log().identity()))
+                                    mode.discover(plugins, true),
+                                    Optional.ofNullable(stores.log().identity()))
                             : found;
             var environment =
                     new ClusterEnvironment(
@@ -363,7 +335,7 @@ final class Startup {
                                     ? new IdentityFile(config.memberDir())
                                     : IdentityStore.NONE);
             return Node.start(
-                    nodeConfig(cluster.membership),
+                    nodeConfig(cluster),
                     environment,
                     stores.log(),
                     stores.state(),
@@ -376,17 +348,22 @@ final class Startup {
         }
     }
 
-    private NodeConfig nodeConfig(InitialMembership membership) {
+    private NodeConfig nodeConfig(Cluster cluster) {
+        InitialMembership membership = cluster.membership;
+        List<String> advertisedUrls = MemberUrl.toStrings(config.get(INITIAL_ADVERTISE_PEER_URLS));
         StorageProvider log =
                 plugins.findStoragePlugin(config.get(STORAGE_LOG), Part.LOG).provider();
         StorageProvider state =
                 plugins.findStoragePlugin(config.get(STORAGE_STATE), Part.STATE).provider();
         return new NodeConfig(
                 config.settings(),
-                // Peers know an initial member by its discovered URLs, which may be spelled
-                // differently.
+                // Peers know a member by the URLs with which it was added or discovered, which
+                // may be spelled differently from the advertised ones.
                 config.joinsExistingCluster()
-                        ? MemberUrl.toStrings(config.get(INITIAL_ADVERTISE_PEER_URLS))
+                        ? cluster.existing
+                                .map(existing ->
+                                        InitialMembership.registeredUrls(existing, advertisedUrls))
+                                .orElse(advertisedUrls)
                         : membership.localPeerUrls(),
                 membership.peerUrlsByName(),
                 membership.token(),
