@@ -61,6 +61,7 @@ class RotatingFileTest {
     }
 
     @Test
+    @Tag("PK-18")
     @Tag("FL-87")
     void keepsOnlyNewestBackups() throws IOException {
         try (RotatingFile log = openLog(new RotationConfig(1, 0, 2, false, false))) {
@@ -76,6 +77,7 @@ class RotatingFileTest {
     }
 
     @Test
+    @Tag("PK-18")
     @Tag("FL-87")
     void deletesExpiredBackupsButNotUnrelatedFiles() throws IOException {
         Files.writeString(directory.resolve("etcd-unrelated.log"), "");

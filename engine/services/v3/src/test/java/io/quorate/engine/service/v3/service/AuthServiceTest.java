@@ -438,6 +438,7 @@ class AuthServiceTest {
     @Test
     @Tag("CL-13")
     @Tag("MA-09")
+    @Tag("T18")
     @Tag("SE-94")
     void protectedMethodsRejectAnonymousCaller() {
         enableAuth();
@@ -570,6 +571,7 @@ class AuthServiceTest {
     @Tag("WA-30")
     @Tag("SE-111")
     @Tag("SE-113")
+    @Tag("T18")
     void unauthorizedWatchIsRejectedWithinStream() throws Exception {
         enableAuth();
         String token = userToken();
