@@ -119,8 +119,11 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- Reproducible builds: the fixed timestamp of jar entries. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
-    <!-- directory: what bin/etcd needs; tarball: also the plain tarball; all: every format (profile packaging). -->
+    <!-- directory: what bin/etcd needs; tarball: also the plain tarball. .ci/release builds the other formats. -->
     <assemble>tarball</assemble>
+    <!-- For the profile release: false in the modules of the Maven repository, and in the optional plugins. -->
+    <publish.skip>true</publish.skip>
+    <plugin.zip.skip>true</plugin.zip.skip>
     <!-- Whether to record the AOT caches of the unpacked distribution. The first test tier starts too few members to gain from them. -->
     <aot>${skipTests}</aot>
     <!-- The first test tier: tests with neither tag. The profiles ci and nightly select the others. -->
@@ -869,6 +872,13 @@
           <groupId>org.cyclonedx</groupId>
           <artifactId>cyclonedx-maven-plugin</artifactId>
           <version>2.9.3</version>
+          <configuration>
+            <schemaVersion>1.6</schemaVersion>
+            <outputFormat>json</outputFormat>
+            <outputName>sbom.cdx</outputName>
+            <skipAttach>true</skipAttach>
+            <skipNotDeployed>false</skipNotDeployed>
+          </configuration>
         </plugin>
         <plugin>
           <!-- 3.x is the last line that runs on Maven 3.8. -->
@@ -920,6 +930,34 @@
               <version>[25,)</version>
               <!-- Prefers Maven's own JDK if it is new enough, so that the compiler runs in-process and stays warm. -->
               <useJdk>IfMatch</useJdk>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <!-- Deletes the jars that an earlier build has collected, which may since have been renamed, upgraded or removed. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-clean-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>collected-jars</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>clean</goal>
+            </goals>
+            <configuration>
+              <excludeDefaultDirectories>true</excludeDefaultDirectories>
+              <filesets>
+                <fileset>
+                  <directory>${project.build.directory}</directory>
+                  <includes>
+                    <include>quorate/lib/**/*.jar</include>
+                    <include>quorate/maven/*.jar</include>
+                    <include>plugin/*/*.jar</include>
+                    <include>classes/META-INF/quorate-embedded/lib/*.jar</include>
+                  </includes>
+                </fileset>
+              </filesets>
             </configuration>
           </execution>
         </executions>
@@ -1130,13 +1168,6 @@
       </properties>
     </profile>
     <profile>
-      <!-- Also builds the tarball with a runtime, the image, the deb and the rpm. -->
-      <id>packaging</id>
-      <properties>
-        <assemble>all</assemble>
-      </properties>
-    </profile>
-    <profile>
       <!-- Runs only the second test tier. Its classes are all named *IT, so Surefire need not start a JVM to look for them. -->
       <id>ci</id>
       <properties>
@@ -1157,10 +1188,9 @@
       </build>
     </profile>
     <profile>
-      <!-- Runs the tests of all three tiers, with the packages that they need. -->
+      <!-- Runs the tests of all three tiers. Some need -Dquorate.release=DIRECTORY; see .ci/nightly. -->
       <id>nightly</id>
       <properties>
-        <assemble>all</assemble>
         <aot>true</aot>
         <excludedGroups/>
       </properties>
@@ -1329,7 +1359,7 @@
       </build>
     </profile>
     <profile>
-      <!-- Attaches source and Javadoc jars for plugin authors (docs/CONTRIBUTING.md). -->
+      <!-- Maven's part of .ci/release: the signed repository with sources and Javadoc, and a ZIP file for each optional plugin. -->
       <id>release</id>
       <build>
         <plugins>
@@ -1337,6 +1367,9 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-source-plugin</artifactId>
             <version>3.4.0</version>
+            <configuration>
+              <skipSource>${publish.skip}</skipSource>
+            </configuration>
             <executions>
               <execution>
                 <id>sources</id>
@@ -1351,6 +1384,7 @@
             <artifactId>maven-javadoc-plugin</artifactId>
             <version>3.12.0</version>
             <configuration>
+              <skip>${publish.skip}</skip>
               <doclint>all,-missing</doclint>
               <failOnWarnings>true</failOnWarnings>
               <notimestamp>true</notimestamp>
@@ -1364,6 +1398,84 @@
                 </goals>
               </execution>
             </executions>
+          </plugin>
+          <plugin>
+            <!-- A published POM has no parent and no test dependencies. -->
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>flatten-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <phase>package</phase>
+                <goals>
+                  <goal>flatten</goal>
+                </goals>
+                <configuration>
+                  <skip>${publish.skip}</skip>
+                  <flattenMode>oss</flattenMode>
+                  <outputDirectory>${project.build.directory}</outputDirectory>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.cyclonedx</groupId>
+            <artifactId>cyclonedx-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>bundled-libraries</id>
+                <phase>prepare-package</phase>
+                <goals>
+                  <goal>makeBom</goal>
+                </goals>
+                <configuration>
+                  <skip>${plugin.zip.skip}</skip>
+                  <includeProvidedScope>false</includeProvidedScope>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-assembly-plugin</artifactId>
+            <executions>
+              <execution>
+                <!-- After the phase package, which collects the plugin's jars. -->
+                <id>plugin-zip</id>
+                <phase>verify</phase>
+                <goals>
+                  <goal>single</goal>
+                </goals>
+                <configuration>
+                  <skipAssembly>${plugin.zip.skip}</skipAssembly>
+                  <descriptors>
+                    <descriptor>${maven.multiModuleProjectDirectory}/distribution/packaging/assembly/plugin.xml</descriptor>
+                  </descriptors>
+                  <attach>false</attach>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-gpg-plugin</artifactId>
+            <version>3.2.8</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>sign</goal>
+                </goals>
+                <configuration>
+                  <skip>${publish.skip}</skip>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-deploy-plugin</artifactId>
+            <configuration>
+              <skip>${publish.skip}</skip>
+            </configuration>
           </plugin>
         </plugins>
       </build>

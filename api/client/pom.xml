@@ -12,6 +12,10 @@
   <name>Quorate api/client</name>
   <description>Java client for the etcd v3 API, with failover, retries, resumable watches and lease keep-alive.</description>
 
+  <properties>
+    <publish.skip>false</publish.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>

@@ -12,6 +12,10 @@
   <name>Quorate api/proto</name>
   <description>Generated protobuf messages and gRPC stubs of the etcd v3 API and of etcd's stored formats.</description>
 
+  <properties>
+    <publish.skip>false</publish.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>com.google.protobuf</groupId>

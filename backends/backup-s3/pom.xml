@@ -12,6 +12,10 @@
   <name>Quorate backends/backup-s3</name>
   <description>Optional backup store for Amazon S3 and compatible services.</description>
 
+  <properties>
+    <plugin.zip.skip>false</plugin.zip.skip>
+  </properties>
+
   <dependencies>
     <!--
       The server provides these four; the plugin must not bundle them. The exclusions below keep them out when the plugin

@@ -12,6 +12,10 @@
   <name>Quorate backends/file</name>
   <description>The default storage backend, a segmented write-ahead log and an LSM tree with checksums, and the backup store for directories.</description>
 
+  <properties>
+    <publish.skip>false</publish.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>

@@ -12,6 +12,10 @@
   <name>Quorate backends/memory</name>
   <description>An in-memory storage backend for tests and ephemeral servers.</description>
 
+  <properties>
+    <publish.skip>false</publish.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>

@@ -13,6 +13,10 @@
   <name>Quorate distribution/bom</name>
   <description>Bill of materials: the versions of the artifacts that plugins and applications depend on.</description>
 
+  <properties>
+    <publish.skip>false</publish.skip>
+  </properties>
+
   <dependencyManagement>
     <dependencies>
       <dependency>

@@ -13,6 +13,7 @@
   <description>Runs a server or a cluster inside the calling JVM, and injects it into JUnit tests.</description>
 
   <properties>
+    <publish.skip>false</publish.skip>
     <!-- Only the tests use a client. -->
     <test.jvm.args>--add-reads io.quorate.embedded=io.quorate.api.client,io.quorate.api.proto,com.google.protobuf,io.grpc</test.jvm.args>
   </properties>
@@ -127,4 +128,49 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- Adds the SBOM and the licenses of the nested libraries to the jar. -->
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.cyclonedx</groupId>
+            <artifactId>cyclonedx-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>bundled-libraries</id>
+                <configuration>
+                  <skip>false</skip>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-assembly-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>licenses</id>
+                <phase>prepare-package</phase>
+                <goals>
+                  <goal>single</goal>
+                </goals>
+                <configuration>
+                  <descriptors>
+                    <descriptor>${maven.multiModuleProjectDirectory}/distribution/packaging/assembly/embedded.xml</descriptor>
+                  </descriptors>
+                  <outputDirectory>${project.build.outputDirectory}</outputDirectory>
+                  <finalName>META-INF</finalName>
+                  <appendAssemblyId>false</appendAssemblyId>
+                  <attach>false</attach>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

@@ -12,6 +12,10 @@
   <name>Quorate spi/extension</name>
   <description>The admission, audit, authentication, backup and discovery SPIs.</description>
 
+  <properties>
+    <publish.skip>false</publish.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>

@@ -12,6 +12,10 @@
   <name>Quorate spi/plugin</name>
   <description>Types shared by all plugin SPIs: the base interface, typed settings and the stability annotations.</description>
 
+  <properties>
+    <publish.skip>false</publish.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

@@ -12,6 +12,10 @@
   <name>Quorate spi/service</name>
   <description>SPI for plugins that add gRPC services and REST resources.</description>
 
+  <properties>
+    <publish.skip>false</publish.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>

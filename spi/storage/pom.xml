@@ -12,6 +12,10 @@
   <name>Quorate spi/storage</name>
   <description>The storage SPI: interfaces for Raft log and state store plugins, and support classes for implementing them.</description>
 
+  <properties>
+    <publish.skip>false</publish.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>

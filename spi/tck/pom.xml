@@ -13,6 +13,7 @@
   <description>The technology compatibility kits (TCKs) that plugins must pass.</description>
 
   <properties>
+    <publish.skip>false</publish.skip>
     <!-- The service TCK has the types of an optional module in its signatures. -->
     <lint.off>,-exports</lint.off>
   </properties>

@@ -13,6 +13,7 @@
   <description>Optional building blocks for storage plugins.</description>
 
   <properties>
+    <publish.skip>false</publish.skip>
     <test.jvm.args>--enable-native-access=io.quorate.spi.toolkit</test.jvm.args>
   </properties>
 

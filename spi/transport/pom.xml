@@ -12,6 +12,10 @@
   <name>Quorate spi/transport</name>
   <description>SPI for plugins that carry Raft messages and snapshots between members.</description>
 
+  <properties>
+    <publish.skip>false</publish.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>

@@ -12,6 +12,10 @@
   <name>Quorate transports/common</name>
   <description>Code shared by the peer transports: listeners, TLS, queues and the framed protocol.</description>
 
+  <properties>
+    <publish.skip>false</publish.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>

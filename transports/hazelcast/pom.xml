@@ -13,6 +13,7 @@
   <description>Optional peer transport over the topics of a Hazelcast cluster.</description>
 
   <properties>
+    <plugin.zip.skip>false</plugin.zip.skip>
     <!-- Hazelcast's classes refer to annotations that are not in its jar. -->
     <lint.off>,-classfile</lint.off>
   </properties>

@@ -13,6 +13,7 @@
   <description>Utilities shared by all modules: URLs, Go-compatible value formats, JSON, metrics, DNS lookups, memory accounting and durable file operations.</description>
 
   <properties>
+    <publish.skip>false</publish.skip>
     <!-- Tests capture the output of System.Logger. -->
     <test.jvm.args>--add-modules java.logging --add-reads io.quorate.api.common=java.logging</test.jvm.args>
   </properties>

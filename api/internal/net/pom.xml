@@ -12,6 +12,10 @@
   <name>Quorate api/internal/net</name>
   <description>HTTP/2, gRPC and TLS for servers and clients, the HTTP server API, and an HTTP/1.1 client.</description>
 
+  <properties>
+    <publish.skip>false</publish.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>

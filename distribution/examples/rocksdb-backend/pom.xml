@@ -17,6 +17,13 @@
     <plugin.directory>${project.build.directory}/plugin/rocks</plugin.directory>
   </properties>
 
+  <repositories>
+    <repository>
+      <id>quorate</id>
+      <url>file://${env.QUORATE_RELEASE}/maven</url>
+    </repository>
+  </repositories>
+
   <dependencyManagement>
     <dependencies>
       <dependency>

@@ -13,6 +13,7 @@
   <description>Optional service plugin: a service registry over gRPC and REST.</description>
 
   <properties>
+    <plugin.zip.skip>false</plugin.zip.skip>
     <!-- For the code that protoc generates. -->
     <lint.off>,-deprecation,-unchecked,-rawtypes,-serial,-classfile</lint.off>
   </properties>

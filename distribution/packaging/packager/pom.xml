@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-distribution-packager</artifactId>
   <name>Quorate distribution/packaging/packager</name>
-  <description>The quorate-pack tool, which builds tarballs, a container image and deb and rpm packages from a YAML recipe.</description>
+  <description>The quorate-pack tool, which builds tarballs with a Dockerfile, and deb and rpm packages from a YAML recipe.</description>
 
   <dependencies>
     <dependency>
@@ -24,6 +24,10 @@
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-api-common</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-api-proto</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>

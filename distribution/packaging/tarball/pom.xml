@@ -140,7 +140,7 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- Adds the scripts, collects licenses, records the AOT cache and runs quorate-pack. -->
+        <!-- Adds the scripts, records the AOT cache and runs quorate-pack. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
         <executions>
@@ -190,12 +190,7 @@
                   <goal>makeBom</goal>
                 </goals>
                 <configuration>
-                  <schemaVersion>1.6</schemaVersion>
-                  <outputFormat>json</outputFormat>
                   <outputDirectory>${home}</outputDirectory>
-                  <outputName>sbom.cdx</outputName>
-                  <skipAttach>true</skipAttach>
-                  <skipNotDeployed>false</skipNotDeployed>
                 </configuration>
               </execution>
             </executions>

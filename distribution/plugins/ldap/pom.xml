@@ -12,6 +12,10 @@
   <name>Quorate distribution/plugins/ldap</name>
   <description>Optional authentication plugin for LDAP directories.</description>
 
+  <properties>
+    <plugin.zip.skip>false</plugin.zip.skip>
+  </properties>
+
   <dependencies>
     <!-- The server provides it; the plugin must not bundle it. -->
     <dependency>

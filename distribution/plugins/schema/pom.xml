@@ -12,6 +12,10 @@
   <name>Quorate distribution/plugins/schema</name>
   <description>Optional admission plugin that enforces JSON Schemas and size limits per key prefix.</description>
 
+  <properties>
+    <plugin.zip.skip>false</plugin.zip.skip>
+  </properties>
+
   <dependencies>
     <!-- The server provides both; the plugin must not bundle them. -->
     <dependency>

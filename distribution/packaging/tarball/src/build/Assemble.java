@@ -1,16 +1,13 @@
 import java.io.BufferedOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.Executors;
 import java.util.function.Predicate;
 import java.util.jar.JarFile;
@@ -21,12 +18,11 @@ import java.util.zip.ZipOutputStream;
 
 /**
  * Turns the directory with the jars into the distribution: it adds the scripts and configuration
- * next to {@code lib}, the licenses of all jars, and AOT caches recorded for this path. The
- * distribution's own {@code quorate-pack} then builds the tarballs, the image and the packages.
+ * next to {@code lib}, and AOT caches recorded for this path. The distribution's own {@code
+ * quorate-pack} then builds the tarball.
  *
- * <p>The next to last argument is {@code all} for every format, {@code tarball} for the plain
- * tarball only, or {@code directory} for the directory alone, without AOT caches. The last one is
- * {@code true} to record the caches.
+ * <p>The next to last argument is {@code tarball}, or {@code directory} for the directory alone,
+ * without AOT caches. The last one is {@code true} to record the caches.
  */
 public final class Assemble {
     /** The programs with an AOT cache. */
@@ -43,19 +39,11 @@ public final class Assemble {
             for (Path script : scripts.toList()) makeExecutable(script);
         }
         Files.copy(license, home.resolve("LICENSE"), StandardCopyOption.REPLACE_EXISTING);
-        writeLicenses(
-                List.of(
-                        home.resolve("lib"),
-                        home.resolve("lib/service-host"),
-                        home.resolve("lib/tracing"),
-                        home.resolve("maven")),
-                home.resolve("licenses"));
         for (Path jar : listJars(home.resolve("lib"))) removeSignature(jar);
         for (Path file : findFiles(home)) Files.setLastModifiedTime(file, modificationTime);
-        boolean allFormats = args[5].equals("all");
-        if (!allFormats && !args[5].equals("tarball")) return;
+        if (!args[5].equals("tarball")) return;
 
-        runPackager(home, recipe, allFormats);
+        runPackager(home, recipe);
         if (Boolean.parseBoolean(args[6])) recordAotCaches(home);
     }
 
@@ -112,102 +100,18 @@ public final class Assemble {
         }
     }
 
-    /**
-     * Writes a list of all jars with their declared licenses, and extracts the license files from
-     * the jars.
-     */
-    private static void writeLicenses(List<Path> directories, Path licensesDirectory)
-            throws IOException {
-        Files.createDirectories(licensesDirectory);
-        Map<String, String> licenseByJar = new TreeMap<>();
-        for (Path directory : directories) {
-            for (Path jar : listJars(directory)) {
-                String jarName = jar.getFileName().toString();
-                try (JarFile file = new JarFile(jar.toFile())) {
-                    String declaredLicense =
-                            file.getManifest() == null
-                                    ? null
-                                    : file.getManifest()
-                                            .getMainAttributes()
-                                            .getValue("Bundle-License");
-                    licenseByJar.put(
-                            jarName,
-                            declaredLicense == null
-                                    ? KNOWN_LICENSES.getOrDefault(
-                                            namePrefix(jarName), "see the jar")
-                                    : declaredLicense);
-                    for (ZipEntry entry : file.stream().toList()) {
-                        if (!entry.getName().matches("(META-INF/)?(LICENSE|NOTICE|LICENCE)[^/]*")) {
-                            continue;
-                        }
-                        String text =
-                                jarName.replace(".jar", "")
-                                        + "-"
-                                        + entry.getName().replaceAll(".*/", "");
-                        try (InputStream in = file.getInputStream(entry)) {
-                            Files.copy(
-                                    in,
-                                    licensesDirectory.resolve(text),
-                                    StandardCopyOption.REPLACE_EXISTING);
-                        }
-                    }
-                }
-            }
-        }
-        StringBuilder readme =
-                new StringBuilder("# Libraries in this distribution and their licenses\n\n");
-        licenseByJar.forEach((jar, text) ->
-                readme.append("- ").append(jar).append(": ").append(text).append('\n'));
-        Files.writeString(licensesDirectory.resolve("README.md"), readme);
-    }
-
-    /** Licenses of jars whose manifest declares none, by the first part of the jar's name. */
-    private static final Map<String, String> KNOWN_LICENSES =
-            new TreeMap<>(
-                    Map.ofEntries(
-                            Map.entry("quorate", "Apache-2.0"),
-                            Map.entry("helidon", "Apache-2.0"),
-                            Map.entry("context", "Apache-2.0"),
-                            Map.entry("standalone", "Apache-2.0"),
-                            Map.entry("jcl", "Apache-2.0"),
-                            Map.entry("grpc", "Apache-2.0"),
-                            Map.entry("opentelemetry", "Apache-2.0"),
-                            Map.entry("protobuf", "BSD-3-Clause"),
-                            Map.entry("proto", "Apache-2.0"),
-                            Map.entry("guava", "Apache-2.0"),
-                            Map.entry("failureaccess", "Apache-2.0"),
-                            Map.entry("listenablefuture", "Apache-2.0"),
-                            Map.entry("gson", "Apache-2.0"),
-                            Map.entry("perfmark", "Apache-2.0"),
-                            Map.entry("annotations", "Apache-2.0"),
-                            Map.entry("animal", "MIT"),
-                            Map.entry("error_prone_annotations", "Apache-2.0"),
-                            Map.entry("j2objc", "Apache-2.0"),
-                            Map.entry("kotlin", "Apache-2.0"),
-                            Map.entry("slf4j", "MIT"),
-                            Map.entry("bcpkix", "MIT"),
-                            Map.entry("bcprov", "MIT"),
-                            Map.entry("bcutil", "MIT"),
-                            Map.entry("jspecify", "Apache-2.0"),
-                            Map.entry("jsr305", "BSD-3-Clause"),
-                            Map.entry("httpcore5", "Apache-2.0"),
-                            Map.entry("snakeyaml", "Apache-2.0"),
-                            Map.entry("spring", "Apache-2.0"),
-                            Map.entry("jakarta.inject", "Apache-2.0")));
-
-    private static String namePrefix(String jar) {
-        return jar.replaceAll("-.*", "").replaceAll("\\.jar$", "");
-    }
-
-    private static void runPackager(Path home, String recipe, boolean allFormats) throws Exception {
+    private static void runPackager(Path home, String recipe) throws Exception {
         if (!Files.exists(home.resolve("sbom.cdx.json"))) {
             System.err.println(
                     "Skipping packaging: Maven does not generate the SBOM in offline mode.");
             return;
         }
-        List<String> command = new ArrayList<>();
-        command.addAll(List.of(home + "/bin/quorate-pack", recipe, "--into=" + home.getParent()));
-        if (!allFormats) command.add("--formats=tarball");
+        List<String> command =
+                List.of(
+                        home + "/bin/quorate-pack",
+                        recipe,
+                        "--formats=tarball",
+                        "--into=" + home.getParent());
         runCommand(command, Map.of("JAVA_HOME", System.getProperty("java.home")));
     }
 

@@ -1,13 +1,11 @@
 import org.jspecify.annotations.NullMarked;
 
-/**
- * {@code bin/quorate-pack}, which builds tarballs, a container image and Linux packages from a
- * recipe.
- */
+/** {@code bin/quorate-pack}, which builds tarballs and Linux packages from a recipe. */
 @NullMarked
 module io.quorate.packager {
     requires static transitive org.jspecify;
     requires io.quorate.api.common;
+    requires io.quorate.api.proto;
     requires io.quorate.cli;
     requires org.snakeyaml.engine;
 }

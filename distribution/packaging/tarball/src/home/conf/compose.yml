@@ -1,5 +1,6 @@
 # A three-member cluster on one machine, with automatic membership:
 #
+#   docker build -t IMAGE ..      # with the image name below
 #   openssl rand -hex 32 >membership.secret
 #   docker compose -f compose.yml up -d
 #
@@ -10,6 +11,7 @@ x-member: &member
   image: quorate
   pull_policy: never
   restart: unless-stopped
+  user: "65532:65532"
   read_only: true
   # Only for plugins that unpack native code.
   tmpfs: ["/tmp:exec"]

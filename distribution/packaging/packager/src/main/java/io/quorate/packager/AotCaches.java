@@ -7,17 +7,13 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Records the AOT caches for the image and the packages. A cache is valid only for jars with the
- * same paths and modification times, so the training runs execute in a chroot of the image. A user
- * namespace makes that possible without privileges or a container engine.
+ * Records the AOT caches for the packages. A cache is valid only for jars with the same paths and
+ * modification times, so the training runs see the staged files mounted at {@code /opt}. A user
+ * namespace makes that possible without privileges.
  */
 final class AotCaches {
-    private static final String CHROOT_SCRIPT =
-            """
-            PATH=$PATH:/usr/sbin:/sbin
-            mount --rbind /dev "$0/dev" && mount --rbind /proc "$0/proc" &&
-            exec chroot "$0" /usr/bin/env -i PATH=/usr/bin LANG=C.UTF-8 "$@"
-            """;
+    private static final String MOUNT_SCRIPT =
+            "mount --bind \"$0/opt\" /opt && exec env -i PATH=/usr/bin:/bin \"$@\"";
 
     /**
      * The caches are used on other machines, so they must not contain CPU-specific code or depend
@@ -31,12 +27,12 @@ final class AotCaches {
     /** Records the caches if possible, and leaves the root with normalized modes and timestamps. */
     static void recordCaches(StagingArea staging, Consumer<String> log) throws IOException {
         FileTrees.normalizeModesAndTimestamps(staging.root());
-        if (!canChroot(staging, log)) return;
+        if (!canMount(staging, log)) return;
         log.accept("recording AOT caches");
         for (String command : List.of("etcd", "etcdctl")) {
             if (!Files.exists(staging.home().resolve("bin").resolve(command))) continue;
             try {
-                runInChroot(
+                runInNamespace(
                         staging,
                         "QUORATE_AOT=record",
                         PORTABLE_JAVA_OPTS,
@@ -52,15 +48,12 @@ final class AotCaches {
                 Files.delete(logFile);
             }
         }
-        for (Path leftover : FileTrees.list(staging.root().resolve("tmp"))) {
-            FileTrees.deleteRecursively(leftover);
-        }
         FileTrees.normalizeModesAndTimestamps(staging.root());
     }
 
-    private static boolean canChroot(StagingArea staging, Consumer<String> log) {
+    private static boolean canMount(StagingArea staging, Consumer<String> log) {
         try {
-            runInChroot(staging, "id");
+            runInNamespace(staging, "true");
             return true;
         } catch (PackagingException | IOException e) {
             log.accept(
@@ -71,10 +64,10 @@ final class AotCaches {
         }
     }
 
-    private static void runInChroot(StagingArea staging, String... command) throws IOException {
+    private static void runInNamespace(StagingArea staging, String... command) throws IOException {
         ProcessBuilder unshare =
                 new ProcessBuilder(
-                        "unshare", "--map-root-user", "--mount", "sh", "-c", CHROOT_SCRIPT);
+                        "unshare", "--map-root-user", "--mount", "sh", "-c", MOUNT_SCRIPT);
         unshare.command().add(staging.root().toString());
         unshare.command().addAll(List.of(command));
         ExternalTools.run(unshare);

@@ -18,6 +18,14 @@ final class InstallationAssembler {
                     "distribution/etcdctl", "bin/etcdctl",
                     "distribution/packager", "bin/quorate-pack");
 
+    private static final List<String> SHIPPED_FILES =
+            List.of(
+                    ".dockerignore",
+                    "Dockerfile",
+                    "LICENSE",
+                    "licenses/THIRD-PARTY.txt",
+                    "plugins/README.md");
+
     private final Recipe recipe;
     private final Path home;
 
@@ -41,7 +49,7 @@ final class InstallationAssembler {
         applyBranding();
         Sbom sbom = baseSbom.forJars(recipe, FileTrees.findJars(home));
         sbom.write(home.resolve(Sbom.FILE_NAME));
-        Licenses.write(baseInstallation, recipe, home);
+        Licenses.write(recipe, sbom, home);
         return sbom;
     }
 
@@ -67,11 +75,8 @@ final class InstallationAssembler {
      * may also contain data, caches and plugins.
      */
     private void copyShippedFiles(Path baseInstallation) throws IOException {
-        List<Path> files =
-                new ArrayList<>(
-                        List.of(
-                                baseInstallation.resolve("LICENSE"),
-                                baseInstallation.resolve("plugins/README.md")));
+        List<Path> files = new ArrayList<>();
+        for (String file : SHIPPED_FILES) files.add(baseInstallation.resolve(file));
         for (String directory : List.of("bin", "conf")) {
             files.addAll(FileTrees.findFiles(baseInstallation.resolve(directory)));
         }
@@ -111,10 +116,21 @@ final class InstallationAssembler {
         if (recipe.product().isPresent()) {
             replaceLine(unitFile, "Description=", recipe.displayName().replace("%", "%%"));
         }
+        replaceLine(home.resolve("conf/compose.yml"), "  image: ", recipe.image());
+        Path dockerfile = home.resolve("Dockerfile");
+        replaceLine(dockerfile, "#   docker build -t ", recipe.image() + " .");
+        replaceLine(dockerfile, "ARG INSTALLATION=", recipe.installationPath());
+        setLabel(dockerfile, "title", recipe.displayName());
+        setLabel(dockerfile, "version", recipe.version());
+        setLabel(dockerfile, "licenses", recipe.license());
+        setLabel(dockerfile, "authors", recipe.support().orElse(""));
+    }
+
+    private static void setLabel(Path dockerfile, String name, String value) throws IOException {
         replaceLine(
-                home.resolve("conf/compose.yml"),
-                "  image: ",
-                recipe.name() + ":" + recipe.version());
+                dockerfile,
+                "LABEL org.opencontainers.image." + name + "=",
+                '"' + value.replaceAll("[\"$\\\\]", "\\\\$0") + '"');
     }
 
     private static void replaceLine(Path file, String prefix, String value) throws IOException {

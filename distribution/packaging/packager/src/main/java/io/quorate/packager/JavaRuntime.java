@@ -8,11 +8,22 @@ import java.lang.module.ModuleFinder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
-/** Links a minimal Java runtime with jlink from the JDK that runs the packager. */
-final class JavaRuntime {
+/**
+ * A minimal Java runtime, linked with jlink.
+ *
+ * @param architecture the CPU architecture by its Go and OCI name
+ */
+record JavaRuntime(String architecture, String version) {
+    /** Matches the version and the CPU architecture in the output of {@code jmod describe}. */
+    private static final Pattern MODULE_DESCRIPTION =
+            Pattern.compile("(?ms)^java\\.base@(\\S+).*^platform linux-(\\S+)");
+
     /**
      * The JDK modules that the server and its libraries need. They are listed here because
      * automatic modules declare no dependencies.
@@ -23,27 +34,62 @@ final class JavaRuntime {
                     + "java.xml,jdk.crypto.ec,jdk.httpserver,jdk.jfr,jdk.management,"
                     + "jdk.naming.dns,jdk.net,jdk.unsupported,jdk.zipfs,jdk.jcmd";
 
-    private JavaRuntime() {}
+    JavaRuntime {
+        architecture = architecture.replace("aarch64", "arm64");
+    }
 
-    /** Links a runtime for the jars and plugins in the parent directory of {@code runtime}. */
-    static SbomComponent link(Path runtime) throws IOException {
-        Path jlink = Path.of(System.getProperty("java.home"), "bin", "jlink");
-        if (!Files.isExecutable(jlink)) {
-            throw new PackagingException(jlink + " not found; set JAVA_HOME to a full JDK 25");
-        }
-        ExternalTools.run(
-                jlink.toString(),
-                "-J-XX:TieredStopAtLevel=1",
-                "--add-modules="
-                        + String.join(",", requiredJdkModules(requireNonNull(runtime.getParent()))),
-                "--strip-debug",
-                "--no-man-pages",
-                "--no-header-files",
-                "--compress=zip-6",
-                "--output=" + runtime);
-        return SbomComponent.of("platform", "openjdk", Runtime.version().toString())
-                .withField("publisher", System.getProperty("java.vendor"))
+    /**
+     * Links a runtime for the jars and plugins in the parent directory of {@code runtime}.
+     *
+     * @param jmods the JMOD files of a JDK for any CPU architecture; if empty, the runtime is
+     *     linked from the JDK that runs the packager
+     */
+    static JavaRuntime link(Path runtime, Optional<Path> jmods) throws IOException {
+        JavaRuntime target =
+                jmods.isPresent()
+                        ? describe(jmods.get())
+                        : new JavaRuntime(
+                                System.getProperty("os.arch"), Runtime.version().toString());
+        Set<String> modules = requiredJdkModules(requireNonNull(runtime.getParent()));
+        ProcessBuilder jlink =
+                new ProcessBuilder(
+                        jdkTool("jlink"),
+                        "-J-XX:TieredStopAtLevel=1",
+                        "--add-modules=" + String.join(",", modules),
+                        // The host's objcopy cannot strip the libraries of another architecture.
+                        jmods.isPresent() ? "--strip-java-debug-attributes" : "--strip-debug",
+                        "--no-man-pages",
+                        "--no-header-files",
+                        "--compress=zip-6",
+                        "--output=" + runtime);
+        jmods.ifPresent(directory -> jlink.command().add("--module-path=" + directory));
+        ExternalTools.run(jlink);
+        return target;
+    }
+
+    SbomComponent sbomComponent() {
+        return SbomComponent.of("platform", "openjdk", version)
                 .withLicense("GPL-2.0-only WITH Classpath-exception-2.0");
+    }
+
+    private static JavaRuntime describe(Path jmods) throws IOException {
+        Path base = jmods.resolve("java.base.jmod");
+        if (Files.isRegularFile(base)) {
+            Matcher description =
+                    MODULE_DESCRIPTION.matcher(
+                            ExternalTools.run(jdkTool("jmod"), "describe", base.toString()));
+            if (description.find()) {
+                return new JavaRuntime(description.group(2), description.group(1));
+            }
+        }
+        throw new PackagingException(
+                jmods + " has no java.base.jmod for Linux; pass the jmods directory of a JDK 25");
+    }
+
+    private static String jdkTool(String name) {
+        Path tool = Path.of(System.getProperty("java.home"), "bin", name);
+        if (Files.isExecutable(tool)) return tool.toString();
+        throw new PackagingException(tool + " not found; set JAVA_HOME to a full JDK 25");
     }
 
     private static Set<String> requiredJdkModules(Path home) throws IOException {
@@ -67,10 +113,5 @@ final class JavaRuntime {
         Files.writeString(
                 runtime.resolve("pinned"),
                 "The start scripts use this runtime and ignore JAVA_HOME.\n");
-    }
-
-    /** Returns the CPU architecture by its Go and OCI name. */
-    static String architecture() {
-        return System.getProperty("os.arch").replace("aarch64", "arm64");
     }
 }

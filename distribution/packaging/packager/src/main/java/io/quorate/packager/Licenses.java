@@ -4,39 +4,38 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
+import java.util.stream.Collectors;
 
 /**
- * Writes the {@code licenses} directory: a list of all jars, the license files inside them, and the
- * vendor's license files.
+ * Completes the {@code licenses} directory: a list of all jars with their declared licenses, the
+ * license and notice files inside them, and the vendor's license files. {@code THIRD-PARTY.txt} has
+ * the texts that Quorate's libraries do not carry.
  */
 final class Licenses {
-    private static final String LICENSE_ENTRY_REGEX = "(META-INF/)?(LICENSE|NOTICE|LICENCE)[^/]*";
+    private static final String LICENSE_ENTRY_REGEX =
+            "(META-INF/)?[^/]*(LICEN[SC]E|NOTICE|THIRD-PARTY)[^/]*|licenses/\\w[^/]*";
 
     private Licenses() {}
 
-    static void write(Path baseInstallation, Recipe recipe, Path home) throws IOException {
-        Path directory = Files.createDirectories(home.resolve("licenses"));
-        List<String> baseLicenseLines =
-                Files.readAllLines(baseInstallation.resolve("licenses/README.md"));
+    static void write(Recipe recipe, Sbom sbom, Path home) throws IOException {
+        Path directory = home.resolve("licenses");
         Set<String> lines = new TreeSet<>();
         for (Path jar : FileTrees.findJars(home)) {
-            String prefix = "- " + jar.getFileName() + ": ";
-            String pluginLine =
-                    prefix
-                            + "part of "
-                            + home.relativize(jar.getParent())
-                            + "; see the license files in this directory";
-            lines.add(
-                    baseLicenseLines.stream()
-                            .filter(line -> line.startsWith(prefix))
-                            .findFirst()
-                            .orElse(pluginLine));
-            extractLicenseFiles(jar, directory);
+            String name = jar.getFileName().toString();
+            String licenses =
+                    sbom.components().stream()
+                            .filter(component -> component.jarName().equals(name))
+                            .flatMap(component -> component.licenses().stream())
+                            .collect(Collectors.joining("; "));
+            if (licenses.isEmpty()) {
+                licenses = "part of " + home.relativize(jar.getParent()) + "; see its license files";
+            }
+            lines.add("- " + name + ": " + licenses);
+            extractLicenseFiles(jar, directory.resolve(name.replaceFirst("\\.jar$", "")));
         }
         for (Path licenseFile : recipe.licenseFiles()) {
             Path target = directory.resolve(licenseFile.getFileName());
@@ -51,7 +50,16 @@ final class Licenses {
         }
         Files.writeString(
                 directory.resolve("README.md"),
-                "# Licenses\n\n%s %s: %s. Its libraries:\n\n%s\n"
+                """
+                # Licenses
+
+                %s %s: %s.
+
+                Each subdirectory has the license and notice files of one library. THIRD-PARTY.txt covers the others.
+                The licenses of a bundled Java runtime are in `runtime/legal`. The libraries declare these licenses:
+
+                %s
+                """
                         .formatted(
                                 recipe.displayName(),
                                 recipe.version(),
@@ -60,16 +68,13 @@ final class Licenses {
     }
 
     private static void extractLicenseFiles(Path jar, Path directory) throws IOException {
-        String prefix = jar.getFileName().toString().replaceFirst("\\.jar$", "-");
         try (JarFile file = new JarFile(jar.toFile())) {
-            for (JarEntry entry :
-                    file.stream()
-                            .filter(candidate -> candidate.getName().matches(LICENSE_ENTRY_REGEX))
-                            .toList()) {
+            for (JarEntry entry : file.stream().toList()) {
+                if (!entry.getName().matches(LICENSE_ENTRY_REGEX)) continue;
+                Path target = directory.resolve(entry.getName());
+                Files.createDirectories(target.getParent());
                 try (InputStream in = file.getInputStream(entry)) {
-                    Files.write(
-                            directory.resolve(prefix + entry.getName().replace("META-INF/", "")),
-                            in.readAllBytes());
+                    Files.write(target, in.readAllBytes());
                 }
             }
         }

@@ -23,10 +23,10 @@ final class LinuxPackages {
 
     private LinuxPackages() {}
 
-    static Path buildDeb(StagingArea staging) throws IOException {
+    static Path buildDeb(StagingArea staging, String architecture) throws IOException {
         Path root = createPayload(staging, "deb");
         Map<String, String> variables = templateVariables(staging.recipe());
-        variables.put("architecture", JavaRuntime.architecture().replace("ppc64le", "ppc64el"));
+        variables.put("architecture", architecture.replace("ppc64le", "ppc64el"));
         variables.put(
                 "kibibytes",
                 ExternalTools.run("du", "-sk", "--apparent-size", root.toString()).split("\t")[0]);
@@ -84,7 +84,7 @@ final class LinuxPackages {
                 "--link",
                 staging.root().resolve("opt").toString(),
                 root.toString());
-        staging.linkCommands(root.resolve("usr/bin"));
+        linkCommands(staging, root.resolve("usr/bin"));
         FileTrees.copy(
                 staging.home().resolve("conf/etcd.service"),
                 root.resolve("usr/lib/systemd/system/etcd.service"));
@@ -94,6 +94,15 @@ final class LinuxPackages {
         // The file may later contain passwords, and systemd reads it as root.
         FileTrees.setMode(configFile, 0600);
         return root;
+    }
+
+    private static void linkCommands(StagingArea staging, Path directory) throws IOException {
+        Files.createDirectories(directory);
+        for (String command : staging.commands()) {
+            Files.createSymbolicLink(
+                    directory.resolve(command),
+                    Path.of(staging.recipe().installationPath(), "bin", command));
+        }
     }
 
     private static Map<String, String> templateVariables(Recipe recipe) {

@@ -8,24 +8,30 @@ import io.quorate.cli.flag.UsageException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /** Entry point of {@code bin/quorate-pack}. */
 public final class Main {
     private static final String USAGE =
 """
-Usage: quorate-pack FILE [--into DIR] [--formats LIST]
+Usage: quorate-pack FILE [--into DIR] [--formats LIST] [--jmods DIR]
 
 Builds the distribution described by the recipe FILE, based on this installation.
 
   --into DIR       output directory (default dist)
-  --formats LIST   comma-separated subset of tarball,with-runtime,image,deb,rpm
+  --formats LIST   comma-separated subset of tarball,with-runtime,deb,rpm
                    (default: every format whose tools are installed)
+  --jmods DIR      link the runtime from these JMOD files, which can be for another CPU
+                   architecture; requires --formats with-runtime
+
+Both tarballs contain a Dockerfile.
 """;
     private static final List<Flag> FLAGS =
             List.of(
                     Flag.of("into", FlagType.STRING, "dist", ""),
                     Flag.of("formats", FlagType.STRINGS, "", ""),
+                    Flag.of("jmods", FlagType.STRING, "", ""),
                     Flag.bool("help", "").withShorthand("h"));
 
     private Main() {}
@@ -49,7 +55,14 @@ Builds the distribution described by the recipe FILE, based on this installation
             Recipe recipe =
                     Recipe.read(Path.of(flags.arguments().getFirst()), Sbom.read(base).version());
             Set<PackageFormat> formats = PackageFormat.select(flags.getList("formats"), Main::log);
-            new Packager(base, recipe, Main::log).pack(formats, Path.of(flags.getString("into")));
+            Optional<Path> jmods =
+                    Optional.of(flags.getString("jmods"))
+                            .filter(directory -> !directory.isEmpty())
+                            .map(Path::of);
+            if (jmods.isPresent() && !formats.equals(Set.of(PackageFormat.WITH_RUNTIME))) {
+                throw new UsageException("--jmods requires --formats with-runtime");
+            }
+            new Packager(base, recipe, jmods, Main::log).pack(formats, Path.of(flags.getString("into")));
             return 0;
         } catch (UsageException e) {
             log(e.getMessage() + "\n" + USAGE);

@@ -11,7 +11,6 @@ import java.util.function.Consumer;
 enum PackageFormat {
     TARBALL("gzip"),
     WITH_RUNTIME("gzip"),
-    IMAGE("ldd"),
     DEB("dpkg-deb"),
     RPM("rpmbuild");
 

@@ -11,10 +11,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * Builds the output formats of a distribution from one staging directory, to which it adds jars and
@@ -29,17 +29,20 @@ final class Packager {
 
     private final Path baseInstallation;
     private final Recipe recipe;
+    private final Optional<Path> jmods;
     private final Consumer<String> log;
 
     /**
      * Creates a packager.
      *
      * @param baseInstallation the Quorate installation to start from; not modified
+     * @param jmods the JMOD files for the runtime, if not those of the JDK that runs the packager
      * @param log receives progress messages and warnings
      */
-    Packager(Path baseInstallation, Recipe recipe, Consumer<String> log) {
+    Packager(Path baseInstallation, Recipe recipe, Optional<Path> jmods, Consumer<String> log) {
         this.baseInstallation = baseInstallation;
         this.recipe = recipe;
+        this.jmods = jmods;
         this.log = log;
     }
 
@@ -85,24 +88,20 @@ final class Packager {
         if (formats.equals(Set.of(PackageFormat.TARBALL))) return;
 
         log.accept("linking a Java runtime");
-        Sbom sbom = jarsSbom.withComponents(List.of(JavaRuntime.link(staging.runtime())));
+        JavaRuntime runtime = JavaRuntime.link(staging.runtime(), jmods);
+        Sbom sbom = jarsSbom.withComponent(runtime.sbomComponent());
         sbom.write(staging.home().resolve(Sbom.FILE_NAME));
         if (formats.contains(PackageFormat.WITH_RUNTIME)) {
-            writeSbom(
-                    writeTarball(staging, "-linux-" + JavaRuntime.architecture() + "-with-runtime"),
-                    sbom);
+            String suffix = "-linux-" + runtime.architecture() + "-with-runtime";
+            writeSbom(writeTarball(staging, suffix), sbom);
         }
-        if (Stream.of(PackageFormat.IMAGE, PackageFormat.DEB, PackageFormat.RPM)
-                .noneMatch(formats::contains)) return;
+        if (!formats.contains(PackageFormat.DEB) && !formats.contains(PackageFormat.RPM)) return;
 
         JavaRuntime.pin(staging.runtime());
-        List<SbomComponent> systemComponents =
-                BaseFilesystem.populate(staging.runtime(), staging.root());
         AotCaches.recordCaches(staging, log);
-        if (formats.contains(PackageFormat.IMAGE)) {
-            writeSbom(ContainerImage.write(staging), sbom.withComponents(systemComponents));
+        if (formats.contains(PackageFormat.DEB)) {
+            writeSbom(LinuxPackages.buildDeb(staging, runtime.architecture()), sbom);
         }
-        if (formats.contains(PackageFormat.DEB)) writeSbom(LinuxPackages.buildDeb(staging), sbom);
         if (formats.contains(PackageFormat.RPM)) writeSbom(LinuxPackages.buildRpm(staging), sbom);
     }
 

@@ -2,6 +2,7 @@ package io.quorate.packager;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.api.proto.EtcdRelease;
 import io.quorate.cli.system.DistributionConfig;
 
 import org.jspecify.annotations.Nullable;
@@ -111,6 +112,11 @@ record Recipe(
     /** Returns the installation directory in the image and the packages. */
     String installationPath() {
         return "/opt/" + name;
+    }
+
+    /** Returns the image's name and tag. kubeadm chooses flags by the version in the tag. */
+    String image() {
+        return "%1$s:%2$s-%1$s.%3$s".formatted(name, EtcdRelease.VERSION, version);
     }
 
     /** Returns the configuration that the distribution's programs read at start-up. */

@@ -104,19 +104,15 @@ record Sbom(
         return new Sbom(application, List.copyOf(componentsByRef.values()), graph);
     }
 
-    /** Returns a copy with additional direct dependencies of the product. */
-    Sbom withComponents(List<SbomComponent> additionalComponents) {
+    /** Returns a copy with an additional direct dependency of the product. */
+    Sbom withComponent(SbomComponent component) {
         Map<String, List<String>> graph = new HashMap<>(dependencies);
-        graph.put(
-                product.ref(),
-                Stream.concat(
-                                dependenciesOf(product.ref()).stream(),
-                                additionalComponents.stream().map(SbomComponent::ref))
-                        .toList());
-        return new Sbom(
-                product,
-                Stream.concat(components.stream(), additionalComponents.stream()).toList(),
-                graph);
+        graph.put(product.ref(), append(dependenciesOf(product.ref()), component.ref()));
+        return new Sbom(product, append(components, component), graph);
+    }
+
+    private static <T> List<T> append(List<T> list, T element) {
+        return Stream.concat(list.stream(), Stream.of(element)).toList();
     }
 
     void write(Path file) throws IOException {

@@ -4,9 +4,11 @@ import static java.util.Objects.requireNonNull;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** A CycloneDX component: one part of a distribution. */
 record SbomComponent(Map<String, Object> fields) {
@@ -42,6 +44,19 @@ record SbomComponent(Map<String, Object> fields) {
 
     SbomComponent withLicense(String expression) {
         return withField("licenses", List.of(Map.of("expression", expression)));
+    }
+
+    /** Returns the declared licenses, each as an SPDX identifier or expression if it has one. */
+    List<String> licenses() {
+        List<String> names = new ArrayList<>();
+        for (Object choice : (List<?>) fields.getOrDefault("licenses", List.of())) {
+            Map<?, ?> entry = (Map<?, ?>) choice;
+            Map<?, ?> license = entry.get("license") instanceof Map<?, ?> nested ? nested : entry;
+            Stream.of("id", "name", "expression")
+                    .filter(license::containsKey)
+                    .forEach(key -> names.add(String.valueOf(license.get(key))));
+        }
+        return names;
     }
 
     String ref() {

@@ -43,10 +43,9 @@ final class SelfExtractingCommands {
         FileTrees.setMode(server, 0755);
         FileTrees.setMode(releaseFile, 0644);
         List<Path> files = new ArrayList<>(List.of(releaseFile, server));
-        for (String command : StagingArea.COMMANDS) {
+        for (String command : staging.commands()) {
             Path link = home.resolve(command);
-            if (link.equals(server) || !Files.exists(home.resolve("bin/" + command))) continue;
-            files.add(Files.createLink(link, server));
+            if (!link.equals(server)) files.add(Files.createLink(link, server));
         }
         return files;
     }

@@ -1,16 +1,13 @@
 package io.quorate.packager;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** The layout of the temporary directory in which a distribution is built. */
 record StagingArea(Recipe recipe, Path workDirectory) {
-    /** The commands that the image and the packages put on the {@code PATH}. */
-    static final List<String> COMMANDS = List.of("etcd", "etcdctl", "etcdutl");
-
-    /** Returns the root filesystem of the image. */
+    /** Returns the root file system of the packages. */
     Path root() {
         return workDirectory.resolve("root");
     }
@@ -32,16 +29,10 @@ record StagingArea(Recipe recipe, Path workDirectory) {
         return recipe.name() + "-" + recipe.version();
     }
 
-    /**
-     * Creates a symbolic link in {@code directory} for each of the {@link #COMMANDS} that the
-     * distribution includes.
-     */
-    void linkCommands(Path directory) throws IOException {
-        Files.createDirectories(directory);
-        for (String command : COMMANDS) {
-            if (!Files.exists(home().resolve("bin").resolve(command))) continue;
-            Files.createSymbolicLink(
-                    directory.resolve(command), Path.of(recipe.installationPath(), "bin", command));
-        }
+    /** Returns those of etcd's commands that the distribution includes. */
+    List<String> commands() {
+        return Stream.of("etcd", "etcdctl", "etcdutl")
+                .filter(command -> Files.exists(home().resolve("bin").resolve(command)))
+                .toList();
     }
 }

@@ -5,10 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.ReleaseArtifacts;
 import io.quorate.e2e.framework.Exec;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -134,19 +136,19 @@ class ModulesIT {
     }
 
     @Test
-    void everyJarHasALicense() throws IOException {
-        String licenseList = Files.readString(Binaries.home().resolve("licenses/README.md"));
-        try (Stream<Path> jars = Files.list(Binaries.home().resolve("lib"))) {
-            for (String jar :
-                    jars.map(path -> path.getFileName().toString())
-                            .filter(name -> name.endsWith(".jar"))
-                            .collect(Collectors.toSet())) {
-                assertTrue(licenseList.contains("- " + jar + ": "), jar);
-            }
+    void everyJarHasALicense(@TempDir Path home) throws IOException {
+        String jars =
+                ReleaseArtifacts.sh(
+                        home,
+                        "tar -xzf \"$1\" --strip-components=1; find . -name '*.jar'",
+                        ReleaseArtifacts.findBySuffix(ReleaseArtifacts.VERSION + ".tar.gz"));
+        String licenseList = Files.readString(home.resolve("licenses/README.md"));
+        for (String jar : jars.lines().toList()) {
+            assertTrue(licenseList.contains("- " + Path.of(jar).getFileName() + ": "), jar);
         }
         assertFalse(
-                licenseList.contains("see the jar"), "a jar declares no license:\n" + licenseList);
-        assertTrue(Files.exists(Binaries.home().resolve("LICENSE")));
+                licenseList.contains(": part of "), "a jar declares no license:\n" + licenseList);
+        ReleaseArtifacts.assertLicensesAreComplete(home);
     }
 
     @Test

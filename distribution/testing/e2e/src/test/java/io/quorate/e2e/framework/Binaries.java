@@ -129,6 +129,16 @@ public final class Binaries {
         return installed("fault.workload", "workload-3.7.3/workload");
     }
 
+    /** Returns the root file system of a minimal Debian 13, as a base for the container image. */
+    public static Path debianRoot() {
+        return installed("debian.root", "debian-13");
+    }
+
+    /** Returns a directory with Debian's arm64 libraries, and QEMU as {@code qemu-aarch64}. */
+    public static Path arm64Root() {
+        return installed("arm64.root", "debian-13-arm64");
+    }
+
     private static Path installed(String property, String pathInCache) {
         String defaultPath = CACHE_DIRECTORY.resolve(pathInCache).toString();
         Path program = Path.of(System.getProperty(property, defaultPath));

@@ -1,6 +1,10 @@
 package io.quorate.e2e.framework;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.api.common.JsonReader;
+import io.quorate.api.proto.EtcdRelease;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,6 +28,30 @@ public final class ReleaseArtifacts {
                 .findFirst()
                 .orElseThrow(() ->
                         new AssertionError("no *" + suffix + " in " + directory + "/SHA256SUMS"));
+    }
+
+    /** Returns the tag of a version's container image. */
+    public static String imageTag(String version) {
+        return EtcdRelease.VERSION + "-quorate." + version;
+    }
+
+    /**
+     * Asserts that a directory with an SBOM has the license text of each listed library: in the
+     * library's own directory, in {@code THIRD-PARTY.txt}, or as the Apache license.
+     */
+    public static void assertLicensesAreComplete(Path home) throws IOException {
+        assertTrue(Files.readString(home.resolve("LICENSE")).contains("Apache License"));
+        String otherTexts = Files.readString(home.resolve("licenses/THIRD-PARTY.txt"));
+        Object sbom = JsonReader.parse(Files.readString(home.resolve("sbom.cdx.json")));
+        for (Object library : (List<?>) valueAt(sbom, "components")) {
+            Object name = valueAt(library, "name");
+            Path ownTexts = home.resolve("licenses/" + name + "-" + valueAt(library, "version"));
+            assertTrue(
+                    Files.isDirectory(ownTexts)
+                            || otherTexts.contains(" " + valueAt(library, "group") + ":" + name)
+                            || String.valueOf(valueAt(library, "licenses")).contains("Apache-2.0"),
+                    () -> "add the license of " + name + " to licenses/THIRD-PARTY.txt");
+        }
     }
 
     /** Runs a script with {@code sh -e}, asserts that it succeeds, and returns its output. */

@@ -87,7 +87,7 @@ final class ChartLifecycleIT {
                         namespace,
                         MEMBERS.newDirectory("kubelet"),
                         Map.of(
-                                "quorate:" + ReleaseArtifacts.VERSION,
+                                "quorate:" + ReleaseArtifacts.imageTag(ReleaseArtifacts.VERSION),
                                 Binaries.quorate(),
                                 "etcd:3.7",
                                 Binaries.etcd37()));

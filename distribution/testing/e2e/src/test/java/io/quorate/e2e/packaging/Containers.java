@@ -18,8 +18,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Runs an unpacked image like {@code docker run --read-only}, using only Linux namespaces. Each
- * container has its own mounts, PID 1, host name and IP address, and the image's user, environment
- * and working directory. The containers share an isolated network.
+ * container has its own mounts, PID 1, host name and IP address, and the image's environment and
+ * working directory. The containers share an isolated network.
  */
 final class Containers implements AutoCloseable {
     private static final int TIMEOUT_SECONDS = 180;
@@ -28,6 +28,7 @@ final class Containers implements AutoCloseable {
             root=$1 hosts=$2 volume=$3 place=$4 secrets=$5 name=$6; shift 6
             echo "$name" >/proc/sys/kernel/hostname
             mkdir -p "$root/run/secrets"
+            touch "$root/etc/hosts"
             mount --bind -o ro "$root" "$root"
             mount -t proc proc "$root/proc"
             mount --rbind /dev "$root/dev"
@@ -45,6 +46,7 @@ final class Containers implements AutoCloseable {
 
     private final Path root;
     private final Object config;
+    private final String user;
     private final Path directory;
     private final Map<String, Long> namespacePids = new HashMap<>();
     private final List<Process> processes = new ArrayList<>();
@@ -53,11 +55,13 @@ final class Containers implements AutoCloseable {
      * Creates the network.
      *
      * @param config the {@code config} object of the image configuration
+     * @param user the user and group IDs, separated by a colon
      * @param names the container names, which get the addresses 10.0.0.1, 10.0.0.2 and so on
      */
-    Containers(Path root, Object config, Path directory, String... names) throws IOException {
+    Containers(Path root, Object config, String user, Path directory, String... names) throws IOException {
         this.root = root;
         this.config = config;
+        this.user = user;
         this.directory = directory;
         long bridgeNamespacePid = newNetworkNamespace();
         ReleaseArtifacts.sh(
@@ -125,7 +129,7 @@ final class Containers implements AutoCloseable {
 
     private List<String> containerCommand(List<String> environment, List<String> command) {
         List<String> args =
-                splitOnWhitespace("chroot --userspec=" + ReleaseArtifacts.valueAt(config, "User"));
+                splitOnWhitespace("chroot --userspec=" + user);
         args.addAll(
                 List.of(
                         root.toString(),

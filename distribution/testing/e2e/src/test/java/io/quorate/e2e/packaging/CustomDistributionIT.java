@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.common.JsonReader;
+import io.quorate.api.proto.EtcdRelease;
 import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
@@ -77,8 +78,16 @@ class CustomDistributionIT {
     }
 
     @Test
-    void serverAndRestoreUseDistributionDefaultStorage() throws IOException {
-        Path home = pack("{name: own, defaults: {storage-state: xodus}}");
+    void dockerfileServerAndRestoreFollowTheRecipe() throws IOException {
+        Path home = pack("{name: own, version: 2, product: 'The \"$ Store', defaults: {storage-state: xodus}}");
+        List<String> dockerfile = Files.readAllLines(home.resolve("Dockerfile"));
+        for (String line :
+                List.of(
+                        "#   docker build -t own:" + EtcdRelease.VERSION + "-own.2 .",
+                        "ARG INSTALLATION=/opt/own",
+                        "LABEL org.opencontainers.image.title=\"The \\\"\\$ Store\"")) {
+            assertTrue(dockerfile.contains(line), line);
+        }
         Member member = startMember(home);
         String script =
                 """

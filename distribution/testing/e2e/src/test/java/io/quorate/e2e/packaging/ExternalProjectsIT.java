@@ -74,14 +74,12 @@ class ExternalProjectsIT {
     @Timeout(900)
     static void build() throws Exception {
         directory = MEMBERS.newDirectory("external");
-        String guide = Files.readString(SOURCES.resolve("docs/getting-started/embedded-server.md"));
+        Release release = Release.stagedOrStandIn(MEMBERS.newDirectory("release"));
+        String guide = release.guide("getting-started/embedded-server.md");
         String embedded = codeBlock(guide, "<dependency>");
-        String test = codeBlock(guide, "class ServiceRegistryTest");
-        writeApplication("embedded-first", embedded + JETCD + junit(OLDEST_JUNIT), test);
-        writeApplication("jetcd-first", junit("6.1.3") + JETCD + embedded, test);
-        Matcher file =
-                GUIDE_FILE.matcher(
-                        Files.readString(SOURCES.resolve("docs/extending/admission-plugin.md")));
+        writeApplication("embedded-first", embedded + JETCD + junit(OLDEST_JUNIT), guide);
+        writeApplication("jetcd-first", junit("6.1.3") + JETCD + embedded, guide);
+        Matcher file = GUIDE_FILE.matcher(release.guide("extending/admission-plugin.md"));
         while (file.find()) {
             write("protect/" + file.group(1), file.group(2).replace("6.1.3", OLDEST_JUNIT));
         }
@@ -91,19 +89,7 @@ class ExternalProjectsIT {
                 "pom.xml",
                 POM.formatted(
                         "all", "<packaging>pom</packaging><modules>" + modules + "</modules>"));
-        Path repository = VendorGuideIT.createRepository(directory.resolve("repository"));
-        VendorGuideIT.runScript(
-                "\"$MAVEN/bin/mvn\" -B -ntp package",
-                directory,
-                Map.of(
-                        "MAVEN",
-                        System.getProperty("maven.home", ""),
-                        "MAVEN_OPTS",
-                        "-Dmaven.repo.local=" + repository,
-                        "JAVA_HOME",
-                        System.getProperty("java.home"),
-                        "JAVA_TOOL_OPTIONS",
-                        "-XX:TieredStopAtLevel=1"));
+        VendorGuideIT.runScript("mvn -B -ntp package", directory, release.environment(directory));
     }
 
     private static String codeBlock(String page, String marker) {
@@ -121,10 +107,13 @@ class ExternalProjectsIT {
         return dependency("org.junit.jupiter", "junit-jupiter", version, "test");
     }
 
-    private static void writeApplication(String name, String dependencies, String test)
+    private static void writeApplication(String name, String dependencies, String guide)
             throws IOException {
-        write(name + "/pom.xml", POM.formatted(name, APPLICATION.formatted(dependencies)));
-        write(name + "/src/test/java/ServiceRegistryTest.java", test);
+        String project = codeBlock(guide, "<repositories>") + APPLICATION.formatted(dependencies);
+        write(name + "/pom.xml", POM.formatted(name, project));
+        write(
+                name + "/src/test/java/ServiceRegistryTest.java",
+                codeBlock(guide, "class ServiceRegistryTest"));
     }
 
     private static void write(String name, String content) throws IOException {

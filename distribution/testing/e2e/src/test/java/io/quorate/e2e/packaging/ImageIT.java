@@ -1,9 +1,11 @@
 package io.quorate.e2e.packaging;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.common.JsonReader;
+import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.ReleaseArtifacts;
@@ -21,10 +23,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /**
- * Tests the container image: inspected with skopeo, unpacked with umoci, and run with {@link
- * Containers}.
+ * Builds the release's Dockerfile with buildah, on a Debian root that {@code .ci/install-tools} has
+ * made, and runs the image with {@link Containers}.
  */
 @Tag("nightly")
 class ImageIT {
@@ -36,34 +39,72 @@ class ImageIT {
     /** Prevents leader changes on a busy machine. */
     private static final String LONG_ELECTION_TIMEOUT = "ETCD_ELECTION_TIMEOUT=5000";
 
+    private static final String ROOT = "0:0";
+    private static final String NON_ROOT = "65532:65532";
+
+    private static final String BUILD_SCRIPT =
+            """
+            work=$PWD
+            tar -xzf "$TARBALL"
+            cd quorate-*/
+            mkdir default.etcd
+            buildah() { command buildah --root "$work/storage" --runroot "$work/run" --storage-driver vfs "$@"; }
+            buildah from --name base scratch
+            buildah add --quiet base "$BASE" /
+            buildah config --env PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin base
+            buildah commit --quiet --rm base base
+            image=$(sed -n 's/^#   docker build -t \\(.*\\) \\.$/\\1/p' Dockerfile)
+            buildah build --isolation chroot --pull-never --build-arg BASE=localhost/base -t "$image" .
+            ln -s "$(buildah mount "$(buildah from --pull-never "$image")")" ../root
+            buildah inspect --type image "$image" >../image.json
+            cp conf/compose.yml ..
+            """;
+
+    private static Path directory;
     private static Path root;
+    private static String imageName;
     private static Object config;
 
     @BeforeAll
-    static void unpack() throws IOException {
-        Path directory = DIRECTORIES.newDirectory("image");
+    static void build() throws Exception {
+        directory = DIRECTORIES.newDirectory("image");
         Assumptions.assumeTrue(
                 ReleaseArtifacts.trySh(directory, "unshare --mount --net true; unshare -r true")
                                 .exitCode()
                         == 0,
                 "namespaces are not allowed");
-        String script =
-                """
-                mkdir layout
-                tar -xf "$1" -C layout
-                umoci raw unpack --image "layout:$2" root >&2
-                skopeo inspect --config "docker-archive:$1:quorate:$2"
-                """;
-        config =
-                ReleaseArtifacts.valueAt(
-                        JsonReader.parse(
-                                ReleaseArtifacts.sh(
-                                        directory,
-                                        script,
-                                        ReleaseArtifacts.findBySuffix("-image.tar"),
-                                        ReleaseArtifacts.VERSION)),
-                        "config");
-        root = directory.resolve("root");
+        Path tarball = Release.staged().file("quorate-VERSION-linux-amd64-with-runtime.tar.gz");
+        VendorGuideIT.runScript(
+                "set -eu\n" + BUILD_SCRIPT,
+                directory,
+                Map.of("TARBALL", tarball.toString(), "BASE", Binaries.debianRoot().toString()));
+        Object image = JsonReader.parse(Files.readString(directory.resolve("image.json")));
+        config = ReleaseArtifacts.valueAt(image, "OCIv1", "config");
+        imageName = (String) ReleaseArtifacts.valueAt(image, "FromImage");
+        root = directory.resolve("root").toRealPath();
+    }
+
+    /** kubeadm sets no user, mounts root's directories, and finds etcd on the PATH. */
+    @Test
+    void imageRunsAsKubeadmStartsIt() throws Exception {
+        assertEquals(
+                "localhost/quorate:" + ReleaseArtifacts.imageTag(Release.staged().version()), imageName);
+        assertNull(ReleaseArtifacts.valueAt(config, "User"));
+        assertNull(ReleaseArtifacts.valueAt(config, "Entrypoint"));
+        assertEquals(
+                "LICENSE\nbin\nlib\nlicenses\nmaven\nplugins\nruntime\nsbom.cdx.json\n",
+                ReleaseArtifacts.sh(root, "LC_ALL=C ls -A opt/quorate"));
+        Path volumes = DIRECTORIES.newDirectory("kubeadm");
+        try (Containers containers = new Containers(root, config, ROOT, volumes, "etcd")) {
+            ReleaseArtifacts.sh(volumes, "mkdir -m 700 etcd");
+            var etcd =
+                    containers.run(
+                            "etcd",
+                            "/var/lib/etcd",
+                            List.of(),
+                            List.of("etcd", "--data-dir=/var/lib/etcd"));
+            assertEquals("OK\n", etcd.awaitReady().exec("etcdctl", "put", "foo", "bar"));
+        }
     }
 
     @Test
@@ -142,10 +183,10 @@ class ImageIT {
         Object composeFile =
                 new Load(LoadSettings.builder().build())
                         .loadFromString(
-                                Files.readString(root.resolve("opt/quorate/conf/compose.yml")));
+                                Files.readString(directory.resolve("compose.yml")));
         assertEquals(
-                "quorate:" + ReleaseArtifacts.VERSION,
-                ReleaseArtifacts.valueAt(composeFile, "x-member", "image"));
+                imageName, "localhost/" + ReleaseArtifacts.valueAt(composeFile, "x-member", "image"));
+        assertEquals(NON_ROOT, ReleaseArtifacts.valueAt(composeFile, "x-member", "user"));
         String[] names = {"etcd-0", "etcd-1", "etcd-2"};
         try (Containers containers = createContainers(names)) {
             containers.addSecret(
@@ -245,11 +286,10 @@ class ImageIT {
     }
 
     @Test
-    void sbomListsSystemPackagesRuntimeAndShadedLibraries() throws IOException {
-        String sbom = Files.readString(ReleaseArtifacts.findBySuffix("-image.tar.cdx.json"));
+    void sbomListsRuntimeAndShadedLibraries() throws IOException {
+        String sbom = Files.readString(root.resolve("opt/quorate/sbom.cdx.json"));
         for (String part :
                 List.of(
-                        "libc",
                         "platform:openjdk@",
                         "pkg:maven/org.webjars.npm/uplot@",
                         "pkg:maven/org.jetbrains.xodus/xodus-environment@")) {
@@ -258,6 +298,6 @@ class ImageIT {
     }
 
     private static Containers createContainers(String... names) throws IOException {
-        return new Containers(root, config, DIRECTORIES.newDirectory("containers"), names);
+        return new Containers(root, config, NON_ROOT, DIRECTORIES.newDirectory("containers"), names);
     }
 }

@@ -15,11 +15,13 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * Inspects the Linux packages and the tarball with the bundled runtime, using their native tools.
+ * Inspects the Linux packages and the tarball with the bundled runtime of the staged release.
  * {@code src/test/sh/clean-debian.sh} installs the packages under a real systemd.
  */
 @Tag("nightly")
 class PackagesIT {
+    private final Release release = Release.staged();
+
     @RegisterExtension final Members members = Members.perTest();
 
     @Test
@@ -28,6 +30,7 @@ class PackagesIT {
     @Tag("SD-67")
     void debAndRpmContainSameFilesAndRunnableServer() throws IOException {
         Path directory = members.newDirectory("packages");
+        String packageVersion = release.version().replace('-', '~');
         String script =
                 """
                 dpkg-deb --extract "$1" deb
@@ -37,6 +40,7 @@ class PackagesIT {
                 dpkg-deb --info "$1" conffiles
                 rpm --dbpath "$PWD/db" -qp --qf '[%{FILENAMES} %{FILEFLAGS:fflags}\\n]' "$2" | grep ' c'
                 readlink deb/usr/bin/etcd
+                head -n 1 deb/opt/quorate/lib/etcd.aot.stamp
                 grep -E '^(Type|User|ExecStart)=' deb/usr/lib/systemd/system/etcd.service
                 """;
         assertEquals(
@@ -44,6 +48,7 @@ class PackagesIT {
                 /etc/etcd/etcd.conf
                 /etc/etcd/etcd.conf cn
                 /opt/quorate/bin/etcd
+                /opt/quorate/runtime/bin/java
                 Type=notify
                 User=etcd
                 ExecStart=/opt/quorate/bin/etcd
@@ -51,8 +56,8 @@ class PackagesIT {
                 ReleaseArtifacts.sh(
                         directory,
                         script,
-                        ReleaseArtifacts.findBySuffix(".deb"),
-                        ReleaseArtifacts.findBySuffix(".rpm")));
+                        release.file("quorate_%s_amd64.deb".formatted(packageVersion)),
+                        release.file("quorate-%s-1.x86_64.rpm".formatted(packageVersion))));
         Member member = members.create("deb", directory.resolve("deb/opt/quorate/bin/etcd"));
         member.withEnv("JAVA_HOME", System.getProperty("java.home")).start();
         assertEquals(
@@ -65,7 +70,6 @@ class PackagesIT {
     void tarballWithRuntimeRunsThroughSymlink() throws IOException {
         String script =
                 """
-                (cd "${1%/*}" && grep with-runtime SHA256SUMS | sha256sum --check --quiet)
                 tar -xzf "$1"
                 ln -s "quorate-$2/bin/etcd" etcd
                 JAVA_HOME= QUORATE_JAVA_OPTS=-XshowSettings:properties ./etcd --version 2>&1
@@ -74,9 +78,9 @@ class PackagesIT {
                 ReleaseArtifacts.sh(
                         members.newDirectory("tarball"),
                         script,
-                        ReleaseArtifacts.findBySuffix("-with-runtime.tar.gz"),
-                        ReleaseArtifacts.VERSION);
-        assertTrue(output.contains("/quorate-" + ReleaseArtifacts.VERSION + "/runtime\n"), output);
+                        release.file("quorate-VERSION-linux-amd64-with-runtime.tar.gz"),
+                        release.version());
+        assertTrue(output.contains("/quorate-" + release.version() + "/runtime\n"), output);
         assertTrue(output.contains("etcd Version: 3.7."), output);
     }
 }

@@ -26,7 +26,6 @@ import java.util.stream.Collectors;
  */
 @Tag("ci")
 class PluginGuidesIT {
-    private static final Path SOURCES = Path.of(System.getProperty("quorate.base", ""));
     private static final String TCK_TESTS =
             System.getProperty(
                     "quorate.templates.tck",
@@ -38,18 +37,16 @@ class PluginGuidesIT {
     @Timeout(900)
     void pluginTemplatesPassTcksAndRunACluster() throws Exception {
         Path directory = members.newDirectory("templates");
-        Map<String, String> environment = new HashMap<>(VendorGuideIT.environment(directory));
-        environment.keySet().removeIf(name -> name.startsWith("ETCD"));
+        Release release = Release.stagedOrStandIn(members.newDirectory("release"));
+        Map<String, String> environment = release.environment(directory);
         environment.merge("MAVEN_OPTS", " -Dtest=" + TCK_TESTS, String::concat);
         // The other builds run the TCKs on JUnit 6.
         environment.merge(
                 "MAVEN_OPTS",
                 " -Djunit.version=" + ExternalProjectsIT.OLDEST_JUNIT,
                 String::concat);
-        // All these processes are short-lived.
-        environment.put("JAVA_TOOL_OPTIONS", "-XX:TieredStopAtLevel=1");
 
-        String output = VendorGuideIT.runScript(script(), directory, environment);
+        String output = VendorGuideIT.runScript(script(release), directory, environment);
 
         for (String plugin : List.of("acme", "directory", "qos")) {
             assertTrue(output.contains("installed " + plugin + " 1.0.0"), output);
@@ -67,8 +64,8 @@ class PluginGuidesIT {
                 "the TCK must report what it skips");
     }
 
-    private static String script() throws IOException {
-        String guide = Files.readString(SOURCES.resolve("docs/extending/plugin-templates.md"));
+    private static String script(Release release) throws IOException {
+        String guide = release.guide("extending/plugin-templates.md");
         String commands =
                 VendorGuideIT.SHELL_BLOCK
                         .matcher(guide)

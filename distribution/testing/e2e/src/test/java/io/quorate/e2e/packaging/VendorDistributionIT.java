@@ -43,7 +43,6 @@ import java.util.stream.Stream;
 class VendorDistributionIT {
     @RegisterExtension static final Members SHARED = Members.perClass();
 
-    private static final Path SOURCES = Path.of(System.getProperty("quorate.base", ""));
     private static final List<Example> EXAMPLES =
             List.of(
                     // Its TCK takes the longest, so it is built first.
@@ -67,6 +66,7 @@ class VendorDistributionIT {
             """;
 
     @TempDir static Path directory;
+    private static Release release;
 
     @RegisterExtension final Members members = Members.perTest();
 
@@ -85,6 +85,7 @@ class VendorDistributionIT {
     @BeforeAll
     @Timeout(900)
     static void buildExamples() throws Exception {
+        release = Release.stagedOrStandIn(SHARED.newDirectory("release"));
         StringBuilder modules = new StringBuilder();
         for (Example example : EXAMPLES) {
             extractFiles(guide(example.guide()), directory.resolve(example.name()));
@@ -100,19 +101,10 @@ class VendorDistributionIT {
                 </project>
                 """
                         .formatted(modules));
-        Path repository = VendorGuideIT.createRepository(SHARED.newDirectory("repository"));
         VendorGuideIT.runScript(
-                "\"$MAVEN/bin/mvn\" -B -ntp -T2 package",
+                "mvn -B -ntp -T2 package",
                 directory,
-                Map.of(
-                        "MAVEN",
-                        System.getProperty("maven.home", ""),
-                        "MAVEN_OPTS",
-                        "-Dmaven.repo.local=" + repository,
-                        "JAVA_HOME",
-                        System.getProperty("java.home"),
-                        "JAVA_TOOL_OPTIONS",
-                        "-XX:TieredStopAtLevel=1"));
+                release.environment(SHARED.newDirectory("maven")));
     }
 
     @Test
@@ -229,11 +221,10 @@ class VendorDistributionIT {
         assertTrue(commands.find());
         ReleaseArtifacts.sh(
                 directory,
-                "SOURCES=$1\n"
-                        + commands.group(1).replace("quorate-*", "\"$2\"")
+                "QUORATE_RELEASE=$1\n"
+                        + commands.group(1)
                         + "tar -xzf dist/acme-store-2.0.0.tar.gz",
-                SOURCES,
-                Binaries.home());
+                release.directory());
         return directory.resolve("acme-store-2.0.0");
     }
 
@@ -390,7 +381,7 @@ class VendorDistributionIT {
     }
 
     private static String guide(String name) throws IOException {
-        return Files.readString(SOURCES.resolve("docs/extending").resolve(name));
+        return release.guide("extending/" + name);
     }
 
     /** Writes each code block that is introduced by a file name. */

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.e2e.fault.FullDiskScenario;
-import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.Processes;
@@ -37,32 +36,15 @@ import java.util.stream.Stream;
  * migrates its data, and packs a tarball. Members from that tarball must then respond as on the
  * {@code file} backend and survive a full disk.
  *
- * <p>Quorate's artifacts go into a private Maven repository that links to the user's for everything
- * else, so nothing is downloaded twice and nothing is installed there. It runs one class of the
- * TCK; {@code -Dvendor.tck=*} runs all of them.
+ * <p>It uses only the staged release. It runs one class of the TCK; {@code -Dvendor.tck=*} runs all
+ * of them.
  */
 @Tag("nightly")
 class VendorGuideIT {
     static final Pattern SHELL_BLOCK =
             Pattern.compile("^```sh\\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
-    private static final List<String> INSTALLED_MODULES =
-            List.of(
-                    "api/internal/common",
-                    "api/internal/net",
-                    "spi/plugin",
-                    "spi/storage",
-                    "spi/toolkit",
-                    "spi/transport",
-                    "spi/extension",
-                    "spi/service",
-                    "spi/tck",
-                    "backends/file",
-                    "transports/common",
-                    "distribution/embedded");
     private static final String TCK_TESTS = System.getProperty("vendor.tck", "RocksReopenTest");
     private static final long TIMEOUT_SECONDS = Long.getLong("vendor.seconds", 1800);
-    private static final String VERSION = System.getProperty("quorate.version", "");
-    private static final Path SOURCES = Path.of(System.getProperty("quorate.base", ""));
 
     @RegisterExtension final Members members = Members.perTest();
 
@@ -71,7 +53,8 @@ class VendorGuideIT {
     @Timeout(900)
     void guideCommandsBuildAndRunVendorDistribution() throws Exception {
         Path directory = members.newDirectory("vendor");
-        String output = runScript(guideScript(), directory, environment(directory));
+        Release release = Release.staged();
+        String output = runScript(guideScript(release), directory, environment(release, directory));
         assertTrue(
                 Pattern.compile(
                                 "^rocks\\s+storage"
@@ -110,6 +93,7 @@ class VendorGuideIT {
                 """
                 grep rocks default.etcd/member/state/STAMP
                 cmp NOTICE-rocksdb.txt unpacked/licenses/NOTICE-rocksdb.txt
+                grep "build -t acme-store:3.7.[0-9]*-acme-store.1.0.0 " unpacked/Dockerfile
                 grep rocksdbjni unpacked/licenses/README.md
                 grep -q rocksdbjni dist/acme-store-1.0.0.tar.gz.cdx.json
                 """);
@@ -134,13 +118,6 @@ class VendorGuideIT {
         }
     }
 
-    @Test
-    void exampleTargetsCurrentVersion() throws IOException {
-        String pom =
-                Files.readString(SOURCES.resolve("distribution/examples/rocksdb-backend/pom.xml"));
-        assertTrue(pom.contains("<quorate.version>" + VERSION + "</quorate.version>"), VERSION);
-    }
-
     /** Returns the names of the example's test classes, which extend the TCK classes. */
     private static Set<String> tckTestClasses(Path project) throws IOException {
         return fileNamesWithoutAffixes(
@@ -162,8 +139,8 @@ class VendorGuideIT {
         }
     }
 
-    private static String guideScript() throws IOException {
-        String guide = Files.readString(SOURCES.resolve("docs/extending/storage-plugin.md"));
+    private static String guideScript(Release release) throws IOException {
+        String guide = release.guide("extending/storage-plugin.md");
         return "set -eu\n"
                 + "trap '[ -z \"${member-}\" ] || kill -9 $member 2>/dev/null || true' EXIT\n"
                 + SHELL_BLOCK
@@ -173,76 +150,20 @@ class VendorGuideIT {
                         .collect(Collectors.joining("\n"));
     }
 
-    static Map<String, String> environment(Path directory) throws IOException {
+    private static Map<String, String> environment(Release release, Path directory)
+            throws IOException {
         String clientUrl = "http://127.0.0.1:" + Member.freePort();
         String peerUrl = "http://127.0.0.1:" + Member.freePort();
-        Path mavenBinDirectory = Path.of(System.getProperty("maven.home", ""), "bin");
-        String repositoryOption =
-                "-Dmaven.repo.local=" + createRepository(directory.resolve("repository"));
-        return Map.ofEntries(
-                Map.entry("SOURCES", SOURCES.toString()),
-                Map.entry("TARBALL", tarball().toString()),
-                Map.entry("JAVA_HOME", System.getProperty("java.home")),
-                Map.entry("PATH", mavenBinDirectory + ":" + System.getenv("PATH")),
-                Map.entry("MAVEN_OPTS", repositoryOption + " -Dtest=" + TCK_TESTS),
-                Map.entry("QUORATE_AOT", "off"),
-                Map.entry("ETCD_LISTEN_CLIENT_URLS", clientUrl),
-                Map.entry("ETCD_ADVERTISE_CLIENT_URLS", clientUrl),
-                Map.entry("ETCD_LISTEN_PEER_URLS", peerUrl),
-                Map.entry("ETCD_INITIAL_ADVERTISE_PEER_URLS", peerUrl),
-                Map.entry("ETCD_INITIAL_CLUSTER", "default=" + peerUrl),
-                Map.entry("ETCDCTL_ENDPOINTS", clientUrl));
-    }
-
-    private static Path tarball() {
-        Path file =
-                Binaries.home().resolveSibling("quorate-" + VERSION + ".tar.gz").toAbsolutePath();
-        assertTrue(Files.exists(file), file + " is missing; run mvn verify");
-        return file;
-    }
-
-    /** Creates a Maven repository with Quorate's artifacts and links to all others. */
-    static Path createRepository(Path repository) throws IOException {
-        Path userRepository = Path.of(System.getProperty("maven.repository", ""));
-        linkEntries(userRepository, repository, "io");
-        linkEntries(userRepository.resolve("io"), repository.resolve("io"), "quorate");
-        installArtifact(repository, SOURCES.resolve("pom.xml"), "quorate");
-        Path bom = SOURCES.resolve("distribution/bom/target/pom.xml");
-        installArtifact(repository, bom, "quorate-distribution-bom");
-        for (String module : INSTALLED_MODULES) {
-            // Artifact IDs are quorate-TOP-LEAF; grouping directories are left out.
-            String artifact = "quorate-" + module.replaceAll("/(.*/)?", "-");
-            installArtifact(repository, SOURCES.resolve(module).resolve("pom.xml"), artifact);
-            String jar = artifact + "-" + VERSION + ".jar";
-            installArtifact(
-                    repository, SOURCES.resolve(module).resolve("target").resolve(jar), artifact);
-        }
-        return repository;
-    }
-
-    private static void linkEntries(Path userRepository, Path testRepository, String excluded)
-            throws IOException {
-        Files.createDirectories(testRepository);
-        if (!Files.isDirectory(userRepository)) return;
-        try (Stream<Path> entries = Files.list(userRepository)) {
-            for (Path entry : entries.toList()) {
-                String name = entry.getFileName().toString();
-                if (name.equals(excluded)) continue;
-                Files.createSymbolicLink(testRepository.resolve(name), entry);
-            }
-        }
-    }
-
-    private static void installArtifact(Path repository, Path file, String artifact)
-            throws IOException {
-        assertTrue(Files.exists(file), file + " is missing; run mvn verify");
-        Path target = repository.resolve("io/quorate").resolve(artifact).resolve(VERSION);
-        Files.createDirectories(target);
-        String name =
-                file.endsWith("pom.xml")
-                        ? artifact + "-" + VERSION + ".pom"
-                        : file.getFileName().toString();
-        Files.copy(file, target.resolve(name));
+        Map<String, String> environment = release.environment(directory);
+        environment.remove("JAVA_TOOL_OPTIONS");
+        environment.merge("MAVEN_OPTS", " -Dtest=" + TCK_TESTS, String::concat);
+        environment.put("ETCD_LISTEN_CLIENT_URLS", clientUrl);
+        environment.put("ETCD_ADVERTISE_CLIENT_URLS", clientUrl);
+        environment.put("ETCD_LISTEN_PEER_URLS", peerUrl);
+        environment.put("ETCD_INITIAL_ADVERTISE_PEER_URLS", peerUrl);
+        environment.put("ETCD_INITIAL_CLUSTER", "default=" + peerUrl);
+        environment.put("ETCDCTL_ENDPOINTS", clientUrl);
+        return environment;
     }
 
     static String runScript(String script, Path directory, Map<String, String> environment)
