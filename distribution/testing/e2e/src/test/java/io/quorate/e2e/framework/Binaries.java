@@ -119,6 +119,11 @@ public final class Binaries {
         return installed("kubernetes.apiserver", "kubernetes-1.34.3/bin/kube-apiserver");
     }
 
+    /** Returns kubeadm, which generates the static pod of a local etcd. */
+    public static Path kubeadm() {
+        return installed("kubeadm", "kubernetes-1.34.3/bin/kubeadm");
+    }
+
     /** Returns the controller manager for that API server. */
     public static Path kubeControllerManager() {
         return installed("kubernetes.controllers", "kubernetes-1.34.3/bin/kube-controller-manager");

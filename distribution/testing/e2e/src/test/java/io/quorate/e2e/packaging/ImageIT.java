@@ -84,9 +84,8 @@ class ImageIT {
         root = directory.resolve("root").toRealPath();
     }
 
-    /** kubeadm sets no user, mounts root's directories, and finds etcd on the PATH. */
     @Test
-    void imageRunsAsKubeadmStartsIt() throws Exception {
+    void imageHasEtcdsDefaultsAndOnlyTheInstallation() {
         assertEquals(
                 "localhost/quorate:" + ReleaseArtifacts.imageTag(Release.staged().version()), imageName);
         assertNull(ReleaseArtifacts.valueAt(config, "User"));
@@ -94,16 +93,53 @@ class ImageIT {
         assertEquals(
                 "LICENSE\nbin\nlib\nlicenses\nmaven\nplugins\nruntime\nsbom.cdx.json\n",
                 ReleaseArtifacts.sh(root, "LC_ALL=C ls -A opt/quorate"));
+    }
+
+    /** kubeadm sets no user, and its data directory and keys are accessible only to root. */
+    @Test
+    void staticPodOfKubeadmServesClients() throws Exception {
+        String script =
+                """
+                mkdir host
+                cat >host/kubeadm.yaml <<END
+                apiVersion: kubeadm.k8s.io/v1beta4
+                kind: InitConfiguration
+                localAPIEndpoint: {advertiseAddress: 10.0.0.1}
+                nodeRegistration: {name: etcd, criSocket: "unix:///none"}
+                ---
+                apiVersion: kubeadm.k8s.io/v1beta4
+                kind: ClusterConfiguration
+                kubernetesVersion: $("$1" version -o short)
+                certificatesDir: /run/secrets
+                etcd: {local: {imageRepository: localhost, imageTag: "$2"}}
+                END
+                for phase in 'certs etcd-ca' 'certs etcd-server' 'certs etcd-peer' 'etcd local'; do
+                  "$1" init phase $phase --rootfs "$PWD/host" --config /kubeadm.yaml >&2
+                done
+                mv host/run/secrets/etcd secrets
+                mv host/var/lib/etcd .
+                sed -n '/- command:/,/image:/s/^    - //p' host/etc/kubernetes/manifests/etcd.yaml
+                """;
         Path volumes = DIRECTORIES.newDirectory("kubeadm");
         try (Containers containers = new Containers(root, config, ROOT, volumes, "etcd")) {
-            ReleaseArtifacts.sh(volumes, "mkdir -m 700 etcd");
-            var etcd =
-                    containers.run(
-                            "etcd",
-                            "/var/lib/etcd",
-                            List.of(),
-                            List.of("etcd", "--data-dir=/var/lib/etcd"));
-            assertEquals("OK\n", etcd.awaitReady().exec("etcdctl", "put", "foo", "bar"));
+            List<String> command =
+                    Containers.splitOnWhitespace(
+                            ReleaseArtifacts.sh(
+                                    volumes, script, Binaries.kubeadm(), imageName.split(":")[1]));
+            // kubeadm passes this flag only to etcd 3.6 and later.
+            assertTrue(command.contains("--watch-progress-notify-interval=5s"), command::toString);
+            var etcd = containers.run("etcd", "/var/lib/etcd", List.of(), command).awaitReady();
+            assertEquals(
+                    "OK\n",
+                    etcd.exec(
+                            "etcdctl",
+                            "--endpoints=https://10.0.0.1:2379",
+                            "--cacert=/run/secrets/etcd/ca.crt",
+                            "--cert=/run/secrets/etcd/peer.crt",
+                            "--key=/run/secrets/etcd/peer.key",
+                            "put",
+                            "foo",
+                            "bar"));
         }
     }
 
