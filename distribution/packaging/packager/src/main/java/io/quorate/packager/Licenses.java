@@ -32,7 +32,8 @@ final class Licenses {
                             .flatMap(component -> component.licenses().stream())
                             .collect(Collectors.joining("; "));
             if (licenses.isEmpty()) {
-                licenses = "part of " + home.relativize(jar.getParent()) + "; see its license files";
+                licenses =
+                        "part of " + home.relativize(jar.getParent()) + "; see its license files";
             }
             lines.add("- " + name + ": " + licenses);
             extractLicenseFiles(jar, directory.resolve(name.replaceFirst("\\.jar$", "")));

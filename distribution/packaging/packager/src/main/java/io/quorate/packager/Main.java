@@ -62,7 +62,8 @@ Both tarballs contain a Dockerfile.
             if (jmods.isPresent() && !formats.equals(Set.of(PackageFormat.WITH_RUNTIME))) {
                 throw new UsageException("--jmods requires --formats with-runtime");
             }
-            new Packager(base, recipe, jmods, Main::log).pack(formats, Path.of(flags.getString("into")));
+            new Packager(base, recipe, jmods, Main::log)
+                    .pack(formats, Path.of(flags.getString("into")));
             return 0;
         } catch (UsageException e) {
             log(e.getMessage() + "\n" + USAGE);

@@ -117,7 +117,9 @@ final class ChartIT {
     void versionsAndAlertRulesAreThoseOfTheDistribution() throws IOException {
         List<String> metadata = Files.readAllLines(CHART.resolve("Chart.yaml"));
         assertTrue(metadata.contains("version: " + ReleaseArtifacts.VERSION));
-        assertTrue(metadata.contains("appVersion: " + ReleaseArtifacts.imageTag(ReleaseArtifacts.VERSION)));
+        assertTrue(
+                metadata.contains(
+                        "appVersion: " + ReleaseArtifacts.imageTag(ReleaseArtifacts.VERSION)));
         assertGenerated(
                 CHART.resolve("alerts.yml"),
                 Files.readString(

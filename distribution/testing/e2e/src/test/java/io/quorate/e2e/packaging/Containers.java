@@ -58,7 +58,8 @@ final class Containers implements AutoCloseable {
      * @param user the user and group IDs, separated by a colon
      * @param names the container names, which get the addresses 10.0.0.1, 10.0.0.2 and so on
      */
-    Containers(Path root, Object config, String user, Path directory, String... names) throws IOException {
+    Containers(Path root, Object config, String user, Path directory, String... names)
+            throws IOException {
         this.root = root;
         this.config = config;
         this.user = user;
@@ -128,8 +129,7 @@ final class Containers implements AutoCloseable {
     }
 
     private List<String> containerCommand(List<String> environment, List<String> command) {
-        List<String> args =
-                splitOnWhitespace("chroot --userspec=" + user);
+        List<String> args = splitOnWhitespace("chroot --userspec=" + user);
         args.addAll(
                 List.of(
                         root.toString(),

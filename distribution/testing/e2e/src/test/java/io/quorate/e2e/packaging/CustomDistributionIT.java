@@ -79,7 +79,9 @@ class CustomDistributionIT {
 
     @Test
     void dockerfileServerAndRestoreFollowTheRecipe() throws IOException {
-        Path home = pack("{name: own, version: 2, product: 'The \"$ Store', defaults: {storage-state: xodus}}");
+        Path home =
+                pack(
+                        "{name: own, version: 2, product: 'The \"$ Store', defaults: {storage-state: xodus}}");
         List<String> dockerfile = Files.readAllLines(home.resolve("Dockerfile"));
         for (String line :
                 List.of(

@@ -87,7 +87,8 @@ class ImageIT {
     @Test
     void imageHasEtcdsDefaultsAndOnlyTheInstallation() {
         assertEquals(
-                "localhost/quorate:" + ReleaseArtifacts.imageTag(Release.staged().version()), imageName);
+                "localhost/quorate:" + ReleaseArtifacts.imageTag(Release.staged().version()),
+                imageName);
         assertNull(ReleaseArtifacts.valueAt(config, "User"));
         assertNull(ReleaseArtifacts.valueAt(config, "Entrypoint"));
         assertEquals(
@@ -218,10 +219,10 @@ class ImageIT {
     void composeFileFormsClusterAndReplacesMemberThatLostItsVolume() throws Exception {
         Object composeFile =
                 new Load(LoadSettings.builder().build())
-                        .loadFromString(
-                                Files.readString(directory.resolve("compose.yml")));
+                        .loadFromString(Files.readString(directory.resolve("compose.yml")));
         assertEquals(
-                imageName, "localhost/" + ReleaseArtifacts.valueAt(composeFile, "x-member", "image"));
+                imageName,
+                "localhost/" + ReleaseArtifacts.valueAt(composeFile, "x-member", "image"));
         assertEquals(NON_ROOT, ReleaseArtifacts.valueAt(composeFile, "x-member", "user"));
         String[] names = {"etcd-0", "etcd-1", "etcd-2"};
         try (Containers containers = createContainers(names)) {
@@ -334,6 +335,7 @@ class ImageIT {
     }
 
     private static Containers createContainers(String... names) throws IOException {
-        return new Containers(root, config, NON_ROOT, DIRECTORIES.newDirectory("containers"), names);
+        return new Containers(
+                root, config, NON_ROOT, DIRECTORIES.newDirectory("containers"), names);
     }
 }

@@ -2,7 +2,6 @@ package io.quorate.e2e.packaging;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.ReleaseArtifacts;
 
 import java.io.IOException;
