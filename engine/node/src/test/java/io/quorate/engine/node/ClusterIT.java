@@ -50,6 +50,7 @@ final class ClusterIT {
     @Tag("RA-04")
     @Tag("RA-03")
     @Tag("SE-22")
+    @Tag("SE-20")
     @Tag("T12")
     void partitionedLeaderServesNeitherReadsNorWrites() {
         try (TestCluster cluster = TestCluster.of(3)) {
@@ -62,6 +63,8 @@ final class ClusterIT {
             TestMember.await(newLeader.put("key", "after"));
             assertFalse(staleRead.isDone() && !staleRead.isCompletedExceptionally());
             assertFalse(lostWrite.isDone() && !lostWrite.isCompletedExceptionally());
+            // Without a quorum, the old leader steps down by itself.
+            until(() -> oldLeader.node.cluster().leader() == 0);
             long revision = newLeader.revision();
             cluster.network.rejoin(oldLeader.id());
             assertEquals("after", oldLeader.get("key"));
@@ -141,7 +144,6 @@ final class ClusterIT {
     }
 
     @Test
-    @Tag("SE-20")
     void readQueuedDuringRoundStartsNextRoundImmediately() {
         try (TestCluster cluster = TestCluster.of(3)) {
             Replica follower = cluster.followers().getFirst();
@@ -249,7 +251,7 @@ final class ClusterIT {
     }
 
     @Test
-    @Tag("SE-23")
+    @Tag("SE-25")
     void writesWithoutAMajorityTimeOut() {
         try (TestCluster cluster = TestCluster.of(3)) {
             Replica leader = cluster.leader();
@@ -263,7 +265,8 @@ final class ClusterIT {
 
     @Test
     @Tag("RA-07")
-    @Tag("MA-19")
+    @Tag("MA-18")
+    @Tag("ER-45")
     void moveLeaderTransfersToRequestedMember() {
         try (TestCluster cluster = TestCluster.of(3)) {
             Replica oldLeader = cluster.leader();
@@ -281,16 +284,32 @@ final class ClusterIT {
     }
 
     @Test
+    @Tag("MA-18")
+    @Tag("ER-65")
+    void moveLeaderToUnreachableMemberTimesOut() {
+        try (TestCluster cluster = TestCluster.of(3)) {
+            Replica transferee = cluster.followers().getLast();
+            cluster.network.isolate(transferee.id());
+            CompletableFuture<Void> transfer =
+                    cluster.leader().node.cluster().moveLeader(transferee.id());
+            cluster.advanceClock(TestMember.CONFIG.requestTimeout());
+            assertEquals(EtcdError.TIMEOUT_LEADER_TRANSFER, TestMember.errorOf(transfer));
+        }
+    }
+
+    @Test
     @Tag("EX-14")
     @Tag("RA-07")
     void leaderTransfersLeadershipOnShutdown() {
         try (TestCluster cluster = TestCluster.of(3)) {
             Replica oldLeader = cluster.leader();
             long term = oldLeader.node.cluster().term();
+            // Without ticks, no election timeout can expire.
+            cluster.stopTicks();
             oldLeader.close();
             Replica newLeader = cluster.leader();
-            // An election after a timeout would need its own pre-vote; the transfer completes
-            // before the old leader has stopped.
+            // The old leader has stopped only after hearing from its successor.
+            assertEquals(newLeader.id(), oldLeader.node.cluster().leader());
             assertEquals(term + 1, newLeader.node.cluster().term());
             TestMember.await(newLeader.put("key", "value"));
         }

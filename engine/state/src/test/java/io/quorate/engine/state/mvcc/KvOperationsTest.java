@@ -285,6 +285,7 @@ class KvOperationsTest {
     @Test
     @Tag("SE-15")
     @Tag("SE-16")
+    @Tag("SE-17")
     void storesArbitraryBytes() {
         byte[] key = {0, (byte) 0xff, 'x', (byte) 0x80};
         byte[] value = {(byte) 0xc3, 0x28, 0, (byte) 0xff};
@@ -295,6 +296,10 @@ class KvOperationsTest {
         assertArrayEquals(key, kv.key());
         assertArrayEquals(value, kv.value());
         assertEquals(0, fixture.range(get("empty")).kvs().getFirst().value().length);
+        // Values sort as unsigned bytes.
+        fixture.put("ascii", "z");
+        RangeResult sorted = fixture.range(all().sort(SortTarget.VALUE, SortOrder.DESCEND));
+        assertArrayEquals(value, sorted.kvs().getFirst().value());
     }
 
     @Test
