@@ -148,10 +148,13 @@ class ImageIT {
     @Tag("PK-05")
     @Tag("PK-06")
     @Tag("PK-07")
-    @Tag("PK-09")
     @Tag("SD-37")
     @Tag("SD-68")
     void defaultCommandRunsAsNonRootWithAotCache() throws Exception {
+        assertEquals("/var/lib/etcd", ReleaseArtifacts.valueAt(config, "WorkingDir"));
+        assertEquals(
+                Map.of("2379/tcp", Map.of(), "2380/tcp", Map.of()),
+                ReleaseArtifacts.valueAt(config, "ExposedPorts"));
         try (Containers containers = createContainers("etcd")) {
             var etcd =
                     containers
@@ -214,6 +217,7 @@ class ImageIT {
     }
 
     @Test
+    @Tag("PK-09")
     @Tag("SD-36")
     @Tag("SD-69")
     void composeFileFormsClusterAndReplacesMemberThatLostItsVolume() throws Exception {

@@ -41,7 +41,7 @@ class PackagesIT {
                 rpm --dbpath "$PWD/db" -qp --qf '[%{FILENAMES} %{FILEFLAGS:fflags}\\n]' "$2" | grep ' c'
                 readlink deb/usr/bin/etcd
                 head -n 1 deb/opt/quorate/lib/etcd.aot.stamp
-                grep -E '^(Type|User|ExecStart)=' deb/usr/lib/systemd/system/etcd.service
+                grep -E '^(Type|User|EnvironmentFile|ExecStart)=' deb/usr/lib/systemd/system/etcd.service
                 """;
         assertEquals(
                 """
@@ -51,6 +51,8 @@ class PackagesIT {
                 /opt/quorate/runtime/bin/java
                 Type=notify
                 User=etcd
+                EnvironmentFile=-/etc/default/etcd
+                EnvironmentFile=-/etc/etcd/etcd.conf
                 ExecStart=/opt/quorate/bin/etcd
                 """,
                 ReleaseArtifacts.sh(
