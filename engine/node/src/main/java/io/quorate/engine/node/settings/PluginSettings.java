@@ -81,8 +81,9 @@ public final class PluginSettings {
                     .help(
                             "Discovery plugin that resolves the initial cluster membership.",
                             "auto selects automatic membership. The others must stay installed, but"
-                                    + " do not run once the data directory is initialized. etcd's discovery flags select a"
-                                    + " built-in plugin; for example, --initial-cluster selects static.");
+                                    + " do not run once the data directory is initialized. etcd's"
+                                    + " discovery flags select a built-in plugin; for example,"
+                                    + " --initial-cluster selects static.");
 
     public static final Setting<PluginOptions> DISCOVERY_SETTING =
             STORAGE.pluginOptions("discovery-setting")
