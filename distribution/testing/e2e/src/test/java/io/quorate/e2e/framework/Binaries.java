@@ -119,6 +119,11 @@ public final class Binaries {
         return installed("kubernetes.apiserver", "kubernetes-1.34.3/bin/kube-apiserver");
     }
 
+    /** Returns kubeadm, which generates the static pod of a local etcd. */
+    public static Path kubeadm() {
+        return installed("kubeadm", "kubernetes-1.34.3/bin/kubeadm");
+    }
+
     /** Returns the controller manager for that API server. */
     public static Path kubeControllerManager() {
         return installed("kubernetes.controllers", "kubernetes-1.34.3/bin/kube-controller-manager");
@@ -127,6 +132,26 @@ public final class Binaries {
     /** Returns the Go clients of the differential fault test. */
     public static Path faultWorkload() {
         return installed("fault.workload", "workload-3.7.3/workload");
+    }
+
+    /** Returns a directory that {@code .ci/install-tools nightly} adds to the cache. */
+    public static Path nightlyTool(String name) {
+        Path directory = CACHE_DIRECTORY.resolve(name);
+        if (!Files.isDirectory(directory)) {
+            throw new IllegalStateException(
+                    directory + " not found; run .ci/install-tools nightly");
+        }
+        return directory;
+    }
+
+    /** Returns the root file system of a minimal Debian 13, as a base for the container image. */
+    public static Path debianRoot() {
+        return installed("debian.root", "debian-13");
+    }
+
+    /** Returns a directory with Debian's arm64 libraries, and QEMU as {@code qemu-aarch64}. */
+    public static Path arm64Root() {
+        return installed("arm64.root", "debian-13-arm64");
     }
 
     private static Path installed(String property, String pathInCache) {

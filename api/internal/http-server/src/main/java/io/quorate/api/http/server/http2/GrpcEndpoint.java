@@ -6,7 +6,6 @@ import io.helidon.webserver.ListenerConfig;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.grpc.server.GrpcServer;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
-import io.quorate.api.http.grpc.server.TrafficListener;
 
 import java.time.Duration;
 import java.util.List;
@@ -27,10 +26,7 @@ public final class GrpcEndpoint implements AutoCloseable {
     private final GrpcServer server;
     private final ScheduledThreadPoolExecutor timer;
 
-    private GrpcEndpoint(
-            List<ServerServiceDefinition> services,
-            GrpcServerSettings settings,
-            TrafficListener trafficListener) {
+    private GrpcEndpoint(List<ServerServiceDefinition> services, GrpcServerSettings settings) {
         ThreadFactory threadFactory = Thread.ofVirtual().name("grpc").factory();
         // Not an ExecutorService, because the final callbacks of a stopped server must never be
         // rejected.
@@ -42,22 +38,15 @@ public final class GrpcEndpoint implements AutoCloseable {
                         new ThreadPoolExecutor.DiscardPolicy());
         timer.setRemoveOnCancelPolicy(true);
         this.server =
-                new GrpcServer(
-                        services,
-                        settings,
-                        executor,
-                        timer,
-                        Deadline.getSystemTicker(),
-                        trafficListener);
+                new GrpcServer(services, settings, executor, timer, Deadline.getSystemTicker());
     }
 
     /** Installs HTTP/2 on a gRPC-only listener. */
     public static GrpcEndpoint install(
             ListenerConfig.BuilderBase<?, ?> listener,
             List<ServerServiceDefinition> services,
-            GrpcServerSettings settings,
-            TrafficListener trafficListener) {
-        return install(listener, services, Optional.empty(), settings, trafficListener);
+            GrpcServerSettings settings) {
+        return install(listener, services, Optional.empty(), settings);
     }
 
     /**
@@ -68,16 +57,14 @@ public final class GrpcEndpoint implements AutoCloseable {
      *     ServerInterceptors.intercept})
      * @param httpHandler handles plain HTTP requests ahead of the listener's routing; empty for a
      *     gRPC-only listener
-     * @param trafficListener counts the bytes read and written
      * @throws IllegalArgumentException if two services define the same method
      */
     public static GrpcEndpoint install(
             ListenerConfig.BuilderBase<?, ?> listener,
             List<ServerServiceDefinition> services,
             Optional<HttpHandler> httpHandler,
-            GrpcServerSettings settings,
-            TrafficListener trafficListener) {
-        GrpcEndpoint endpoint = new GrpcEndpoint(services, settings, trafficListener);
+            GrpcServerSettings settings) {
+        GrpcEndpoint endpoint = new GrpcEndpoint(services, settings);
         listener.addConnectionSelector(new Http2ConnectionSelector(endpoint.server, httpHandler));
         return endpoint;
     }

@@ -80,12 +80,7 @@ final class RawHttp2Client {
                         });
         server =
                 new GrpcServer(
-                        List.of(services),
-                        settings,
-                        tasks::add,
-                        scheduler,
-                        scheduler.ticker(),
-                        TrafficListener.NONE);
+                        List.of(services), settings, tasks::add, scheduler, scheduler.ticker());
         connection = server.open(sink, attributes, httpHandler);
     }
 
