@@ -289,8 +289,9 @@ final class ChartLifecycleIT {
                         .anyMatch(line -> line.contains("backend=\"xodus\"")));
     }
 
+    /** Helm 4.2's {@code --wait} can give up at once on a resource that is still terminating. */
     private void uninstall() {
-        succeeded(namespace.helm("", "uninstall", "etcd", "--cascade=foreground", "--wait"));
+        succeeded(namespace.helm("", "uninstall", "etcd"));
         kubelet.await("the pods to stop", () -> pods().isEmpty());
     }
 
