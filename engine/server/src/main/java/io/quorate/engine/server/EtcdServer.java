@@ -83,8 +83,7 @@ public final class EtcdServer implements Server {
         return start(config, new ManualStart(config, Optional.empty()), beforeServing);
     }
 
-    static EtcdServer start(
-            ServerConfig config, StartMode mode, Consumer<Node> beforeServing) {
+    static EtcdServer start(ServerConfig config, StartMode mode, Consumer<Node> beforeServing) {
         config.settings().validateAll();
         MemoryBudget memory = MemoryBudget.ofMemberHeap(Runtime.getRuntime().maxMemory());
         StartException.runWrappingConfigErrors(
