@@ -120,8 +120,8 @@ public final class Compatibility {
     }
 
     /**
-     * Returns an error for each class with feature tags and each method with too many, because
-     * nobody can check such claims against the assertions. Relies on the formatter, which puts each
+     * Returns an error for each class with feature tags and each method with too many, because such
+     * tags cannot be traced to specific assertions. Relies on the formatter, which puts each
      * annotation on its own line, indented like the declaration.
      */
     private static List<String> misplacedTags(Path file) throws IOException {

@@ -43,7 +43,7 @@ public final class Publication {
      */
     public static void write(Path root, Report report, Map<String, String> metadata)
             throws IOException {
-        List<Report.Comparison> rows = report.comparisons();
+        List<Report.PairedRow> rows = report.pairedRows();
         String conditions =
                 "Commit `%s`, measured on %s in %d rounds on %s, with %s.\n\n"
                         .formatted(
@@ -73,13 +73,13 @@ public final class Publication {
                 text.substring(0, begin) + BEGIN + "\n" + results + "\n" + text.substring(end));
     }
 
-    private static String table(List<Report.Comparison> rows, Predicate<Report.Comparison> filter) {
+    private static String table(List<Report.PairedRow> rows, Predicate<Report.PairedRow> filter) {
         var out =
                 new StringBuilder(
                         "| Scenario | Measure | Quorate | etcd | Quorate / etcd (range) |\n"
                                 + "|---|---|--:|--:|--:|\n");
         String scenario = "";
-        for (Report.Comparison row : rows.stream().filter(filter).toList()) {
+        for (Report.PairedRow row : rows.stream().filter(filter).toList()) {
             double ratio = Report.median(row.ratios());
             out.append(
                     String.format(

@@ -17,12 +17,12 @@ final class RatioChart {
 
     private RatioChart() {}
 
-    static String svg(List<Report.Comparison> rows) {
+    static String svg(List<Report.PairedRow> rows) {
         return new RatioChart().draw(rows);
     }
 
-    private String draw(List<Report.Comparison> rows) {
-        long scenarios = rows.stream().map(Report.Comparison::load).distinct().count();
+    private String draw(List<Report.PairedRow> rows) {
+        long scenarios = rows.stream().map(Report.PairedRow::load).distinct().count();
         long height = (rows.size() + scenarios + 3) * LINE_HEIGHT;
         add(
                 "<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 %d %d' font-family='sans-serif' font-size='13'>",
@@ -31,7 +31,8 @@ final class RatioChart {
         add("<text x='%.0f' y='16' text-anchor='end'>← Quorate is better</text>", x(1) - 10);
         add("<text x='%.0f' y='16'>etcd is better →</text>", x(1) + 10);
         for (double ratio = MIN_RATIO; ratio <= MAX_RATIO; ratio *= 2) {
-            String label = ratio < 1 ? "1/" + Math.round(1 / ratio) : "" + Math.round(ratio);
+            String label =
+                    ratio < 1 ? "1/" + Math.round(1 / ratio) : String.valueOf(Math.round(ratio));
             add("<text x='%.0f' y='36' text-anchor='middle'>%s</text>", x(ratio), label);
             add(
                     "<path d='M%.0f 42V%d' stroke='%s'/>",
@@ -39,7 +40,7 @@ final class RatioChart {
         }
         int y = 2 * LINE_HEIGHT;
         String scenario = "";
-        for (Report.Comparison row : rows) {
+        for (Report.PairedRow row : rows) {
             if (!row.load().equals(scenario)) {
                 scenario = row.load();
                 y += LINE_HEIGHT;
@@ -52,7 +53,7 @@ final class RatioChart {
         return out.toString();
     }
 
-    private void drawRow(Report.Comparison row, int y) {
+    private void drawRow(Report.PairedRow row, int y) {
         double median = Report.median(row.ratios());
         String color = median > 1 ? "#c2410c" : "#1d4ed8";
         add("<text x='20' y='%d' dy='4'>%s</text>", y, row.operation());

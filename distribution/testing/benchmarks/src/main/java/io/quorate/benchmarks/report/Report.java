@@ -68,7 +68,7 @@ public final class Report {
     }
 
     /** The values of two servers for one row, and their ratios, by round. */
-    record Comparison(
+    record PairedRow(
             String operation,
             String load,
             Metric metric,
@@ -109,18 +109,18 @@ public final class Report {
     }
 
     /** Returns all rows. There must be two servers. */
-    List<Comparison> comparisons() {
-        List<Comparison> comparisons = new ArrayList<>();
+    List<PairedRow> pairedRows() {
+        List<PairedRow> pairedRows = new ArrayList<>();
         rows.forEach((row, values) ->
-                comparisons.add(
-                        new Comparison(
+                pairedRows.add(
+                        new PairedRow(
                                 row.operation,
                                 row.loadLabel,
                                 row.metric,
                                 valuesOf(0, values),
                                 valuesOf(1, values),
                                 ratios(values))));
-        return comparisons;
+        return pairedRows;
     }
 
     private List<Double> valuesOf(int server, Map<String, List<Double>> values) {
