@@ -27,8 +27,8 @@ import java.util.concurrent.TimeUnit;
  * </pre>
  *
  * The rules are those of etcd's client. An idempotent request is retried if a member is
- * unavailable. Any request is retried if it has certainly not been processed, and once if the auth
- * token was rejected.
+ * unavailable. Any request is retried if it has certainly not been processed or has raced with a
+ * change to users or roles, and once if the auth token was rejected.
  */
 final class RetryingUnaryCall<ReqT, RespT> {
     /** Receives the result of one attempt: a response, or a status other than OK. */
@@ -160,6 +160,9 @@ final class RetryingUnaryCall<ReqT, RespT> {
                 && (retryPolicy == RetryPolicy.IDEMPOTENT
                         || NotProcessedException.isCauseOf(status))) {
             retryOrFail(status, trailers);
+        } else if (hasRacedWithAuthChange(status)) {
+            client.invalidateToken();
+            retryOrFail(status, trailers);
         } else if (isTokenRejected(status) && !tokenRenewed) {
             tokenRenewed = true;
             client.invalidateToken();
@@ -169,12 +172,16 @@ final class RetryingUnaryCall<ReqT, RespT> {
         }
     }
 
+    /** This also happens to clients that authenticate with a certificate, and have no token. */
+    private boolean hasRacedWithAuthChange(Status status) {
+        return AUTH_REVISION_OLD.equals(status.getDescription())
+                && client.config().authToken().isEmpty();
+    }
+
     private boolean isTokenRejected(Status status) {
         String description = String.valueOf(status.getDescription());
         return client.config().credentials().isPresent()
-                && (description.equals(INVALID_AUTH_TOKEN)
-                        || description.equals(AUTH_REVISION_OLD)
-                        || description.equals(USER_NAME_EMPTY));
+                && (description.equals(INVALID_AUTH_TOKEN) || description.equals(USER_NAME_EMPTY));
     }
 
     /** Retries immediately while untried endpoints remain, and otherwise after a backoff. */

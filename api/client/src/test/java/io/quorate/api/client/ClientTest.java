@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** Tests unary RPCs, failover and retries against fake members that run on grpc-java's server. */
 @Timeout(60)
@@ -281,6 +282,27 @@ final class ClientTest {
         client.kv().put("a", "3");
         assertEquals(2, cluster.authenticateCount.get());
         assertEquals(4, cluster.revision());
+    }
+
+    @Test
+    void requestThatRacesWithAuthChangesIsRetried() throws IOException {
+        var member = cluster.startMember();
+        Status stale =
+                Status.INVALID_ARGUMENT.withDescription(
+                        "etcdserver: revision of auth store is old");
+        AtomicInteger rejections = new AtomicInteger();
+        member.putFault =
+                Optional.of(response -> {
+                    if (rejections.incrementAndGet() == 3) {
+                        member.putFault = Optional.empty();
+                    }
+                    response.onError(stale.asRuntimeException());
+                });
+        ClientConfig config = configFor(member.endpoint());
+        Client withFixedToken = newClient(config.withAuthToken("secret"));
+        assertEquals(stale.getCode(), failureCodeOf(() -> withFixedToken.kv().put("a", "1")));
+        assertEquals(2, newClient(config).kv().put("a", "1").getHeader().getRevision());
+        assertEquals(3, rejections.get());
     }
 
     @Test
