@@ -14,7 +14,7 @@
 # QUORATE_AOT        "record" records the AOT cache if it is missing or stale, and exits; "off" ignores the cache
 #
 # A normal start never records: the training run opens ports that the configuration does not name.
-# With a current cache the script forks only once, because each process adds to the start-up time.
+# With a current cache the script forks only twice, because each process adds to the start-up time.
 
 # Maps the cache at its recorded address. Relocation would make the JVM read and copy all of it (ADR 27).
 jvm="-XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0 $jvm -XX:-UsePerfData -Xlog:disable -Xlog:all=error:stderr"
@@ -156,8 +156,11 @@ isolate_environment() {
 exec_java() {
   set -- "${tool%-gateway}" "$java" "$@"
   if command -v bash >/dev/null; then
+    # A script's background jobs start with SIGINT ignored. Go programs can still handle it, but the JVM and shells cannot.
+    reset_sigint='env --default-signal=INT'
+    $reset_sigint true 2>/dev/null || reset_sigint=
     # The options keep bash from reading start-up files. It would warn about a locale that is not installed.
-    exec bash --norc -pc '{ export LC_ALL=C.UTF-8; } 2>/dev/null; exec -a "$0" "$@"' "$@"
+    exec $reset_sigint bash --norc -pc '{ export LC_ALL=C.UTF-8; } 2>/dev/null; exec -a "$0" "$@"' "$@"
   fi
   export LC_ALL=C.UTF-8
   if (exec -a true true) 2>/dev/null; then exec -a "$@"; fi

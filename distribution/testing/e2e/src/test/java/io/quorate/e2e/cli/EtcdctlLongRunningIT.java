@@ -398,8 +398,10 @@ final class EtcdctlLongRunningIT {
     }
 
     private static EtcdctlProcess start(Path etcdctlBinary, Member member, String... args) {
-        // Background jobs of a shell ignore SIGINT, and a JVM would inherit that.
-        List<String> commandLine = new ArrayList<>(List.of("env", "--default-signal=INT"));
+        // A script starts its background jobs with SIGINT ignored. etcd's lock and elect handle it
+        // anyway, but its make-mirror does not.
+        String sigint = args[0].equals("make-mirror") ? "--default-signal" : "--ignore-signal";
+        List<String> commandLine = new ArrayList<>(List.of("env", sigint + "=INT"));
         commandLine.addAll(command(etcdctlBinary, member, args));
         ProcessBuilder builder = new ProcessBuilder(commandLine);
         builder.environment().keySet().removeIf(key -> key.startsWith("ETCD"));

@@ -17,7 +17,6 @@ import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -46,6 +45,7 @@ final class SignalIT {
     private static final int WRITES_BEFORE_SIGNAL = 500;
 
     @RegisterExtension final Members members = Members.perTest();
+    @TempDir Path directory;
 
     @ParameterizedTest
     @CsvSource({"TERM, 143", "INT, 130"})
@@ -53,8 +53,8 @@ final class SignalIT {
     @Tag("PK-13")
     void signalUnderLoadShutsDownGracefullyWithoutDataLoss(String signal, int expectedExitCode)
             throws Exception {
-        if (signal.equals("INT")) assumeSigintNotIgnored();
-        Member member = members.start("signalled", Binaries.quorate(), Member.LONG_TIMEOUT_FLAG);
+        // A script starts its background jobs with SIGINT ignored.
+        Member member = startThrough("trap '' INT; exec");
         long[] acknowledgedWrites = new long[WRITERS];
         try (EtcdClient client = new EtcdClient(member)) {
             for (int i = 0; i < WRITERS; i++) assertAcknowledgedWritesPresent(client, i, 0);
@@ -94,20 +94,23 @@ final class SignalIT {
      */
     @Test
     @Tag("EX-14")
-    void processTerminatesBySignalAfterGracefulShutdown(@TempDir Path directory) throws Exception {
-        Path wrapperScript = directory.resolve("parent");
+    void processTerminatesBySignalAfterGracefulShutdown() throws Exception {
         String perlScript =
                 "system {$ARGV[0]} @ARGV; print \"ended by signal \", $? & 127, \"\\n\"";
-        Files.writeString(
-                wrapperScript,
-                "#!/bin/sh\nexec perl -e '%s' %s \"$@\"\n"
-                        .formatted(perlScript, Binaries.quorate()));
-        Files.setPosixFilePermissions(wrapperScript, PosixFilePermissions.fromString("rwx------"));
-        Member member = members.start("wrapped", wrapperScript, Member.LONG_TIMEOUT_FLAG);
+        Member member = startThrough("exec perl -e '%s'".formatted(perlScript));
         ProcessHandle.of(member.pid()).orElseThrow().children().forEach(ProcessHandle::destroy);
         assertEquals(0, member.awaitExit(), member::diagnostics);
         assertGracefulShutdown(member);
         assertTrue(member.log().contains("ended by signal 15\n"), member::diagnostics);
+    }
+
+    /** Starts a member with a shell command that takes the server's command line as arguments. */
+    private Member startThrough(String shellCommand) throws IOException {
+        Path script = directory.resolve("parent");
+        Files.writeString(
+                script, "#!/bin/sh\n%s %s \"$@\"\n".formatted(shellCommand, Binaries.quorate()));
+        Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwx------"));
+        return members.start("signalled", script, Member.LONG_TIMEOUT_FLAG);
     }
 
     private static void assertGracefulShutdown(Member member) {
@@ -180,20 +183,5 @@ final class SignalIT {
 
     private static ByteString key(int writer) {
         return ByteString.copyFromUtf8("writer-" + writer);
-    }
-
-    /**
-     * Skips the test if SIGINT is ignored. A shell starts background jobs with SIGINT ignored, and
-     * their children inherit that.
-     */
-    private static void assumeSigintNotIgnored() throws IOException {
-        String ignoredSignalsMask =
-                Files.readAllLines(Path.of("/proc/self/status")).stream()
-                        .filter(line -> line.startsWith("SigIgn:"))
-                        .map(line -> line.substring("SigIgn:".length()).strip())
-                        .findFirst()
-                        .orElse("0");
-        boolean sigintIgnored = (Long.parseUnsignedLong(ignoredSignalsMask, 16) & 1 << 1) != 0;
-        Assumptions.assumeFalse(sigintIgnored, "this run was started with SIGINT ignored");
     }
 }
