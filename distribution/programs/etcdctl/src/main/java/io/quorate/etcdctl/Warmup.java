@@ -45,6 +45,7 @@ import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executors;
@@ -165,7 +166,11 @@ public final class Warmup {
     private static void runCommand(Map<String, String> environment, String... args) {
         InputStream txnInput = new ByteArrayInputStream("\nput key value\n\n\n".getBytes());
         Terminal terminal = new Terminal(txnInput, OutputStream.nullOutputStream(), System.err);
-        int exitCode = Main.run(terminal, environment, List.of(args));
+        // The default timeouts are too short for a busy build machine.
+        Map<String, String> variables = new HashMap<>(environment);
+        variables.put("ETCDCTL_DIAL_TIMEOUT", "2m");
+        variables.put("ETCDCTL_COMMAND_TIMEOUT", "2m");
+        int exitCode = Main.run(terminal, variables, List.of(args));
         if (exitCode != 0) {
             throw new IllegalStateException(
                     String.join(" ", args) + " exited with code " + exitCode);
