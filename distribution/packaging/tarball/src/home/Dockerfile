@@ -4,7 +4,7 @@
 #
 # The tag must begin with the etcd version, because kubeadm chooses the server's flags by it.
 # The tarball without a Java runtime needs a base that has one: --build-arg BASE=eclipse-temurin:25-jre
-ARG BASE=docker.io/library/debian:13-slim
+ARG BASE=debian:13-slim
 FROM $BASE
 
 ARG INSTALLATION=/opt/quorate
