@@ -72,7 +72,7 @@ record PluginSource(
             throw new IOException(
                     location
                             + " is not an existing file, an HTTP(S) URL or a"
-                            + " group:artifact:version");
+                            + " group:artifact:version; for a plugin of the release, give the path of its ZIP file");
         }
     }
 

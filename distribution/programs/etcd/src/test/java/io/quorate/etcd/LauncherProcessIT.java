@@ -54,6 +54,15 @@ class LauncherProcessIT {
     }
 
     @ParameterizedTest
+    @ValueSource(strings = {"--", "--peer-"})
+    void tlsErrorIsLoggedAsAFailureToStart(String prefix) throws Exception {
+        Process process = startEtcd(prefix + "cert-file=no.pem", prefix + "key-file=no.key");
+        String last = process.errorReader().lines().toList().getLast();
+        assertTrue(last.contains("\"failed to start\"") && last.contains("no.pem"), last);
+        assertEquals(1, awaitExitCode(process));
+    }
+
+    @ParameterizedTest
     @ValueSource(strings = {"--data-dir", "--wal-dir"})
     void backupInsideTheMembersDataIsRejected(String flag) throws Exception {
         Process process =

@@ -83,7 +83,7 @@ public final class ManagedServer implements Server {
         AutomationConfig.checkStorage(config, plugins);
         // Reports a bad password file now, and not when the cluster has formed.
         var _ = RootAccount.read(config);
-        ServerTls tls = ServerTls.of(config);
+        ServerTls tls = wrapConfigErrors(() -> ServerTls.of(config));
         this.plugins = plugins;
         this.source = source;
         this.beforeServing = beforeServing;

@@ -116,7 +116,7 @@ final class Startup {
         this.config = config;
         this.memory = memory;
         this.directory = wrapConfigErrors(() -> DataDirectory.inspect(config));
-        this.tls = ServerTls.of(config);
+        this.tls = wrapConfigErrors(() -> ServerTls.of(config));
         if (config.get(MEMORY_MLOCK)) MemoryLock.lock();
         checkListenAddresses();
         this.plugins = wrapConfigErrors(this::loadPlugins);

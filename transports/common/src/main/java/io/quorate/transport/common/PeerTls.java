@@ -60,8 +60,22 @@ public final class PeerTls {
         parameters.setEndpointIdentificationAlgorithm("HTTPS");
         parameters.setApplicationProtocols(alpnProtocols.toArray(String[]::new));
         tlsSocket.setSSLParameters(parameters);
-        tlsSocket.startHandshake();
+        startClientHandshake(tlsSocket);
         return tlsSocket;
+    }
+
+    /** The JDK reports an I/O error of a channel's socket only as the cause of a TLS error. */
+    static void startClientHandshake(SSLSocket tlsSocket) throws IOException {
+        try {
+            tlsSocket.startHandshake();
+        } catch (SSLException e) {
+            if (!(e.getCause() instanceof IOException cause) || cause instanceof SSLException)
+                throw e;
+            throw new SSLException(
+                    "the connection was closed during the TLS handshake; if the peer rejected this member's certificate, its log has the reason (%s)"
+                            .formatted(cause),
+                    e);
+        }
     }
 
     /**

@@ -46,12 +46,15 @@ final class ReloadingKeyPair {
 
     private Parsed parse(byte[] certificatePem, byte[] keyPem)
             throws IOException, GeneralSecurityException {
-        return new Parsed(
-                certificatePem,
-                keyPem,
-                SingleCertificateKeyManager.of(
-                        Pem.certificates(certificate, certificatePem),
-                        Pem.privateKey(key.toString(), keyPem)));
+        var chain = Pem.certificates(certificate, certificatePem);
+        var privateKey = Pem.privateKey(key.toString(), keyPem);
+        try {
+            return new Parsed(
+                    certificatePem, keyPem, SingleCertificateKeyManager.of(chain, privateKey));
+        } catch (GeneralSecurityException e) {
+            throw new GeneralSecurityException(
+                    "%s: %s is not the key of %s".formatted(e.getMessage(), key, certificate), e);
+        }
     }
 
     private record Parsed(

@@ -552,7 +552,9 @@ final class TlsContextsTest {
                         false,
                         false);
         assertEquals(
-                "tls: private key does not match public key",
+                "tls: private key does not match public key: %s is not the key of %s"
+                        .formatted(
+                                memberB.key().orElseThrow(), memberA.certificate().orElseThrow()),
                 assertThrows(
                                 GeneralSecurityException.class,
                                 () -> new TlsContexts(mismatchedConfig, TlsPolicy.DEFAULT))

@@ -23,8 +23,8 @@ public final class DecoratorCheck {
      * Checks that the selected decorator accepts its settings, and that both stores can be read
      * with the decorator that wrote them. Call this before anything is converted or recovered.
      *
-     * @throws ConfigException if a decorator is not installed, rejects its settings, or was neither
-     *     selected nor explicitly removed
+     * @throws ConfigException if a plugin that wrote a store is not installed, or if a decorator is
+     *     not installed, rejects its settings, or was neither selected nor explicitly removed
      * @throws StorageException if a decorator cannot read a store, for example without its key
      */
     public static void requireUsable(ServerConfig config, PluginRegistry plugins) {
@@ -33,10 +33,10 @@ public final class DecoratorCheck {
         for (Part part : Part.values()) {
             Path directory = part == Part.LOG ? layout.logDir() : layout.stateDir();
             Optional<StorageName> recorded =
-                    MemberLayout.pluginOf(directory)
-                            .map(StorageName::parse)
-                            .filter(StorageName::isDecorated);
+                    MemberLayout.pluginOf(directory).map(StorageName::parse);
             if (recorded.isEmpty()) continue;
+            requireInstalled(recorded.get(), directory, plugins);
+            if (!recorded.get().isDecorated()) continue;
             if (storage.decorator().isEmpty()) {
                 throw new ConfigException(
                         ("%s was written with the storage decorator \"%s\"; use"
@@ -48,6 +48,20 @@ public final class DecoratorCheck {
         }
         if (storage.decorator().isEmpty()) return;
         plugins.findStoragePlugin(StorageName.of(storage, Part.LOG), Part.LOG, storage);
+    }
+
+    private static void requireInstalled(StorageName name, Path directory, PluginRegistry plugins) {
+        String missing;
+        if (plugins.storagePlugins().stream().noneMatch(p -> p.name().equals(name.backend()))) {
+            missing = name.backend();
+        } else if (name.isDecorated() && !plugins.hasStorageDecorator(name.decorator())) {
+            missing = name.decorator();
+        } else {
+            return;
+        }
+        throw new ConfigException(
+                "%s was written with the plugin \"%s\", which is not installed; it is needed to read or convert the data. Install it, or set --plugins-dir"
+                        .formatted(directory, missing));
     }
 
     /** Warns about the files that a conversion has kept, which the decorator does not cover. */

@@ -4,14 +4,20 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.DurableFiles;
 import io.quorate.engine.server.LiveMember;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.plugin.StorageName;
+import io.quorate.spi.storage.FormatMarker;
 import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.storage.StorageProvider.Part;
+import io.quorate.spi.toolkit.NioFileIo;
 
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
@@ -21,8 +27,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Checks that a member that lost its log, its state store or their marker files does not start
- * without its data.
+ * Checks that a member that lost its log, its state store, their marker files or their plugin does
+ * not start without its data.
  */
 @Timeout(120)
 class MissingFilesTest {
@@ -54,6 +60,22 @@ class MissingFilesTest {
         try (LiveMember member = new LiveMember(dataDir, plugin)) {
             assertEquals("value", member.get("key"));
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'', acme", "acme, file"})
+    void dataOfAMissingPluginIsRejected(String decorator, String backend) throws Exception {
+        new LiveMember(directory, "file").close();
+        Path state = ServerConfig.stateDir(directory);
+        Files.delete(state.resolve("STAMP"));
+        new FormatMarker(new StorageName(decorator, backend).toString(), Part.STATE, 1)
+                .verifyOrCreate(new NioFileIo(), state);
+
+        String message =
+                assertThrows(ConfigException.class, () -> new LiveMember(directory, "file").close())
+                        .getMessage();
+
+        assertTrue(message.startsWith(state + " was written with the plugin \"acme\""), message);
     }
 
     private void assertRejectedWithout(
