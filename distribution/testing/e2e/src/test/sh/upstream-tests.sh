@@ -170,7 +170,7 @@ compare() {
       END {
         for (i = 1; i <= n; i++) {
           s = suites[i]
-          row = sprintf("| `%s` | %d | %d | %d | %d | 0 |", s, total[s], count[s, "passed"], count[s, "failed"], count[s, "skipped"])
+          row = sprintf("| `%s` | %d | %d | %d | %d |", s, total[s], count[s, "passed"], count[s, "failed"], count[s, "skipped"])
           print row
           if (complete && !(row in published)) differs("unexpected: the page has other counts for " s)
         }
