@@ -235,7 +235,7 @@ public final class Launcher {
                     ManagedServer.start(
                             config,
                             node -> {
-                                HeapTrimmer.trim(node);
+                                HeapSizer.trim(node);
                                 // A signal that follows the ready message must stop it gracefully.
                                 hookAdded.join();
                             });

@@ -21,6 +21,7 @@ public final class Main {
         JulConfig.install();
         // Load classes while flags are parsed and storage opens, unless a subcommand is given.
         if (arguments.length == 0 || arguments[0].startsWith("-")) EtcdServer.preload();
+        HeapSizer.limitGrowth();
         Launcher launcher =
                 new Launcher(
                         System.getenv(),
