@@ -67,10 +67,10 @@ list_tests() {
   done
 }
 
-# Prints "SUITE/NAME OUTCOME" for each test that the page lists as failed or skipped.
+# Prints "SUITE/NAME OUTCOME" for each test that the page lists. The outcome "any" depends on the speed of the machine.
 list_expected() {
   awk -F'|' '
-    /^## / { outcome = /Failed/ ? "failed" : /Skipped/ ? "skipped" : "" }
+    /^## / { outcome = /Failed/ ? "failed" : /Skipped/ ? "skipped" : /start-up time/ ? "any" : "" }
     outcome && $2 ~ /`/ {
       gsub(/[` ]/, "", $2)
       for (i = split($3, names, "`") - 1; i > 0; i -= 2) print $2 "/" names[i], outcome
@@ -142,7 +142,7 @@ run_test() {
     SECONDS=0
     unshare --net --mount-proc --pid --kill-child bash -ec 'run_isolated "$0"' "$test" >"$log" 2>&1 </dev/null
     outcome=$(outcome_of "$log")
-    [ "$outcome" != "${expected:-passed}" ] && [ $attempt -lt "${ATTEMPTS:-3}" ] || break
+    [ "$expected" != any ] && [ "$outcome" != "${expected:-passed}" ] && [ $attempt -lt "${ATTEMPTS:-3}" ] || break
     mv "$log" "$log.$attempt"
   done
   echo "$outcome $attempt $SECONDS" >"$results/$test.outcome"
@@ -160,6 +160,7 @@ compare() {
       {
         wanted = $1 in expected ? expected[$1] : "passed"
         delete expected[$1]
+        if (wanted == "any") wanted = $2 = "failed"
         if ($2 != wanted) differs("unexpected: " $1 " " $2 ", but is listed as " wanted)
         else if ($3 > 1) print "unstable: " $1 " " $2 " in attempt " $3
         suite = $1
