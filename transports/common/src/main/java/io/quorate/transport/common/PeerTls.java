@@ -69,8 +69,9 @@ public final class PeerTls {
         try {
             tlsSocket.startHandshake();
         } catch (SSLException e) {
-            if (!(e.getCause() instanceof IOException cause) || cause instanceof SSLException)
+            if (!(e.getCause() instanceof IOException cause) || cause instanceof SSLException) {
                 throw e;
+            }
             throw new SSLException(
                     "the connection was closed during the TLS handshake; if the peer rejected this member's certificate, its log has the reason (%s)"
                             .formatted(cause),
