@@ -8,14 +8,16 @@ import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 
-/** Keeps the heap in proportion to the live data and the load (ADR 27). Thread-safe. */
+/**
+ * Shrinks the heap after recovery, and limits its growth under steady load (ADR 27). Thread-safe.
+ */
 final class HeapSizer {
     /** A smaller heap is not worth a pause. */
     private static final long MIN_HEAP_BYTES = 128 << 20;
 
     private static final String MIN_FREE_OPTION = "MinHeapFreeRatio";
     private static final String MAX_FREE_OPTION = "MaxHeapFreeRatio";
-    private static final String FREE_PERCENT = "10";
+    private static final String TRIMMED_MAX_FREE_PERCENT = "10";
 
     /** The heap is large enough if G1 marks it less often than this. */
     private static final int MARKING_INTERVAL_SECONDS = 60;
@@ -26,9 +28,9 @@ final class HeapSizer {
     private HeapSizer() {}
 
     /**
-     * Starts a thread that lets the heap grow only while marking is frequent. G1 resizes the heap
-     * before it reclaims the garbage that it has found, so with the options of {@code bin/etcd},
-     * every marking cycle would enlarge it. Has no effect with another collector.
+     * Starts a thread that lowers {@code MinHeapFreeRatio} while marking is infrequent. G1 resizes
+     * the heap before it reclaims the garbage that it has found, so with the options of {@code
+     * bin/etcd}, every marking cycle would enlarge it. Has no effect with another collector.
      */
     static void limitGrowth() {
         Thread.ofVirtual()
@@ -38,7 +40,9 @@ final class HeapSizer {
                         // Keeps the management classes out of the start-up.
                         Thread.sleep(Duration.ofSeconds(MARKING_INTERVAL_SECONDS));
                         for (var collector : ManagementFactory.getGarbageCollectorMXBeans()) {
-                            if (collector.getName().equals("G1 Concurrent GC")) follow(collector);
+                            if (collector.getName().equals("G1 Concurrent GC")) {
+                                adjustMinFree(collector);
+                            }
                         }
                     } catch (InterruptedException e) {
                         throw new AssertionError("unexpected interrupt", e);
@@ -46,7 +50,7 @@ final class HeapSizer {
                 });
     }
 
-    private static void follow(GarbageCollectorMXBean marking) throws InterruptedException {
+    private static void adjustMinFree(GarbageCollectorMXBean marking) throws InterruptedException {
         int configured = minFreePercent();
         int settled = Math.min(configured, SETTLED_MIN_FREE_PERCENT);
         long pauses = marking.getCollectionCount();
@@ -89,7 +93,7 @@ final class HeapSizer {
         String maxFree = jvm.getVMOption(MAX_FREE_OPTION).getValue();
         // In this order, because the minimum must never exceed the maximum.
         jvm.setVMOption(MIN_FREE_OPTION, "0");
-        jvm.setVMOption(MAX_FREE_OPTION, FREE_PERCENT);
+        jvm.setVMOption(MAX_FREE_OPTION, TRIMMED_MAX_FREE_PERCENT);
         System.gc();
         jvm.setVMOption(MAX_FREE_OPTION, maxFree);
         jvm.setVMOption(MIN_FREE_OPTION, minFree);

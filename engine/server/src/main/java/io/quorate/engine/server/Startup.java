@@ -57,13 +57,13 @@ import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.plugin.PluginRegistry.StoragePlugin;
 import io.quorate.engine.server.process.MemoryLock;
 import io.quorate.engine.server.storage.DataDirectory;
-import io.quorate.engine.server.storage.DecoratorCheck;
 import io.quorate.engine.server.storage.DiskMetrics;
 import io.quorate.engine.server.storage.IdentityFile;
 import io.quorate.engine.server.storage.IndexCheckpoints;
 import io.quorate.engine.server.storage.MemberDescriptor;
 import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.engine.server.storage.StartupDefragmenter;
+import io.quorate.engine.server.storage.StoragePluginCheck;
 import io.quorate.engine.server.storage.Stores;
 import io.quorate.engine.server.takeover.Takeover;
 import io.quorate.engine.service.http.HttpRoutes;
@@ -264,7 +264,7 @@ final class Startup {
                             "location",
                             plugin.location()));
         }
-        DecoratorCheck.requireUsable(config, registry);
+        StoragePluginCheck.requireUsable(config, registry);
         return registry;
     }
 
@@ -295,7 +295,7 @@ final class Startup {
     private void convertDataDirectory() {
         Takeover.runIfNeeded(config, plugins, memory.storageBytes());
         BackendChange.runIfNeeded(config, plugins);
-        DecoratorCheck.warnAboutOldFiles(config);
+        StoragePluginCheck.warnAboutOldFiles(config);
     }
 
     private Stores openStores() {

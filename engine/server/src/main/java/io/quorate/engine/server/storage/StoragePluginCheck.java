@@ -13,15 +13,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The start-up checks for storage decorators. They modify nothing. */
-public final class DecoratorCheck {
+/** The start-up checks for storage plugins and decorators. They modify nothing. */
+public final class StoragePluginCheck {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
 
-    private DecoratorCheck() {}
+    private StoragePluginCheck() {}
 
     /**
      * Checks that the selected decorator accepts its settings, and that both stores can be read
-     * with the decorator that wrote them. Call this before anything is converted or recovered.
+     * with the plugins that wrote them. Call this before anything is converted or recovered.
      *
      * @throws ConfigException if a plugin that wrote a store is not installed, or if a decorator is
      *     not installed, rejects its settings, or was neither selected nor explicitly removed
