@@ -8,9 +8,7 @@ import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 
-/**
- * Shrinks the heap after recovery, and limits its growth under steady load (ADR 27). Thread-safe.
- */
+/** Shrinks the heap after recovery, and keeps it level under steady load (ADR 27). Thread-safe. */
 final class HeapSizer {
     /** A smaller heap is not worth a pause. */
     private static final long MIN_HEAP_BYTES = 128 << 20;
@@ -19,18 +17,21 @@ final class HeapSizer {
     private static final String MAX_FREE_OPTION = "MaxHeapFreeRatio";
     private static final String TRIMMED_MAX_FREE_PERCENT = "10";
 
-    /** The heap is large enough if G1 marks it less often than this. */
-    private static final int MARKING_INTERVAL_SECONDS = 60;
+    private static final Duration MARKING_INTERVAL = Duration.ofMinutes(1);
 
-    /** Well below the share that is free when marking starts. */
-    private static final int SETTLED_MIN_FREE_PERCENT = 30;
+    /** G1 starts marking after this many milliseconds without any collection; 0 is never. */
+    private static final String IDLE_OPTION = "G1PeriodicGCInterval";
+
+    /** Shorter than the time between young collections. */
+    private static final long IDLE_MILLIS = 100;
 
     private HeapSizer() {}
 
     /**
-     * Starts a thread that lowers {@code MinHeapFreeRatio} while marking is infrequent. G1 resizes
-     * the heap before it reclaims the garbage that it has found, so with the options of {@code
-     * bin/etcd}, every marking cycle would enlarge it. Has no effect with another collector.
+     * Starts a thread that has G1 mark the heap once a minute, even under load. G1 resizes the heap
+     * before it reclaims the garbage that it has found, so a cycle that starts because the heap is
+     * half full can only enlarge it. Has no effect with another collector, or if periodic
+     * collections are disabled.
      */
     static void limitGrowth() {
         Thread.ofVirtual()
@@ -38,10 +39,10 @@ final class HeapSizer {
                 .start(() -> {
                     try {
                         // Keeps the management classes out of the start-up.
-                        Thread.sleep(Duration.ofSeconds(MARKING_INTERVAL_SECONDS));
+                        Thread.sleep(MARKING_INTERVAL);
                         for (var collector : ManagementFactory.getGarbageCollectorMXBeans()) {
                             if (collector.getName().equals("G1 Concurrent GC")) {
-                                adjustMinFree(collector);
+                                markPeriodically(collector);
                             }
                         }
                     } catch (InterruptedException e) {
@@ -50,28 +51,16 @@ final class HeapSizer {
                 });
     }
 
-    private static void adjustMinFree(GarbageCollectorMXBean marking) throws InterruptedException {
-        int configured = minFreePercent();
-        int settled = Math.min(configured, SETTLED_MIN_FREE_PERCENT);
-        long pauses = marking.getCollectionCount();
-        for (long quietSeconds = 0; ; quietSeconds++) {
-            Thread.sleep(Duration.ofSeconds(1));
-            if (marking.getCollectionCount() != pauses) {
-                pauses = marking.getCollectionCount();
-                quietSeconds = 0;
-                setMinFreePercent(configured);
-            } else if (quietSeconds == MARKING_INTERVAL_SECONDS) {
-                setMinFreePercent(settled);
-            }
+    private static void markPeriodically(GarbageCollectorMXBean marking)
+            throws InterruptedException {
+        if (jvm().getVMOption(IDLE_OPTION).getValue().equals("0")) return;
+        while (true) {
+            long pauses = marking.getCollectionCount();
+            jvm().setVMOption(IDLE_OPTION, Long.toString(IDLE_MILLIS));
+            while (marking.getCollectionCount() == pauses) Thread.sleep(IDLE_MILLIS);
+            jvm().setVMOption(IDLE_OPTION, "0");
+            Thread.sleep(MARKING_INTERVAL);
         }
-    }
-
-    private static synchronized int minFreePercent() {
-        return Integer.parseInt(jvm().getVMOption(MIN_FREE_OPTION).getValue());
-    }
-
-    private static synchronized void setMinFreePercent(int percent) {
-        jvm().setVMOption(MIN_FREE_OPTION, Integer.toString(percent));
     }
 
     private static HotSpotDiagnosticMXBean jvm() {
