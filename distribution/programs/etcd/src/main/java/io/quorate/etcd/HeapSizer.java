@@ -8,7 +8,7 @@ import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 
-/** Shrinks the heap after recovery, and keeps it level under steady load (ADR 27). Thread-safe. */
+/** Shrinks the heap after recovery, and limits its growth under load (ADR 27). Thread-safe. */
 final class HeapSizer {
     /** A smaller heap is not worth a pause. */
     private static final long MIN_HEAP_BYTES = 128 << 20;
@@ -28,10 +28,10 @@ final class HeapSizer {
     private HeapSizer() {}
 
     /**
-     * Starts a thread that has G1 mark the heap once a minute, even under load. G1 resizes the heap
-     * before it reclaims the garbage that it has found, so a cycle that starts because the heap is
-     * half full can only enlarge it. Has no effect with another collector, or if periodic
-     * collections are disabled.
+     * Starts a thread that has G1 mark the heap once a minute, as soon as there has been no
+     * collection for 100 ms. G1 resizes the heap before it reclaims the garbage that it has found,
+     * so a cycle that starts because the heap is half full can only enlarge it. Overrides {@code
+     * G1PeriodicGCInterval}, unless it is 0. Has no effect with another collector.
      */
     static void limitGrowth() {
         Thread.ofVirtual()
