@@ -17,7 +17,8 @@ final class HeapSizer {
     private static final String MAX_FREE_OPTION = "MaxHeapFreeRatio";
     private static final String TRIMMED_MAX_FREE_PERCENT = "10";
 
-    private static final Duration MARKING_INTERVAL = Duration.ofMinutes(1);
+    /** Keeps the management classes out of the start-up. */
+    private static final Duration START_DELAY = Duration.ofMinutes(1);
 
     /** G1 starts marking after this many milliseconds without any collection; 0 is never. */
     private static final String IDLE_OPTION = "G1PeriodicGCInterval";
@@ -28,18 +29,17 @@ final class HeapSizer {
     private HeapSizer() {}
 
     /**
-     * Starts a thread that has G1 mark the heap once a minute, as soon as there has been no
-     * collection for 100 ms. G1 resizes the heap before it reclaims the garbage that it has found,
-     * so a cycle that starts because the heap is half full can only enlarge it. Overrides {@code
-     * G1PeriodicGCInterval}, unless it is 0. Has no effect with another collector.
+     * Starts a thread that has G1 mark the heap once per {@code G1PeriodicGCInterval} also under
+     * load, as soon as there has been no collection for 100 ms. G1 resizes the heap before it
+     * reclaims the garbage that it has found, so a cycle that starts because the heap is half full
+     * can only enlarge it. Has no effect if the interval is 0, or with another collector.
      */
     static void limitGrowth() {
         Thread.ofVirtual()
                 .name("heap-sizer")
                 .start(() -> {
                     try {
-                        // Keeps the management classes out of the start-up.
-                        Thread.sleep(MARKING_INTERVAL);
+                        Thread.sleep(START_DELAY);
                         for (var collector : ManagementFactory.getGarbageCollectorMXBeans()) {
                             if (collector.getName().equals("G1 Concurrent GC")) {
                                 markPeriodically(collector);
@@ -53,13 +53,14 @@ final class HeapSizer {
 
     private static void markPeriodically(GarbageCollectorMXBean marking)
             throws InterruptedException {
-        if (jvm().getVMOption(IDLE_OPTION).getValue().equals("0")) return;
+        long intervalMillis = Long.parseLong(jvm().getVMOption(IDLE_OPTION).getValue());
+        if (intervalMillis == 0) return;
         while (true) {
             long pauses = marking.getCollectionCount();
             jvm().setVMOption(IDLE_OPTION, Long.toString(IDLE_MILLIS));
             while (marking.getCollectionCount() == pauses) Thread.sleep(IDLE_MILLIS);
             jvm().setVMOption(IDLE_OPTION, "0");
-            Thread.sleep(MARKING_INTERVAL);
+            Thread.sleep(intervalMillis);
         }
     }
 
