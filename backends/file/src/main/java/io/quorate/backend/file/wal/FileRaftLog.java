@@ -200,7 +200,7 @@ public final class FileRaftLog implements RaftLog {
                         directory,
                         settings.segmentBytes(),
                         lastSegment == null ? 0 : lastSegment.bytes,
-                        highestId + 1,
+                        WalSegment.randomIdAbove(highestId),
                         this::markFailed);
         for (WalSegment segment : recoveryResult.unusedSegments()) newPreallocator.release(segment);
         return newPreallocator;

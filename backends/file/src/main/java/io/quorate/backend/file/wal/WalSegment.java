@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 
 /**
  * A WAL segment file. Only the writer thread writes to it. Readers use a separate channel, so that
@@ -33,6 +34,16 @@ final class WalSegment {
         this.id = id;
         writeChannel = io.open(path, FileIo.Mode.READ_WRITE);
         bytes = writeChannel.size();
+    }
+
+    /**
+     * Returns an ID that is greater than the given one and that no client can predict, with room
+     * for the IDs that follow it. Recovery searches the old content of a recycled file for record
+     * headers with the segment's ID. A small ID also occurs as the term of an entry or in its data,
+     * and every false match costs a checksum over up to the rest of the file.
+     */
+    static long randomIdAbove(long id) {
+        return Math.max(id + 1, new SecureRandom().nextLong(1L << 62));
     }
 
     static String fileName(long id) {

@@ -32,10 +32,10 @@ class WalHeadMarkerTest {
     private final SimulatedDisk disk = new SimulatedDisk();
 
     @Test
-    void appendWithinASegmentNeedsOneFsync() {
+    void appendWithinASegmentNeedsOneFsync() throws IOException {
         try (RaftLog log = open(disk)) {
             append(log, 10);
-            Path segment = DIRECTORY.resolve(WalSegment.fileName(1));
+            Path segment = DIRECTORY.resolve(WalSegment.fileName(newestSegmentId()));
             AtomicInteger fsyncCount = new AtomicInteger();
             disk.injectFaults((operation, path) -> {
                 // The next segment is prepared on another thread.
@@ -56,9 +56,9 @@ class WalHeadMarkerTest {
         try (RaftLog log = open(disk)) {
             for (int i = 0; i < 5; i++) append(log, 10);
         }
-        long syncedOffset = WalWatermark.read(disk, DIRECTORY, 1);
+        long syncedOffset = WalWatermark.read(disk, DIRECTORY, newestSegmentId());
         assertTrue(syncedOffset > WalFormat.SEGMENT_HEADER_BYTES);
-        Path segment = DIRECTORY.resolve(WalSegment.fileName(1));
+        Path segment = DIRECTORY.resolve(WalSegment.fileName(newestSegmentId()));
         for (long from = syncedOffset - 48; from >= 0; from -= 8) {
             try (FileIo.Channel file = disk.open(segment, FileIo.Mode.READ_WRITE)) {
                 file.write(ByteBuffer.allocate((int) (syncedOffset - from)), from);
@@ -116,6 +116,10 @@ class WalHeadMarkerTest {
                                 return null;
                             });
                 });
+    }
+
+    private long newestSegmentId() throws IOException {
+        return WalHeadMarker.find(disk, DIRECTORY).segmentId();
     }
 
     private static RaftLog open(FileIo io) {
