@@ -77,6 +77,27 @@ final class HttpListenerTest {
         }
     }
 
+    /** The JDK leaks a connection if the thread that is accepting it is interrupted. */
+    @Test
+    void connectionThatArrivesDuringCloseIsClosed() throws IOException {
+        MemberUrl url = MemberUrl.parse("http://127.0.0.1:0");
+        for (int i = 0; i < 1000; i++) {
+            HttpListener listener =
+                    HttpListener.start(
+                            url, HttpRouting.builder(), Optional.empty(), false, _ -> {});
+            try (Socket client = new Socket("127.0.0.1", listener.boundUrl().port())) {
+                listener.close();
+                client.setSoTimeout(30_000);
+                try {
+                    write(client, "G");
+                    assertEquals(-1, client.getInputStream().read());
+                } catch (SocketException e) {
+                    // A reset also closes the connection.
+                }
+            }
+        }
+    }
+
     @Test
     @Tag("HT-23")
     @Timeout(60)

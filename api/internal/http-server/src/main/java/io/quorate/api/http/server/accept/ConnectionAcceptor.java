@@ -121,7 +121,7 @@ public final class ConnectionAcceptor implements AutoCloseable {
                 }
             }
         } catch (InterruptedException e) {
-            // The listener is closing.
+            throw new AssertionError("unexpected interrupt", e);
         }
     }
 
@@ -133,17 +133,14 @@ public final class ConnectionAcceptor implements AutoCloseable {
     }
 
     private void admit(ClientSocket socket) throws InterruptedException {
-        AcceptedConnection connection = new AcceptedConnection(socket, connectionBytes);
-        boolean inReserve;
-        try {
-            awaitRoom();
-            inReserve = !connection.tryCharge();
-            if (inReserve) vacateReserveSlot();
-        } catch (InterruptedException e) {
+        if (!awaitRoom()) {
             socket.abort();
-            throw e;
+            return;
         }
+        AcceptedConnection connection = new AcceptedConnection(socket, connectionBytes);
+        boolean inReserve = !connection.tryCharge();
         if (inReserve) {
+            vacateReserveSlot();
             connection.forceCharge();
             reserve.add(connection);
         }
@@ -153,13 +150,21 @@ public final class ConnectionAcceptor implements AutoCloseable {
         thread.start();
     }
 
-    /** Waits for room in the allowance, and takes a descriptor. Others wait in the accept queue. */
-    private void awaitRoom() throws InterruptedException {
+    /**
+     * Waits for room in the allowance, and takes a descriptor. Others wait in the accept queue.
+     *
+     * @return false if the listener has been closed
+     */
+    private boolean awaitRoom() throws InterruptedException {
         UnauthenticatedAllowance allowance = memory.unauthenticated();
-        while (!allowance.tryMakeRoom()) Thread.sleep(ADMISSION_RETRY_INTERVAL);
+        while (serverSocket.isOpen() && !allowance.tryMakeRoom()) {
+            Thread.sleep(ADMISSION_RETRY_INTERVAL);
+        }
         do {
+            if (!serverSocket.isOpen()) return false;
             if (descriptors.availablePermits() == 0) allowance.evictOldestOf(this);
         } while (!descriptors.tryAcquire(ADMISSION_RETRY_INTERVAL.toNanos(), TimeUnit.NANOSECONDS));
+        return true;
     }
 
     private void vacateReserveSlot() throws InterruptedException {
@@ -247,7 +252,7 @@ public final class ConnectionAcceptor implements AutoCloseable {
         } catch (IOException e) {
             LOG.log(WARNING, "failed to close a listener", e);
         }
-        acceptThread.interrupt();
+        // An interrupt of the accept thread would leak the connection that it is accepting.
         monitorThread.interrupt();
         try {
             acceptThread.join();
