@@ -59,6 +59,15 @@ public final class FaultyBackends {
                         }));
     }
 
+    /** Returns a file system that applies a decorator to each channel that it opens. */
+    public static FileIo decorateChannels(FileIo io, UnaryOperator<FileIo.Channel> decorator) {
+        return intercept(
+                FileIo.class,
+                io,
+                "open",
+                (_, args) -> decorator.apply(io.open((Path) args[0], (FileIo.Mode) args[1])));
+    }
+
     private static Object invoke(Object delegate, Method method, Object[] arguments)
             throws Throwable {
         try {
@@ -373,15 +382,7 @@ public final class FaultyBackends {
 
     private static StorageEnv withChannelDecorator(
             StorageEnv env, UnaryOperator<FileIo.Channel> decorator) {
-        FileIo io = env.io();
-        FileIo faultyIo =
-                intercept(
-                        FileIo.class,
-                        io,
-                        "open",
-                        (method, args) ->
-                                decorator.apply(io.open((Path) args[0], (FileIo.Mode) args[1])));
-        return new EnvWithFileIo(env, faultyIo);
+        return new EnvWithFileIo(env, decorateChannels(env.io(), decorator));
     }
 
     /** Assumes that every read fills its buffer. */

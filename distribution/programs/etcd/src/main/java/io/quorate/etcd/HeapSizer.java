@@ -8,7 +8,7 @@ import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 
-/** Shrinks the heap after recovery, and limits its growth under load (ADR 27). Thread-safe. */
+/** Shrinks the heap after recovery, and limits its growth under load (ADR 27). */
 final class HeapSizer {
     /** A smaller heap is not worth a pause. */
     private static final long MIN_HEAP_BYTES = 128 << 20;
@@ -71,9 +71,9 @@ final class HeapSizer {
     /**
      * Runs a full collection that shrinks the heap to the live data, unless the pause could make
      * the node's followers start an election. Loading the key index and replaying the log grow the
-     * heap to several times the live data.
+     * heap to several times the live data. Not thread-safe.
      */
-    static synchronized void trim(Node node) {
+    static void trim(Node node) {
         var cluster = node.cluster();
         boolean hasFollowers =
                 cluster.leader() == cluster.memberId() && cluster.membership().members().size() > 1;

@@ -37,10 +37,10 @@ final class WalSegment {
     }
 
     /**
-     * Returns an ID that is greater than the given one and that no client can predict, with room
-     * for the IDs that follow it. Recovery searches the old content of a recycled file for record
-     * headers with the segment's ID. A small ID also occurs as the term of an entry or in its data,
-     * and every false match costs a checksum over up to the rest of the file.
+     * Returns an unpredictable ID that is greater than the given one, and far from overflowing.
+     * Recovery searches the old content of a recycled file for record headers with the segment's
+     * ID. A small ID also occurs as the term of an entry or in its data, and each false match costs
+     * a checksum of megabytes.
      */
     static long randomIdAbove(long id) {
         return Math.max(id + 1, new SecureRandom().nextLong(1L << 62));

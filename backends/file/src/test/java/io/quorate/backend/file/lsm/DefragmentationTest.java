@@ -89,28 +89,23 @@ class DefragmentationTest {
     }
 
     private FileIo blockingCompactionIo() {
-        FileIo disk = new NioFileIo();
-        return FaultyBackends.intercept(
-                FileIo.class,
-                disk,
-                "open",
-                (open, openArgs) -> {
-                    var file = disk.open((Path) openArgs[0], (FileIo.Mode) openArgs[1]);
-                    return FaultyBackends.intercept(
-                            FileIo.Channel.class,
-                            file,
-                            "write",
-                            (write, writeArgs) -> {
-                                if (Thread.currentThread()
-                                        .getName()
-                                        .equals("quorate-lsm-compaction")) {
-                                    compactionStarted.countDown();
-                                    resumeCompaction.await();
-                                }
-                                file.write((ByteBuffer) writeArgs[0], (long) writeArgs[1]);
-                                return null;
-                            });
-                });
+        return FaultyBackends.decorateChannels(
+                new NioFileIo(),
+                file ->
+                        FaultyBackends.intercept(
+                                FileIo.Channel.class,
+                                file,
+                                "write",
+                                (write, writeArgs) -> {
+                                    if (Thread.currentThread()
+                                            .getName()
+                                            .equals("quorate-lsm-compaction")) {
+                                        compactionStarted.countDown();
+                                        resumeCompaction.await();
+                                    }
+                                    file.write((ByteBuffer) writeArgs[0], (long) writeArgs[1]);
+                                    return null;
+                                }));
     }
 
     private static void await(CountDownLatch latch) {

@@ -1,6 +1,6 @@
 package io.quorate.backend.file.wal;
 
-import static io.quorate.backend.file.FaultyBackends.intercept;
+import static io.quorate.backend.file.FaultyBackends.decorateChannels;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -54,17 +54,8 @@ class SegmentPreallocatorTest {
 
     @Test
     void segmentsAreZeroFilledOnlyWhileGroupsAreSmall() {
-        FileIo disk = new NioFileIo();
         List<String> allocations = new CopyOnWriteArrayList<>();
-        FileIo io =
-                intercept(
-                        FileIo.class,
-                        disk,
-                        "open",
-                        (_, openArgs) -> {
-                            var file = disk.open((Path) openArgs[0], (FileIo.Mode) openArgs[1]);
-                            return recordAllocations(file, allocations);
-                        });
+        FileIo io = decorateChannels(new NioFileIo(), file -> recordAllocations(file, allocations));
         StorageEnv env =
                 TestStorageEnv.forDirectory(directory)
                         .withFileIo(io)

@@ -1,5 +1,6 @@
 package io.quorate.backend.file.wal;
 
+import static io.quorate.backend.file.FaultyBackends.decorateChannels;
 import static io.quorate.backend.file.FaultyBackends.intercept;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -96,26 +97,22 @@ class WalHeadMarkerTest {
      * then reports a full disk.
      */
     private FileIo partiallyWritingFileIo(AtomicBoolean diskFull) {
-        return intercept(
-                FileIo.class,
+        return decorateChannels(
                 disk,
-                "open",
-                (_, openArgs) -> {
-                    FileIo.Channel file = disk.open((Path) openArgs[0], (FileIo.Mode) openArgs[1]);
-                    return intercept(
-                            FileIo.Channel.class,
-                            file,
-                            "write",
-                            (_, writeArgs) -> {
-                                ByteBuffer bytes = (ByteBuffer) writeArgs[0];
-                                if (diskFull.get()) bytes.limit(Math.min(bytes.limit(), 4096));
-                                file.write(bytes, (long) writeArgs[1]);
-                                if (diskFull.get()) {
-                                    throw new FileIo.DiskFullException("full", null);
-                                }
-                                return null;
-                            });
-                });
+                file ->
+                        intercept(
+                                FileIo.Channel.class,
+                                file,
+                                "write",
+                                (_, writeArgs) -> {
+                                    ByteBuffer bytes = (ByteBuffer) writeArgs[0];
+                                    if (diskFull.get()) bytes.limit(Math.min(bytes.limit(), 4096));
+                                    file.write(bytes, (long) writeArgs[1]);
+                                    if (diskFull.get()) {
+                                        throw new FileIo.DiskFullException("full", null);
+                                    }
+                                    return null;
+                                }));
     }
 
     private long newestSegmentId() throws IOException {

@@ -1,5 +1,6 @@
 package io.quorate.backend.file.wal;
 
+import static io.quorate.backend.file.FaultyBackends.decorateChannels;
 import static io.quorate.backend.file.FaultyBackends.intercept;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -32,7 +33,7 @@ class WalRecoveryTest {
 
     @TempDir private Path directory;
 
-    /** This needs no special data: an entry's kind and term resemble a length and a segment ID. */
+    /** The kind and term of an ordinary entry also resemble a length and a small segment ID. */
     @Test
     void readsTheLogOnceIfEntriesResembleRecordHeaders() {
         ByteBuffer headers = ByteBuffer.allocate(1024);
@@ -63,21 +64,16 @@ class WalRecoveryTest {
     }
 
     private static FileIo countingReads(AtomicLong bytes) {
-        FileIo disk = new NioFileIo();
-        return intercept(
-                FileIo.class,
-                disk,
-                "open",
-                (_, openArgs) -> {
-                    FileIo.Channel file = disk.open((Path) openArgs[0], (FileIo.Mode) openArgs[1]);
-                    return intercept(
-                            FileIo.Channel.class,
-                            file,
-                            "read",
-                            (_, readArgs) -> {
-                                bytes.addAndGet(((ByteBuffer) readArgs[0]).remaining());
-                                return file.read((ByteBuffer) readArgs[0], (long) readArgs[1]);
-                            });
-                });
+        return decorateChannels(
+                new NioFileIo(),
+                file ->
+                        intercept(
+                                FileIo.Channel.class,
+                                file,
+                                "read",
+                                (_, readArgs) -> {
+                                    bytes.addAndGet(((ByteBuffer) readArgs[0]).remaining());
+                                    return file.read((ByteBuffer) readArgs[0], (long) readArgs[1]);
+                                }));
     }
 }
