@@ -37,6 +37,7 @@ var (
 	rate               = flag.Int("rate", 1000, "writes per second in churn")
 	duration           = flag.Duration("duration", 20*time.Minute, "duration of churn")
 	compactionInterval = flag.Duration("compaction-interval", time.Minute, "time between compactions in churn")
+	historyMB          = flag.Int("history-mb", 60, "unrelated history in the resume phases, in MB")
 
 	ctx     = context.Background()
 	noise   []byte // incompressible data for values
@@ -47,9 +48,11 @@ var (
 var phases = map[string]func(){
 	"load": load, "read": read, "list": list, "compact": compact, "snapshot": snapshot, "join": join,
 	"leases": leases, "watchers": watchers, "churn": churn, "replace": replace,
-	"kill": func() { first.stop(syscall.SIGKILL); restart("start after SIGKILL") },
-	"term": func() { first.stop(syscall.SIGTERM); restart("start after SIGTERM") },
-	"cold": func() { first.stop(syscall.SIGTERM); first.evictFromPageCache(); restart("start without page cache") },
+	"resume-key": resumeKeys, "resume-prefix": resumePrefixes, "resume-wide": resumeWide,
+	"resume-compact": resumeDuringCompaction,
+	"kill":           func() { first.stop(syscall.SIGKILL); restart("start after SIGKILL") },
+	"term":           func() { first.stop(syscall.SIGTERM); restart("start after SIGTERM") },
+	"cold":           func() { first.stop(syscall.SIGTERM); first.evictFromPageCache(); restart("start without page cache") },
 }
 
 // The arguments after "--" are flags for the members.
@@ -120,6 +123,10 @@ func measure(operation string, work func()) {
 
 // measureWithPuts is like measure, and also reports the latency of a small put every 10 ms on another connection.
 func measureWithPuts(operation string, work func()) {
+	measureWithPutsEvery(10*time.Millisecond, operation, work)
+}
+
+func measureWithPutsEvery(interval time.Duration, operation string, work func()) {
 	client := first.connect()
 	defer client.Close()
 	var latencies []time.Duration
@@ -127,7 +134,7 @@ func measureWithPuts(operation string, work func()) {
 	var done atomic.Bool
 	var group sync.WaitGroup
 	group.Go(func() {
-		for ; len(latencies) == 0 || !done.Load(); time.Sleep(10 * time.Millisecond) {
+		for ; len(latencies) == 0 || !done.Load(); time.Sleep(interval) {
 			start := time.Now()
 			if _, err := client.Put(ctx, markerKey, "x"); err != nil {
 				failed++

@@ -19,11 +19,15 @@ import (
 
 // write puts keys 0 to count-1, in transactions of at most 128 operations and 64 KiB of values.
 func write(count int) {
-	batch := max(1, min(128, 65536 / *valueBytes))
+	putAll(count, max(1, min(128, 65536 / *valueBytes)), func(i int) (string, string) { return key(i), value(i) })
+}
+
+// putAll puts entries 0 to count-1, in transactions of batch operations.
+func putAll(count, batch int, entry func(i int) (key, value string)) {
 	parallel((count+batch-1)/batch, 16, func(n int) {
 		var puts []clientv3.Op
 		for i := n * batch; i < min(count, (n+1)*batch); i++ {
-			puts = append(puts, clientv3.OpPut(key(i), value(i)))
+			puts = append(puts, clientv3.OpPut(entry(i)))
 		}
 		retry(func() error {
 			_, err := first.Txn(ctx).Then(puts...).Commit()

@@ -54,8 +54,9 @@ overload    large lists, deletes, puts, watches and v2 requests at once, on --ke
             small keys, for --duration (600); then kill -9 and restart
 scale       operations on --keys (1000000) keys with --value-bytes (100); requires go
   --phases LIST       in order, any of load, kill, term, cold, read, list, compact, snapshot,
-                      join, replace, leases, watchers and churn
-                      (load,kill,read,compact,snapshot,join)
+                      join, replace, leases, watchers, churn, resume-key, resume-prefix,
+                      resume-wide and resume-compact (load,kill,read,compact,snapshot,join)
+  --history-mb N      unrelated history in the resume phases, in MB (60)
   --rate N            writes per second in churn (1000), for --duration (1200)
   --compaction-interval SECONDS
                       time between compactions in churn (60)

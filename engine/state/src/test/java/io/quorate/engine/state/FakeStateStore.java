@@ -35,6 +35,9 @@ public final class FakeStateStore implements StateStore {
     /** The number of records of the key keyspace that cursors have visited. */
     public final AtomicInteger scannedRecords = new AtomicInteger();
 
+    /** The number of records of the key keyspace that have been looked up. */
+    public final AtomicInteger lookedUpRecords = new AtomicInteger();
+
     /** Returns the store as it would be after a power loss, with only the synced commits. */
     synchronized FakeStateStore crash() {
         FakeStateStore recoveredStore = new FakeStateStore();
@@ -171,6 +174,7 @@ public final class FakeStateStore implements StateStore {
 
         @Override
         public byte[] get(Keyspace keyspace, byte[] key) {
+            if (keyspace.equals(Keyspaces.KEY)) lookedUpRecords.incrementAndGet();
             return map(keyspace).get(key);
         }
 

@@ -62,7 +62,11 @@ public final class BenchmarkOptions {
         LEASES,
         WATCHERS,
         CHURN,
-        REPLACE
+        REPLACE,
+        RESUME_KEY,
+        RESUME_PREFIX,
+        RESUME_WIDE,
+        RESUME_COMPACT
     }
 
     private final Scenario scenario;
@@ -79,6 +83,7 @@ public final class BenchmarkOptions {
     private final Duration duration;
     private final int rounds;
     private final int kills;
+    private final int historyMegabytes;
     private final Duration compactionInterval;
 
     private static final List<String> KNOWN_OPTIONS =
@@ -98,6 +103,7 @@ public final class BenchmarkOptions {
                     "--rounds",
                     "--kills",
                     "--phases",
+                    "--history-mb",
                     "--compaction-interval",
                     "--dir",
                     "--publish",
@@ -148,6 +154,7 @@ public final class BenchmarkOptions {
                         .map(name -> parseName(Workload.class, "workload", name))
                         .toList();
         keys = intOption("--keys", scenario.keys);
+        historyMegabytes = intOption("--history-mb", 60);
         if (keys < Workload.KEYS_PER_PREFIX && workloads.contains(Workload.PREFIX)) {
             throw new IllegalArgumentException("the prefix workload requires --keys 1000 or more");
         }
@@ -206,6 +213,11 @@ public final class BenchmarkOptions {
 
     public List<Phase> phases() {
         return phases;
+    }
+
+    /** Returns the size of the unrelated history in the resume phases, in MB. */
+    public int historyMegabytes() {
+        return historyMegabytes;
     }
 
     public Duration compactionInterval() {
@@ -314,7 +326,7 @@ public final class BenchmarkOptions {
     private static <E extends Enum<E>> E parseName(Class<E> type, String noun, String name) {
         List<String> names = new ArrayList<>();
         for (E constant : type.getEnumConstants()) {
-            names.add(constant.name().toLowerCase(Locale.ROOT));
+            names.add(constant.name().toLowerCase(Locale.ROOT).replace('_', '-'));
             if (names.getLast().equals(name)) return constant;
         }
         throw new IllegalArgumentException(

@@ -14,7 +14,7 @@ import java.util.Arrays;
 final class History {
     static final History EMPTY = new History(new byte[0], new byte[0][], 0);
 
-    private static final int MAX_BLOCK_BYTES = 1024;
+    static final int MAX_BLOCK_BYTES = 1024;
 
     /** This object and the header of its array of blocks. */
     private static final int OVERHEAD_BYTES = 48;

@@ -19,7 +19,8 @@ import java.util.Arrays;
  * <p>Each node counts the live keys in its subtree, that is, those not deleted at the newest
  * revision. Counting a range at that revision takes two descents, regardless of the size of the
  * range. Each node also knows the heap usage of its subtree, and the lowest revision at which a
- * compaction removes a version from it, so compaction visits no other subtrees.
+ * compaction removes a version from it, so compaction visits no other subtrees. Its highest
+ * revision does the same for a {@link ChangeSearch}.
  */
 public final class KeyIndex {
     /** Maximum number of keys in a leaf, or of children in an inner node. */

@@ -248,6 +248,55 @@ final class Leaf extends Node {
         return count;
     }
 
+    /** Returns whether a key in [from, to) has a version at or after a revision. */
+    boolean hasChanged(byte @Nullable [] from, byte @Nullable [] to, long firstRevision) {
+        return !ascend(from, to, newest -> newest.mainRevision < firstRevision);
+    }
+
+    /** Estimates the bytes that {@link #findChanges} reads: about one block for each key. */
+    long changeSearchBytes() {
+        return Math.min(heapBytes, (long) size * History.MAX_BLOCK_BYTES);
+    }
+
+    /** Passes the versions of the keys in [from, to) to a search, as far as it wants them. */
+    void findChanges(byte @Nullable [] from, byte @Nullable [] to, ChangeSearch search) {
+        byte[] data = page();
+        Slot first = find(data, from == null ? EMPTY : from);
+        int end = to == null ? size : find(data, to).index;
+        for (int i = first.index, offset = first.offset;
+                i < end;
+                i++, offset = next(data, offset)) {
+            if (VersionCodec.mainRevision(data, versions(data, offset)) >= search.firstRevision) {
+                findChanges(data, i, offset, search);
+            }
+        }
+    }
+
+    /** Visits the blocks of a slot from old to new, until one ends after the search does. */
+    private void findChanges(byte[] data, int index, int offset, ChangeSearch search) {
+        History history = overflow.history(index);
+        byte[] key = null;
+        // Block -1 is the one in the page.
+        for (int i = history.lastBlockNotBefore(search.firstRevision, 0); i >= -1; i--) {
+            byte[] block = i < 0 ? data : history.block(i);
+            int start = i < 0 ? versions(data, offset) : 0;
+            int end = i < 0 ? next(data, offset) : block.length;
+            for (int at = start; at < end; at = VersionCodec.end(block, at)) {
+                long mainRevision = VersionCodec.mainRevision(block, at);
+                if (mainRevision < search.firstRevision) break;
+                if (mainRevision > search.lastRevision
+                        || !search.wants(VersionCodec.isTombstone(block, at))) {
+                    continue;
+                }
+                VersionCodec version = new VersionCodec(block, at);
+                if (version.isBefore(search.firstRevision, search.firstSubRevision)) break;
+                if (key == null) key = key(index);
+                search.add(new IndexEntry(key, version, null, cache));
+            }
+            if (VersionCodec.mainRevision(block, start) > search.lastRevision) return;
+        }
+    }
+
     private VersionCodec newest(byte[] data, int offset) {
         VersionCodec newest = new VersionCodec(data, versions(data, offset));
         return newest.mainRevision > revision ? new VersionCodec(data, newest.end) : newest;

@@ -59,7 +59,7 @@ final class VersionCodec {
         lease = (flags & HAS_LEASE) != 0 ? readVarint() : 0;
     }
 
-    // Compaction scans a whole page for each key that it changes, so these three do not allocate.
+    // Compaction and ChangeSearch scan whole pages, so these three do not allocate.
 
     static boolean isTombstone(byte[] bytes, int offset) {
         return (bytes[offset] & TOMBSTONE) != 0;

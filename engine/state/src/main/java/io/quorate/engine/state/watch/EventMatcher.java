@@ -12,7 +12,6 @@ final class EventMatcher {
     private final Consumer<Watcher> collector = this::collectIfAccepted;
     private List<PendingEvents> messages = new ArrayList<>();
     private long referenceCount;
-    private boolean keepEvents = true;
 
     /** The event that {@link #collector} matches against. */
     @SuppressWarnings("NullAway.Init")
@@ -35,7 +34,6 @@ final class EventMatcher {
         PendingEvents message = watcher.collected;
         if (message == null) {
             message = new PendingEvents(watcher, currentEvent);
-            if (!keepEvents) message.events = null;
             watcher.collected = message;
             messages.add(message);
         }
@@ -48,13 +46,6 @@ final class EventMatcher {
         return referenceCount * REFERENCE_BYTES;
     }
 
-    /** Discards the collected events, and keeps only positions until {@link #take} is called. */
-    void keepOnlyPositions() {
-        if (!keepEvents) return;
-        keepEvents = false;
-        for (PendingEvents message : messages) message.events = null;
-    }
-
     /** Returns the collected messages, and starts over. */
     List<PendingEvents> take() {
         if (messages.isEmpty()) return List.of();
@@ -62,7 +53,6 @@ final class EventMatcher {
         for (PendingEvents message : taken) message.watcher.collected = null;
         messages = new ArrayList<>();
         referenceCount = 0;
-        keepEvents = true;
         return taken;
     }
 }

@@ -1,109 +1,85 @@
 package io.quorate.engine.state.watch;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The next missed events of some unsynced watchers, as one message per watcher. A batch ends at a
- * revision boundary. If a revision is too large to hold, the messages have only positions.
+ * The next missed events of some unsynced watchers, as at most one message per watcher. A message
+ * ends at a revision boundary. If a revision is too large to hold, the message has only positions.
  */
 final class HistoryBatch {
-    /** Maximum number of revisions with matching events. */
+    /** Maximum number of revisions in a message, as in etcd. */
     static final int MAX_REVISIONS = 1000;
 
-    static final int MAX_WATCHERS = 10_000;
+    static final int MAX_WATCHERS = 512;
 
-    /** No further revision is added at this size, counting events and the references to them. */
+    /** No further revision is added to a message of this size, nor a watcher to such a batch. */
     private static final long MAX_BYTES = 1 << 20;
 
-    /** Above this size, the batch keeps only positions. */
+    /** Above this size of the batch, a message keeps only positions. */
     static final long MAX_HELD_BYTES = 2 * MAX_BYTES;
 
-    /**
-     * A batch ends after scanning events of this size, even without matches, so that the consumer
-     * can do other work.
-     */
-    private static final long MAX_SCANNED_BYTES = 2 << 20;
+    /** What has been read for each watcher. The batch may be full before their list ends. */
+    final List<Part> parts = new ArrayList<>();
 
-    List<PendingEvents> messages = List.of();
-
-    /** The watchers that need revisions which are no longer stored. */
-    final List<Watcher> compactedWatchers = new ArrayList<>();
-
-    /** The messages have all events of the other watchers up to this revision. */
-    long endRevision;
-
-    /** The size of all events that were visited, whether or not they match. */
-    long scannedBytes;
-
-    private final WatcherIndex watcherIndex = new WatcherIndex();
-    private final EventMatcher matcher = new EventMatcher(watcherIndex);
-    private long scannedRevision;
-    private long matchedRevision;
-    private int matchedRevisionCount;
     private long eventBytes;
 
     private HistoryBatch() {}
 
-    /** Reads one batch on the thread of the watchers' consumer. */
+    /** Reads one batch, for at least one of the watchers, on the thread of their consumer. */
     static HistoryBatch read(HistoryReader reader, List<Watcher> watchers) {
-        while (true) {
-            HistoryBatch batch = new HistoryBatch();
-            long fromRevision = batch.addWatchers(watchers, reader.oldestRevision());
-            batch.scan(reader, fromRevision);
-            if (fromRevision >= reader.oldestRevision()) return batch;
-        }
-    }
-
-    /** Returns the first revision to read. */
-    private long addWatchers(List<Watcher> watchers, long oldestRevision) {
-        long fromRevision = Long.MAX_VALUE;
-        for (Watcher watcher : watchers) {
-            long nextRevision = watcher.nextRevision;
-            if (nextRevision < oldestRevision) {
-                compactedWatchers.add(watcher);
-            } else {
-                watcherIndex.add(watcher);
-                fromRevision = Math.min(fromRevision, nextRevision);
+        HistoryBatch batch = new HistoryBatch();
+        try (HistoryReader.Session session = reader.openSession()) {
+            for (Watcher watcher : watchers) {
+                long firstRevision = watcher.nextRevision;
+                Part part = batch.new Part(watcher, reader.revision());
+                // One more event shows that the last revision is complete.
+                session.read(
+                        watcher, firstRevision, 0, part.endRevision, MAX_REVISIONS + 1, part::add);
+                part.compacted = firstRevision < reader.oldestRevision();
+                if (part.message != null) part.message.headerRevision = part.endRevision;
+                batch.parts.add(part);
+                if (batch.eventBytes + session.overheadBytes() >= MAX_BYTES) break;
             }
         }
-        return fromRevision;
+        return batch;
     }
 
-    private void scan(HistoryReader reader, long fromRevision) {
-        long storeRevision = reader.revision();
-        endRevision = storeRevision;
-        try {
-            reader.scan(fromRevision, 0, storeRevision, this::add);
-        } finally {
-            messages = matcher.take();
-        }
-        for (PendingEvents message : messages) message.storeRevision = storeRevision;
-    }
+    /** The result for one watcher. */
+    final class Part {
+        final Watcher watcher;
 
-    private boolean add(WatchEvent event) {
-        if (event.revision() != scannedRevision && isFull()) {
-            endRevision = event.revision() - 1;
-            return false;
+        /** Null if the watcher has missed no event. */
+        @Nullable PendingEvents message;
+
+        /** The message has all missed events up to this revision. */
+        long endRevision;
+
+        /** Whether the watcher needs revisions that are no longer stored. The rest is then void. */
+        boolean compacted;
+
+        private int revisionCount;
+
+        private Part(Watcher watcher, long storeRevision) {
+            this.watcher = watcher;
+            this.endRevision = storeRevision;
         }
-        scannedRevision = event.revision();
-        scannedBytes += event.bytes();
-        if (matcher.match(event)) {
+
+        private boolean add(WatchEvent event) {
+            if (message == null) message = new PendingEvents(watcher, event);
+            if (event.revision() != message.lastRevision) {
+                if (revisionCount == MAX_REVISIONS || message.eventBytes >= MAX_BYTES) {
+                    endRevision = message.lastRevision;
+                    return false;
+                }
+                revisionCount++;
+            }
+            message.add(event);
             eventBytes += event.bytes();
-            if (event.revision() != matchedRevision) matchedRevisionCount++;
-            matchedRevision = event.revision();
-            if (bytes() > MAX_HELD_BYTES) matcher.keepOnlyPositions();
+            if (eventBytes > MAX_HELD_BYTES) message.events = null;
+            return true;
         }
-        return true;
-    }
-
-    private boolean isFull() {
-        return matchedRevisionCount >= MAX_REVISIONS
-                || bytes() >= MAX_BYTES
-                || scannedBytes >= MAX_SCANNED_BYTES;
-    }
-
-    private long bytes() {
-        return eventBytes + matcher.referenceBytes();
     }
 }

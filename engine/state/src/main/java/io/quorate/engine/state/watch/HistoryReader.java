@@ -1,5 +1,6 @@
 package io.quorate.engine.state.watch;
 
+import io.quorate.engine.state.index.ChangeSearch;
 import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.index.KeyIndex;
 import io.quorate.engine.state.mvcc.IndexSnapshot;
@@ -16,13 +17,18 @@ import org.jspecify.annotations.Nullable;
 
 import java.nio.ByteBuffer;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Reads past events, from the {@link EventHistory} if it still has them and otherwise from the
- * store. Thread-safe, and takes no locks.
+ * Reads past events. Thread-safe, and takes no locks.
+ *
+ * <p>There are two access paths. A <em>scan</em> visits the events of all keys, from the {@link
+ * EventHistory} if it still has them and otherwise from the store. A <em>search</em> finds the
+ * versions of a key range in the key index, and reads only their records. {@link Session#read}
+ * chooses between them.
  *
  * <p>A revision leaves the history only after its commit, so a view that is opened afterwards has
  * its events, unless physical compaction has deleted them. That advances {@link #oldestRevision}
@@ -30,6 +36,12 @@ import java.util.function.Supplier;
  * <em>after</em> a read.
  */
 final class HistoryReader {
+    /** A search that reads less of the index than this is cheaper than starting a scan. */
+    private static final long CHEAP_SEARCH_BYTES = 64 << 10;
+
+    /** A scan may spend one part in this many of the cost of a search before it finds an event. */
+    private static final int SCAN_TRIAL_DIVISOR = 32;
+
     private final StateStore store;
     private final EventHistory history;
     private final Supplier<IndexSnapshot> snapshotSupplier;
@@ -75,7 +87,22 @@ final class HistoryReader {
     }
 
     /**
-     * Visits the events from a position onward, in order, until the visitor returns false.
+     * Returns false only if a watcher has no published event from its next revision onward. Takes
+     * logarithmic time, and reads nothing from the store.
+     */
+    boolean mayHaveEvents(Watcher watcher) {
+        return search(watcher, watcher.nextRevision, 0).mayFindAny()
+                || watcher.nextRevision <= oldestRevision();
+    }
+
+    private ChangeSearch search(Watcher watcher, long revision, int subRevision) {
+        return new ChangeSearch(
+                snapshotSupplier.get().root(), watcher.range, revision, subRevision);
+    }
+
+    /**
+     * Visits the events of all keys from a position onward, in order, until the visitor returns
+     * false.
      *
      * @param lastRevision inclusive; must be published
      */
@@ -115,24 +142,171 @@ final class HistoryReader {
         return true;
     }
 
+    /** Starts a short series of reads. The caller must close the session. */
+    Session openSession() {
+        return new Session();
+    }
+
     /**
-     * Returns a loader for consecutive events of one watch. The caller must close it.
-     *
-     * @param compactRevision versions that are not readable at this compact revision are absent
+     * Reads the events of watchers, with one view of the store for their records. Not thread-safe.
      */
-    PreviousLoader previousLoader(WatchQuery query, long compactRevision) {
-        return new PreviousLoader(!query.noPuts() && !query.noDeletes(), compactRevision);
+    final class Session implements AutoCloseable {
+        private @Nullable ReadView view;
+        private long overheadBytes;
+
+        /** The position of the next event to visit. */
+        private long revision;
+
+        private int subRevision;
+        private boolean stopped;
+
+        /** The size of the events that the running scan may still skip. */
+        private long scanCredit;
+
+        private Session() {}
+
+        /**
+         * Visits the events of a watcher from a position onward, in order, until the visitor
+         * returns false. May omit events if the position is before {@link #oldestRevision()}.
+         *
+         * <p>A search finds the next events only by looking at all later changes to the range. If
+         * there are many, a scan is therefore tried first. It continues for as long as it skips
+         * fewer bytes per event than a search would read.
+         *
+         * @param lastRevision inclusive; must be published
+         * @param expectedEvents how many events the visitor is likely to take; at least 1. Affects
+         *     only the cost
+         */
+        void read(
+                Watcher watcher,
+                long firstRevision,
+                int firstSubRevision,
+                long lastRevision,
+                int expectedEvents,
+                Predicate<WatchEvent> visitor) {
+            revision = firstRevision;
+            subRevision = firstSubRevision;
+            stopped = false;
+            boolean scanFailed = false;
+            while (!stopped && revision <= lastRevision) {
+                ChangeSearch search = search(watcher, revision, subRevision);
+                // Read after the root of the index, which therefore has all later versions.
+                long oldestRevision = oldestRevision();
+                if (revision < oldestRevision) return;
+                long cost = search.costBytes();
+                if (revision == oldestRevision) {
+                    // The tombstones at the compact revision are only in the store.
+                    scanWhileCheap(watcher, revision, Long.MAX_VALUE / 2, 0, visitor);
+                } else if (cost >= CHEAP_SEARCH_BYTES && !scanFailed) {
+                    long trial = cost / SCAN_TRIAL_DIVISOR;
+                    scanWhileCheap(watcher, lastRevision, trial, cost / expectedEvents, visitor);
+                    scanFailed = true;
+                } else {
+                    overheadBytes += cost;
+                    WatchQuery query = watcher.query;
+                    List<IndexEntry> versions =
+                            search.oldest(
+                                    expectedEvents,
+                                    lastRevision,
+                                    !query.noPuts(),
+                                    !query.noDeletes());
+                    for (IndexEntry version : versions) {
+                        if (!visit(version, visitor)) return;
+                    }
+                    if (versions.size() < expectedEvents) return;
+                    scanFailed = false;
+                }
+            }
+        }
+
+        /**
+         * Scans until the visitor stops, the last revision has been read or the credit is spent.
+         * Each of the watcher's events adds its own size and {@code creditPerEvent} to the credit.
+         */
+        private void scanWhileCheap(
+                Watcher watcher,
+                long lastRevision,
+                long initialCredit,
+                long creditPerEvent,
+                Predicate<WatchEvent> visitor) {
+            scanCredit = initialCredit;
+            scan(
+                    revision,
+                    subRevision,
+                    lastRevision,
+                    event -> {
+                        revision = event.revision();
+                        subRevision = event.subRevision() + 1;
+                        if (watcher.query.accepts(event) && watcher.range.contains(event.key())) {
+                            scanCredit += event.bytes() + creditPerEvent;
+                            stopped = !visitor.test(event);
+                        } else {
+                            scanCredit -= event.bytes();
+                            overheadBytes += event.bytes();
+                        }
+                        return !stopped && scanCredit >= 0;
+                    });
+            if (!stopped && scanCredit >= 0) {
+                revision = lastRevision + 1;
+                subRevision = 0;
+            }
+        }
+
+        private boolean visit(IndexEntry version, Predicate<WatchEvent> visitor) {
+            revision = version.mainRevision;
+            subRevision = version.subRevision() + 1;
+            if (version.tombstone()) return visitor.test(WatchEvent.of(version, null));
+            byte[] record = record(version);
+            if (record != null) return visitor.test(WatchEvent.of(version, record));
+            if (revision <= oldestRevision()) return true;
+            throw RecordReader.missingRecordException(RevisionKey.of(version));
+        }
+
+        /** Returns the approximate bytes of the index and of other events that have been read. */
+        long overheadBytes() {
+            return overheadBytes;
+        }
+
+        /**
+         * Returns a loader for consecutive events of one watch.
+         *
+         * @param compactRevision versions that are not readable at this compact revision are absent
+         */
+        PreviousLoader previousLoader(WatchQuery query, long compactRevision) {
+            return new PreviousLoader(this, !query.noPuts() && !query.noDeletes(), compactRevision);
+        }
+
+        /** Returns the record of a version, or null if it is not stored. */
+        private byte @Nullable [] record(IndexEntry version) {
+            byte[] record = version.record();
+            if (record != null) return record;
+            byte[] key = RevisionKey.of(version);
+            record = view == null ? null : view.get(Keyspaces.KEY, key);
+            if (record != null) return record;
+            // A record is evicted from the cache only after its commit, so a new view has it.
+            close();
+            view = store.view();
+            return view.get(Keyspaces.KEY, key);
+        }
+
+        @Override
+        public void close() {
+            if (view != null) view.close();
+            view = null;
+        }
     }
 
     /** Adds previous key-values to events. Not thread-safe. */
-    final class PreviousLoader implements AutoCloseable {
+    final class PreviousLoader {
+        private final Session session;
+
         /** Saves a lookup and a read if a key recurs. Null if the watch filters events. */
         private final @Nullable Map<ByteBuffer, WatchEvent> lastEventByKey;
 
         private final long compactRevision;
-        private @Nullable ReadView view;
 
-        private PreviousLoader(boolean unfiltered, long compactRevision) {
+        private PreviousLoader(Session session, boolean unfiltered, long compactRevision) {
+            this.session = session;
             this.lastEventByKey = unfiltered ? new HashMap<>() : null;
             this.compactRevision = compactRevision;
         }
@@ -156,7 +330,7 @@ final class HistoryReader {
             IndexEntry version = previousVersion(event);
             if (version == null) return event;
             if (version.recordBytes() > maxBytes) return null;
-            byte[] record = read(version);
+            byte[] record = session.record(version);
             if (record != null) return event.withPrevious(record);
             if (event.revision() - 1 < oldestRevision()) return event;
             throw RecordReader.missingRecordException(RevisionKey.of(version));
@@ -175,24 +349,6 @@ final class HistoryReader {
         private @Nullable IndexEntry previousVersion(WatchEvent event) {
             IndexEntry newest = KeyIndex.get(snapshotSupplier.get().root(), event.key());
             return newest == null ? null : newest.visibleAt(event.revision() - 1);
-        }
-
-        private byte @Nullable [] read(IndexEntry version) {
-            byte[] record = version.record();
-            if (record != null) return record;
-            byte[] key = RevisionKey.of(version);
-            record = view == null ? null : view.get(Keyspaces.KEY, key);
-            if (record != null) return record;
-            // A record is evicted from the cache only after its commit, so a new view has it.
-            close();
-            view = store.view();
-            return view.get(Keyspaces.KEY, key);
-        }
-
-        @Override
-        public void close() {
-            if (view != null) view.close();
-            view = null;
         }
     }
 }

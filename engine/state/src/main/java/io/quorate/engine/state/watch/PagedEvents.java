@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
 
 /**
  * Reads the events of a large message one page at a time.
@@ -36,8 +37,12 @@ final class PagedEvents implements EventCursor {
     /** The oldest revision that the cursor reads. */
     private final long oldestRevision;
 
-    private final AtomicReference<@Nullable List<WatchEvent>> page = new AtomicReference<>();
-    private volatile int pageBytes;
+    private final int eventsPerPage;
+    private final Held page = new Held();
+
+    /** All events without their previous key-values. Saves finding them again for each page. */
+    private final Held source = new Held();
+
     private volatile boolean closed;
 
     /** The current event is the watcher's first one at or after this position. */
@@ -45,10 +50,12 @@ final class PagedEvents implements EventCursor {
 
     private int subRevision;
     private int indexInPage;
+    private int indexInMessage;
 
     private boolean measuring;
     private long markedRevision;
     private int markedSubRevision;
+    private int markedIndexInMessage;
 
     /** The index of the marked event, or -1 if it is in an earlier page. */
     private int markedIndexInPage;
@@ -70,8 +77,9 @@ final class PagedEvents implements EventCursor {
         compactRevision = reader.oldestRevision(watcher);
         boolean prevKv = watcher.query.prevKv();
         oldestRevision = prevKv && revision > compactRevision ? revision - 1 : revision;
-        if (message.events != null && (!prevKv || lastRevision <= compactRevision)) {
-            setPage(message.events);
+        eventsPerPage = (int) (PAGE_BYTES * (long) count / message.eventBytes) + 1;
+        if (message.events != null) {
+            (prevKv && lastRevision > compactRevision ? source : page).set(message.events);
         }
     }
 
@@ -101,6 +109,7 @@ final class PagedEvents implements EventCursor {
     public void advance() {
         subRevision++;
         indexInPage++;
+        indexInMessage++;
     }
 
     @Override
@@ -109,6 +118,7 @@ final class PagedEvents implements EventCursor {
         markedRevision = revision;
         markedSubRevision = subRevision;
         markedIndexInPage = indexInPage;
+        markedIndexInMessage = indexInMessage;
     }
 
     @Override
@@ -116,7 +126,8 @@ final class PagedEvents implements EventCursor {
         measuring = false;
         revision = markedRevision;
         subRevision = markedSubRevision;
-        if (markedIndexInPage < 0) evictPage();
+        indexInMessage = markedIndexInMessage;
+        if (markedIndexInPage < 0) page.evict();
         else indexInPage = markedIndexInPage;
     }
 
@@ -126,7 +137,7 @@ final class PagedEvents implements EventCursor {
 
     private List<WatchEvent> loadPage() {
         if (closed) throw new StorageException.ClosedException("the watch stream");
-        evictPage();
+        page.evict();
         // The page at the mark is read in full, because the next pass starts with it.
         boolean atMark = revision == markedRevision && subRevision == markedSubRevision;
         boolean sizesOnly = measuring && !atMark;
@@ -138,7 +149,7 @@ final class PagedEvents implements EventCursor {
             }
             markedIndexInPage = atMark ? 0 : -1;
             indexInPage = 0;
-            setPage(events);
+            page.set(events);
             onPageLoaded.run();
             return events;
         } finally {
@@ -150,47 +161,71 @@ final class PagedEvents implements EventCursor {
         List<WatchEvent> events = new ArrayList<>();
         long[] bytes = {0};
         WatchQuery query = watcher.query;
-        try (var previous = reader.previousLoader(query, compactRevision)) {
-            reader.scan(
-                    revision,
-                    subRevision,
-                    lastRevision,
+        try (var session = reader.openSession()) {
+            var previous = session.previousLoader(query, compactRevision);
+            Predicate<WatchEvent> addToPage =
                     event -> {
-                        if (query.accepts(event) && watcher.range.contains(event.key())) {
-                            if (!query.prevKv()) events.add(event);
-                            else if (sizesOnly) events.add(previous.measure(event));
-                            else events.add(requireNonNull(previous.load(event, Long.MAX_VALUE)));
-                            bytes[0] += events.getLast().bytes();
-                        }
+                        if (!query.prevKv()) events.add(event);
+                        else if (sizesOnly) events.add(previous.measure(event));
+                        else events.add(requireNonNull(previous.load(event, Long.MAX_VALUE)));
+                        bytes[0] += events.getLast().bytes();
                         return bytes[0] < PAGE_BYTES
                                 && !isAfterLast(event.revision(), event.subRevision() + 1);
-                    });
+                    };
+            List<WatchEvent> held = source.get();
+            if (held == null) {
+                session.read(
+                        watcher, revision, subRevision, lastRevision, eventsPerPage, addToPage);
+            } else {
+                int next = indexInMessage;
+                while (addToPage.test(held.get(next))) next++;
+            }
         }
         return events;
     }
 
-    private void setPage(List<WatchEvent> events) {
-        memory.retain(events);
-        pageBytes = events.stream().mapToInt(WatchEvent::bytes).sum();
-        page.set(events);
-        if (closed) evictPage();
+    /** Returns the size of the events that can be evicted. Thread-safe. */
+    long heldBytes() {
+        return page.bytes() + source.bytes();
     }
 
-    /** Returns the size of the page, or 0 if there is none. Thread-safe. */
-    int pageBytes() {
-        return page.get() == null ? 0 : pageBytes;
+    /** Releases all events. Thread-safe. */
+    void evict() {
+        page.evict();
+        source.evict();
     }
 
-    /** Thread-safe. */
-    void evictPage() {
-        List<WatchEvent> events = page.getAndSet(null);
-        if (events != null) memory.release(events);
-    }
-
-    /** Releases the page. Idempotent and thread-safe. */
+    /** Releases all events for good. Idempotent and thread-safe. */
     @Override
     public void close() {
         closed = true;
-        evictPage();
+        evict();
+    }
+
+    /** Events that are charged to the memory budget until they are evicted. Thread-safe. */
+    private final class Held {
+        private final AtomicReference<@Nullable List<WatchEvent>> events = new AtomicReference<>();
+        private volatile long bytes;
+
+        @Nullable List<WatchEvent> get() {
+            return events.get();
+        }
+
+        /** Must be called only while no events are held. */
+        void set(List<WatchEvent> newEvents) {
+            memory.retain(newEvents);
+            bytes = newEvents.stream().mapToLong(WatchEvent::bytes).sum();
+            events.set(newEvents);
+            if (closed) evict();
+        }
+
+        long bytes() {
+            return events.get() == null ? 0 : bytes;
+        }
+
+        void evict() {
+            List<WatchEvent> evicted = events.getAndSet(null);
+            if (evicted != null) memory.release(evicted);
+        }
     }
 }

@@ -25,8 +25,8 @@ final class PendingEvents implements WatchQueue.Queued {
     /** Null if the events must be read from the history. */
     @Nullable List<WatchEvent> events = new ArrayList<>(4);
 
-    /** The store revision for the header of the message. */
-    long storeRevision;
+    /** The revision up to which the watcher has all its events once it has this message. */
+    long headerRevision;
 
     /** The size that counts toward the limit of the stream's queue. */
     long queuedBytes;

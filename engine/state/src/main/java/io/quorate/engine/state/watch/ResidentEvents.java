@@ -37,7 +37,8 @@ final class ResidentEvents implements EventCursor {
             HistoryReader reader, List<WatchEvent> events, WatchQuery query, long compactRevision) {
         List<WatchEvent> loaded = new ArrayList<>(events.size());
         long remainingBytes = MAX_BYTES;
-        try (var previous = reader.previousLoader(query, compactRevision)) {
+        try (var session = reader.openSession()) {
+            var previous = session.previousLoader(query, compactRevision);
             for (WatchEvent event : events) {
                 WatchEvent complete = previous.load(event, remainingBytes);
                 if (complete == null || complete.bytes() > remainingBytes) return List.of();

@@ -63,7 +63,11 @@ public final class WatchEvent {
 
     /** Returns the event for a new version, which must still have its record. */
     public static WatchEvent of(IndexEntry entry) {
-        byte[] record = entry.tombstone() ? null : Objects.requireNonNull(entry.record());
+        return of(entry, entry.tombstone() ? null : Objects.requireNonNull(entry.record()));
+    }
+
+    /** Returns the event for a version, given its record, or null for a tombstone. */
+    static WatchEvent of(IndexEntry entry, byte @Nullable [] record) {
         return new WatchEvent(entry.key, entry.mainRevision, entry.subRevision(), record, null, 0);
     }
 

@@ -2,7 +2,6 @@ package io.quorate.engine.state.watch;
 
 import static java.util.Objects.requireNonNull;
 
-import io.quorate.api.common.FairYield;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.state.index.KeyRange;
 import io.quorate.engine.state.model.EtcdError;
@@ -55,7 +54,8 @@ import java.util.function.Supplier;
  *       order. The events of one revision are delivered together.
  *   <li>It ends with {@link WatchMessage.Compacted} if it starts before the compact revision, or if
  *       physical compaction or a snapshot has removed revisions that it has yet to read.
- *   <li>A progress notification never precedes an event that it covers.
+ *   <li>The revision of a progress notification, or of a message with events, is lower than that of
+ *       any event that the watch has yet to receive.
  *   <li>No event is delivered before it is visible to reads.
  * </ul>
  *
@@ -82,13 +82,12 @@ public final class WatchHub implements AutoCloseable {
     /** The dispatcher leaves a revision to the consumers if its lists would exceed this size. */
     private static final long MAX_DISPATCH_BYTES = 2 << 20;
 
-    private final HistoryReader reader;
+    final HistoryReader reader;
     final WatchMemory memory;
     private final StateSeqLock seqLock;
     private final EventHistory history;
     private final Executor dispatcher;
     private final AtomicBoolean dispatchScheduled = new AtomicBoolean();
-    private final CatchUpPacer pacer = new CatchUpPacer();
 
     /**
      * Guards the fields below, each stream's watchers, and the watchers' states. Held only briefly,
@@ -362,7 +361,7 @@ public final class WatchHub implements AutoCloseable {
         for (PendingEvents message : matcher.take()) {
             // If all events match, which is common, share the list as well.
             if (message.count == node.events.size()) message.events = node.events;
-            message.storeRevision = node.revision;
+            message.headerRevision = node.revision;
             Watcher watcher = message.watcher;
             if (watcher.group.queue.offer(message)) watcher.nextRevision = node.revision + 1;
             else markUnsynced(watcher, node.revision);
@@ -710,7 +709,6 @@ public final class WatchHub implements AutoCloseable {
     WatchQueue.@Nullable Queued readHistory(WatcherGroup group) {
         memory.batchReads.acquireUninterruptibly();
         try {
-            if (pacer.claimYield()) FairYield.yieldCarrier();
             List<Watcher> watchers;
             long rewindCount;
             lock.lock();
@@ -724,10 +722,9 @@ public final class WatchHub implements AutoCloseable {
                 lock.unlock();
             }
             HistoryBatch batch = reader.inOneState(() -> HistoryBatch.read(reader, watchers));
-            pacer.recordBatch(watchers.size(), batch.scannedBytes);
             lock.lock();
             try {
-                if (rewindCount == group.rewindCount) enqueue(batch, watchers);
+                if (rewindCount == group.rewindCount) batch.parts.forEach(this::enqueue);
                 if (memory.isOverLimit()) evictSlowest(group);
                 return group.queue.dequeueAfterHistory();
             } finally {
@@ -738,21 +735,21 @@ public final class WatchHub implements AutoCloseable {
         }
     }
 
-    private void enqueue(HistoryBatch batch, List<Watcher> watchers) {
-        for (PendingEvents message : batch.messages) {
-            if (message.watcher.state == Watcher.State.UNSYNCED) {
-                message.watcher.group.queue.enqueue(message);
-            }
+    private void enqueue(HistoryBatch.Part part) {
+        Watcher watcher = part.watcher;
+        if (watcher.state != Watcher.State.UNSYNCED) return;
+        if (part.compacted) {
+            endCompacted(watcher);
+            return;
         }
-        for (Watcher watcher : batch.compactedWatchers) {
-            if (watcher.state == Watcher.State.UNSYNCED) endCompacted(watcher);
-        }
-        for (Watcher watcher : watchers) {
-            if (watcher.state != Watcher.State.UNSYNCED) continue;
-            watcher.nextRevision = Math.max(watcher.nextRevision, batch.endRevision + 1);
-            removeUnsynced(watcher);
-            if (batch.endRevision < requireNonNull(lastDispatched).revision) addUnsynced(watcher);
-            else addSynced(watcher);
-        }
+        if (part.message != null) watcher.group.queue.enqueue(part.message);
+        watcher.nextRevision = Math.max(watcher.nextRevision, part.endRevision + 1);
+        removeUnsynced(watcher);
+        // Under load, the dispatcher moves on during every read, but mostly over other keys.
+        boolean behind =
+                watcher.nextRevision <= requireNonNull(lastDispatched).revision
+                        && reader.mayHaveEvents(watcher);
+        if (behind) addUnsynced(watcher);
+        else addSynced(watcher);
     }
 }

@@ -30,7 +30,7 @@ final class WatchMemory {
     /** Limits concurrent {@link HistoryBatch} reads, which are not charged until they finish. */
     final Semaphore batchReads;
 
-    /** The same for the pages of {@link PagedEvents}, which must not wait behind long scans. */
+    /** The same for the pages of {@link PagedEvents}, which must not wait behind batches. */
     final Semaphore pageReads;
 
     private final MemoryPool connections;

@@ -1,8 +1,8 @@
 package io.quorate.engine.state.watch;
 
 /**
- * A message on a {@link WatchStream}. Its revision is the store revision when the message was
- * created; only {@link Progress} guarantees that all events up to its revision have been delivered.
+ * A message on a {@link WatchStream}. After {@link Events} and {@link Progress}, a watch has all
+ * its events up to the message's revision. The other messages have the store revision, as in etcd.
  */
 public sealed interface WatchMessage {
     /**
@@ -23,7 +23,8 @@ public sealed interface WatchMessage {
     /**
      * The events of one or more complete revisions, in order.
      *
-     * @param revision the store revision, which may be later than that of the events
+     * @param revision at least that of the last event, and lower than that of the watch's next
+     *     event, so a client can resume after it
      * @param events at least one event. They have previous key-values if the query requests them
      */
     record Events(long watchId, long revision, EventCursor events, WatchQuery query)

@@ -193,14 +193,14 @@ final class WatchQueue {
 
     void evictPage() {
         PagedEvents current = cursor;
-        if (current != null) current.evictPage();
+        if (current != null) current.evict();
     }
 
     /** Returns the approximate size of the events that can be evicted. */
     long evictableBytes() {
         PagedEvents current = cursor;
         synchronized (queueLock) {
-            return queuedBytes + (current == null ? 0 : current.pageBytes());
+            return queuedBytes + (current == null ? 0 : current.heldBytes());
         }
     }
 

@@ -1,5 +1,6 @@
 package io.quorate.engine.state.watch;
 
+import io.quorate.api.common.FairYield;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.spi.storage.StorageException;
 
@@ -97,7 +98,8 @@ public final class WatchStream implements AutoCloseable {
 
     private @Nullable WatchMessage poll() {
         group.queue.setCursor(null);
-        while (true) {
+        // The history turns of many watchers may produce no message.
+        for (var fairYield = new FairYield(); ; fairYield.yieldIfDue()) {
             WatchQueue.Queued next = group.queue.poll();
             if (next == null) return null;
             if (next instanceof WatchQueue.HistoryTurn) next = hub.readHistory(group);
@@ -108,7 +110,7 @@ public final class WatchStream implements AutoCloseable {
                 memory.onDelivered(pending);
                 Watcher watcher = pending.watcher;
                 return new WatchMessage.Events(
-                        watcher.id, pending.storeRevision, events, watcher.query);
+                        watcher.id, pending.headerRevision, events, watcher.query);
             }
         }
     }

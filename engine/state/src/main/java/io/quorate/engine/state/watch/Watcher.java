@@ -43,10 +43,7 @@ final class Watcher {
     /** The key of this watcher in {@link WatcherGroup#unsyncedWatchers}. */
     long unsyncedOrder;
 
-    /**
-     * The position of this watcher in its bucket of a {@link WatcherIndex}. A watcher is in at most
-     * one index at a time.
-     */
+    /** The position of this watcher in its bucket of the {@link WatcherIndex}. */
     int slot;
 
     /** The message that an {@link EventMatcher} is building; otherwise null. */

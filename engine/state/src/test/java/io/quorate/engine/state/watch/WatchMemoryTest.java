@@ -176,7 +176,7 @@ class WatchMemoryTest {
         for (int i = 0; i < 60; i++) put("k" + i + padding, "");
         deleteKeys();
         long revision = fixture.state.revision();
-        WatchClient client = watchPrefix("k", revision, false);
+        WatchClient client = watchPrefix("k0", revision, false);
         client.watch("k", "l", revision);
         assertInstanceOf(WatchMessage.Created.class, client.stream.next());
         nextCursor(client).close();

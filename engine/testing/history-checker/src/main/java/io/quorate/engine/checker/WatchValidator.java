@@ -19,7 +19,9 @@ import java.util.function.Predicate;
  *   <li>unique: no event is delivered twice;
  *   <li>atomic: all events of a revision arrive in one response;
  *   <li>reliable: no event is missing between the start revision and the last response;
- *   <li>resumable: a watch that restarts where the previous one ended misses nothing;
+ *   <li>resumable: a watch that restarts where the previous one ended misses nothing, even if it
+ *       goes by the header of the last response with events. etcd guarantees the latter only to a
+ *       watch that is at most 1,000 of its revisions behind;
  *   <li>bookmarkable: a progress notification follows all events that it covers and precedes all
  *       others;
  *   <li>accurate: values, versions, previous values and create revisions match the writes;
@@ -205,6 +207,7 @@ public final class WatchValidator {
                 break;
             }
         }
+        checkNoneMissing(request, last + 1, message.headerRevision, violations);
         return Math.max(nextRevision, last + 1);
     }
 

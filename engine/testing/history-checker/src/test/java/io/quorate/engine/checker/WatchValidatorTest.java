@@ -38,7 +38,7 @@ class WatchValidatorTest {
     }
 
     private static Events eventsResponse(ObservedEvent... events) {
-        return new Events(5, List.of(events));
+        return new Events(events[events.length - 1].revision(), List.of(events));
     }
 
     private List<String> findViolations(Request request, Response... responses) {
@@ -80,6 +80,12 @@ class WatchValidatorTest {
                 eventsResponse(A2), eventsResponse(A3), eventsResponse(A4), eventsResponse(A5));
         assertInvalid(eventsResponse(A2), eventsResponse(A3, B3), eventsResponse(A4));
         assertInvalid(eventsResponse(A3, B3), eventsResponse(A4), eventsResponse(A5));
+    }
+
+    @Test
+    void detectsHeaderThatIsAheadOfAnEvent() {
+        assertInvalid(new Events(3, List.of(A2)), eventsResponse(A3, B3, A4, A5));
+        assertValid(new Request("b"::equals, 2, true, true, true), new Events(5, List.of(B3)));
     }
 
     @Test
