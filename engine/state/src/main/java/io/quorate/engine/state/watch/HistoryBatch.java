@@ -15,7 +15,10 @@ final class HistoryBatch {
 
     static final int MAX_WATCHERS = 512;
 
-    /** No further revision is added to a message of this size, nor a watcher to such a batch. */
+    /**
+     * No further revision is added to a message of this size. A batch ends when its events and its
+     * reads add up to it.
+     */
     private static final long MAX_BYTES = 1 << 20;
 
     /** Above this size of the batch, a message keeps only positions. */
@@ -35,13 +38,10 @@ final class HistoryBatch {
             for (Watcher watcher : watchers) {
                 long firstRevision = watcher.nextRevision;
                 Part part = batch.new Part(watcher, reader.revision());
-                // One more event shows that the last revision is complete.
-                session.read(
-                        watcher, firstRevision, 0, part.endRevision, MAX_REVISIONS + 1, part::add);
+                part.read(session, firstRevision);
                 part.compacted = firstRevision < reader.oldestRevision();
-                if (part.message != null) part.message.headerRevision = part.endRevision;
                 batch.parts.add(part);
-                if (batch.eventBytes + session.overheadBytes() >= MAX_BYTES) break;
+                if (batch.eventBytes + session.readBytes() >= MAX_BYTES) break;
             }
         }
         return batch;
@@ -60,11 +60,27 @@ final class HistoryBatch {
         /** Whether the watcher needs revisions that are no longer stored. The rest is then void. */
         boolean compacted;
 
+        /** What was not in the cache, if it is worth adding. */
+        CatchUpCache.@Nullable Segment uncached;
+
         private int revisionCount;
 
         private Part(Watcher watcher, long storeRevision) {
             this.watcher = watcher;
             this.endRevision = storeRevision;
+        }
+
+        private void read(HistoryReader.Session session, long firstRevision) {
+            long earlierBytes = session.readBytes();
+            // One more event shows that the last revision is complete.
+            session.read(watcher, firstRevision, 0, endRevision, MAX_REVISIONS + 1, this::add);
+            long firstUncached = session.firstUncachedRevision();
+            List<WatchEvent> events = message == null ? List.of() : message.events;
+            if (events != null
+                    && firstUncached <= endRevision
+                    && session.readBytes() - earlierBytes >= CatchUpCache.MIN_READ_BYTES) {
+                uncached = new CatchUpCache.Segment(watcher.query, firstUncached, endRevision, events);
+            }
         }
 
         private boolean add(WatchEvent event) {

@@ -28,7 +28,7 @@ import java.util.function.Supplier;
  * <p>There are two access paths. A <em>scan</em> visits the events of all keys, from the {@link
  * EventHistory} if it still has them and otherwise from the store. A <em>search</em> finds the
  * versions of a key range in the key index, and reads only their records. {@link Session#read}
- * chooses between them.
+ * chooses between them, unless the events are in the {@link CatchUpCache}.
  *
  * <p>A revision leaves the history only after its commit, so a view that is opened afterwards has
  * its events, unless physical compaction has deleted them. That advances {@link #oldestRevision}
@@ -42,8 +42,12 @@ final class HistoryReader {
     /** A scan may spend one part in this many of the cost of a search before it finds an event. */
     private static final int SCAN_TRIAL_DIVISOR = 32;
 
+    /** Looking up a record costs at least as much as scanning this much. */
+    private static final int MIN_LOOKUP_BYTES = 1 << 10;
+
     private final StateStore store;
     private final EventHistory history;
+    private final CatchUpCache cache;
     private final Supplier<IndexSnapshot> snapshotSupplier;
     private final StateSeqLock seqLock;
     private final RevisionPins pins;
@@ -51,6 +55,7 @@ final class HistoryReader {
     HistoryReader(
             StateStore store,
             EventHistory history,
+            CatchUpCache cache,
             Supplier<IndexSnapshot> snapshotSupplier,
             StateSeqLock seqLock,
             RevisionPins pins) {
@@ -58,6 +63,7 @@ final class HistoryReader {
         this.pins = pins;
         this.store = store;
         this.history = history;
+        this.cache = cache;
         this.snapshotSupplier = snapshotSupplier;
     }
 
@@ -152,7 +158,8 @@ final class HistoryReader {
      */
     final class Session implements AutoCloseable {
         private @Nullable ReadView view;
-        private long overheadBytes;
+        private long readBytes;
+        private long firstUncachedRevision;
 
         /** The position of the next event to visit. */
         private long revision;
@@ -187,6 +194,8 @@ final class HistoryReader {
             revision = firstRevision;
             subRevision = firstSubRevision;
             stopped = false;
+            visitCached(watcher, lastRevision, visitor);
+            firstUncachedRevision = stopped ? Long.MAX_VALUE : revision;
             boolean scanFailed = false;
             while (!stopped && revision <= lastRevision) {
                 ChangeSearch search = search(watcher, revision, subRevision);
@@ -202,7 +211,7 @@ final class HistoryReader {
                     scanWhileCheap(watcher, lastRevision, trial, cost / expectedEvents, visitor);
                     scanFailed = true;
                 } else {
-                    overheadBytes += cost;
+                    readBytes += cost;
                     WatchQuery query = watcher.query;
                     List<IndexEntry> versions =
                             search.oldest(
@@ -216,6 +225,22 @@ final class HistoryReader {
                     if (versions.size() < expectedEvents) return;
                     scanFailed = false;
                 }
+            }
+        }
+
+        /** Visits cached events for as long as the segments are consecutive. */
+        private void visitCached(Watcher watcher, long lastRevision, Predicate<WatchEvent> visitor) {
+            while (revision <= lastRevision) {
+                CatchUpCache.Segment segment = cache.find(watcher.query, revision);
+                if (segment == null) return;
+                for (WatchEvent event : segment.events) {
+                    if (event.revision() > lastRevision) break;
+                    if (event.isBefore(revision, subRevision)) continue;
+                    stopped = !visitor.test(event);
+                    if (stopped) return;
+                }
+                revision = segment.lastRevision + 1;
+                subRevision = 0;
             }
         }
 
@@ -237,12 +262,12 @@ final class HistoryReader {
                     event -> {
                         revision = event.revision();
                         subRevision = event.subRevision() + 1;
+                        readBytes += event.bytes();
                         if (watcher.query.accepts(event) && watcher.range.contains(event.key())) {
                             scanCredit += event.bytes() + creditPerEvent;
                             stopped = !visitor.test(event);
                         } else {
                             scanCredit -= event.bytes();
-                            overheadBytes += event.bytes();
                         }
                         return !stopped && scanCredit >= 0;
                     });
@@ -255,6 +280,7 @@ final class HistoryReader {
         private boolean visit(IndexEntry version, Predicate<WatchEvent> visitor) {
             revision = version.mainRevision;
             subRevision = version.subRevision() + 1;
+            readBytes += Math.max(MIN_LOOKUP_BYTES, version.recordBytes());
             if (version.tombstone()) return visitor.test(WatchEvent.of(version, null));
             byte[] record = record(version);
             if (record != null) return visitor.test(WatchEvent.of(version, record));
@@ -262,9 +288,14 @@ final class HistoryReader {
             throw RecordReader.missingRecordException(RevisionKey.of(version));
         }
 
-        /** Returns the approximate bytes of the index and of other events that have been read. */
-        long overheadBytes() {
-            return overheadBytes;
+        /** Returns the revision from which the last {@link #read} did not use the cache. */
+        long firstUncachedRevision() {
+            return firstUncachedRevision;
+        }
+
+        /** Returns the cost of all calls to {@link #read} so far, as approximate bytes scanned. */
+        long readBytes() {
+            return readBytes;
         }
 
         /**

@@ -94,6 +94,12 @@ public final class WatchEvent {
         return subRevision;
     }
 
+    /** Returns whether this event precedes a position in the history. */
+    boolean isBefore(long otherRevision, int otherSubRevision) {
+        return revision < otherRevision
+                || (revision == otherRevision && subRevision < otherSubRevision);
+    }
+
     public boolean isDelete() {
         return record == null;
     }

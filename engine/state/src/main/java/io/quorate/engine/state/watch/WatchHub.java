@@ -84,6 +84,7 @@ public final class WatchHub implements AutoCloseable {
 
     final HistoryReader reader;
     final WatchMemory memory;
+    private final CatchUpCache cache;
     private final StateSeqLock seqLock;
     private final EventHistory history;
     private final Executor dispatcher;
@@ -130,8 +131,9 @@ public final class WatchHub implements AutoCloseable {
             RevisionPins pins,
             MemoryBudget budget,
             Executor dispatcher) {
-        this.reader = new HistoryReader(store, history, snapshotSupplier, seqLock, pins);
         this.memory = new WatchMemory(budget);
+        this.cache = new CatchUpCache(memory);
+        this.reader = new HistoryReader(store, history, cache, snapshotSupplier, seqLock, pins);
         this.history = history;
         this.seqLock = seqLock;
         this.dispatcher = dispatcher;
@@ -425,12 +427,15 @@ public final class WatchHub implements AutoCloseable {
     // ---- eviction ----
 
     /**
-     * Evicts all undelivered events if other responses are waiting for memory. Should be called
+     * Evicts cached events that are no longer used, and all events if other responses are waiting for memory. Should be called
      * about once per second while streams are open.
      */
-    public void evictIfContended() {
-        if (!memory.isContended() || !lock.tryLock()) return;
+    public void evictPeriodically() {
+        if (!lock.tryLock()) return;
         try {
+            cache.removeIdle();
+            if (!memory.isContended()) return;
+            cache.clear();
             groups.forEach(this::evict);
         } finally {
             lock.unlock();
@@ -678,6 +683,8 @@ public final class WatchHub implements AutoCloseable {
         group.watchers.clear();
         group.queue.close();
         groups.remove(group);
+        // The periodic eviction may end with this stream.
+        if (unsyncedWatcherCount == 0) cache.clear();
         streamCount = groups.size();
     }
 
@@ -742,7 +749,11 @@ public final class WatchHub implements AutoCloseable {
             endCompacted(watcher);
             return;
         }
-        if (part.message != null) watcher.group.queue.enqueue(part.message);
+        if (part.uncached != null) cache.add(part.uncached);
+        if (part.message != null) {
+            part.message.headerRevision = part.endRevision;
+            watcher.group.queue.enqueue(part.message);
+        }
         watcher.nextRevision = Math.max(watcher.nextRevision, part.endRevision + 1);
         removeUnsynced(watcher);
         // Under load, the dispatcher moves on during every read, but mostly over other keys.

@@ -33,9 +33,11 @@ final class WatchMemory {
     /** The same for the pages of {@link PagedEvents}, which must not wait behind batches. */
     final Semaphore pageReads;
 
+    /** The limit for undelivered and cached events. */
+    final long maxEventBytes;
+
     private final MemoryPool connections;
     private final MemoryPool responses;
-    private final long maxEventBytes;
     private final AtomicLong eventBytes = new AtomicLong();
     private final LongAdder queuedEvents = new LongAdder();
     private final LongAdder deliveredEvents = new LongAdder();

@@ -21,9 +21,9 @@ public final class Watches {
         hub.close();
     }
 
-    /** See {@link WatchHub#evictIfContended}. */
-    public void evictIfContended() {
-        hub.evictIfContended();
+    /** See {@link WatchHub#evictPeriodically}. */
+    public void evictPeriodically() {
+        hub.evictPeriodically();
     }
 
     /** Returns the number of open streams. */

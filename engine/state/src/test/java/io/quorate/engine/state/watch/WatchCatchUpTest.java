@@ -141,6 +141,29 @@ class WatchCatchUpTest {
     }
 
     @Test
+    void watchersOfTheSameRangeShareTheirReads() {
+        putWideKeys();
+        long start = fixture.state.revision() + 1;
+        int changes = 2500;
+        for (int i = 0; i < changes; i++) {
+            fixture.put(wideKey(i * 12), "v");
+            putUnrelated(3);
+        }
+        fixture.commit();
+        List<WatchClient> clients = new ArrayList<>();
+        for (int i = 0; i < 50; i++) {
+            clients.add(new WatchClient(fixture.state));
+            clients.getLast().watch("w/", "w0", start + 4 * 7 * i);
+        }
+
+        for (int i = 0; i < clients.size(); i++) {
+            assertEquals(changes - 7 * i, eventsOf(clients.get(i).drain()).size());
+        }
+        assertReadsAtMost(4 * changes);
+        clients.forEach(WatchClient::close);
+    }
+
+    @Test
     void onlyItsOwnEventsKeepAWatcherUnsynced() {
         putWideKeys();
         WatchQuery query = WatchQuery.key(bytes(wideKey(500)), 0);
@@ -177,11 +200,18 @@ class WatchCatchUpTest {
             fixture.commit();
         }
 
-        for (int i = 0; i < 60; i++) {
+        // An unsynced watch keeps the cache from being cleared when a stream ends.
+        WatchClient idle = new WatchClient(fixture.state);
+        idle.watch("idle", compactRevision);
+        int first = 0;
+        int width = 1;
+        for (int i = 0; i < 80; i++) {
             long start = random.nextLong(compactRevision, fixture.state.revision());
             if (random.nextBoolean()) start = compactRevision;
-            int first = random.nextBoolean() ? random.nextInt(3) : random.nextInt(WIDE_KEYS);
-            int width = 1 << random.nextInt(17);
+            if (random.nextBoolean()) {
+                first = random.nextBoolean() ? random.nextInt(3) : random.nextInt(WIDE_KEYS);
+                width = 1 << random.nextInt(17);
+            }
             byte[] end = bytes(width == 1 ? "" : wideKey(first + width));
             int filter = random.nextInt(5);
             var query =
@@ -196,6 +226,7 @@ class WatchCatchUpTest {
                             false);
             assertEquals(expected(changes, query), resumeAfterEachHeader(query));
         }
+        idle.close();
     }
 
     private record Change(String key, long revision, boolean delete) {}
@@ -270,12 +301,17 @@ class WatchCatchUpTest {
             client.stream.create(0, query);
             List<WatchMessage> messages = client.drain();
             assertEquals(0, fixture.state.watches().slowWatcherCount());
-            return messages.stream()
-                    .skip(1)
-                    .flatMap(message -> WatchClient.events(message).stream())
-                    .map(WatchEvent::toString)
-                    .toList();
+            return eventsOf(messages);
         }
+    }
+
+    /** Returns the events that follow the first message. */
+    private static List<String> eventsOf(List<WatchMessage> messages) {
+        return messages.stream()
+                .skip(1)
+                .flatMap(message -> WatchClient.events(message).stream())
+                .map(WatchEvent::toString)
+                .toList();
     }
 
     private void assertReadsAtMost(int records) {

@@ -85,11 +85,26 @@ class WatchMemoryTest {
     }
 
     @Test
+    void cachedEventsAreChargedAndLimitedUntilTheyAreIdleOrInTheWay() {
+        putKeys(100);
+        for (int i = 0; i < 10; i++) watchPrefix("k10" + i, 1, false).drain();
+        assertTrue(responses.usedBytes() > 100_000);
+        assertTrue(responses.usedBytes() <= responses.capacityBytes() / 4);
+        hub.evictPeriodically();
+        assertTrue(responses.usedBytes() > 100_000);
+        hub.evictPeriodically();
+        assertEquals(0, responses.usedBytes());
+
+        watchPrefix("k100", 1, false).drain();
+        evictAll();
+    }
+
+    @Test
     void evictionDiscardsProgressThatCoversEvictedEvents() {
         WatchClient client = watchPrefix("k", 0, false);
         put("k", "1");
         assertTrue(client.stream.requestProgress());
-        hub.evictIfContended();
+        hub.evictPeriodically();
         assertEquals(0, hub.slowWatcherCount(), "nothing was waiting");
         evictAll();
         assertEquals(1, hub.slowWatcherCount());
@@ -273,7 +288,7 @@ class WatchMemoryTest {
     private void evictAll() {
         CompletableFuture<Void> reservation = responses.acquire(responses.capacityBytes());
         assertFalse(reservation.isDone());
-        hub.evictIfContended();
+        hub.evictPeriodically();
         assertTrue(reservation.isDone());
         responses.release(responses.capacityBytes());
     }

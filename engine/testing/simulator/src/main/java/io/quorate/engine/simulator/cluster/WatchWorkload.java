@@ -106,7 +106,7 @@ final class WatchWorkload {
             MemoryPool responses = state.memoryBudget().responses();
             long bytes = responses.capacityBytes();
             var _ = responses.acquire(bytes).thenRun(() -> responses.release(bytes));
-            state.watches().evictIfContended();
+            state.watches().evictPeriodically();
         }
 
         /** Fails unless the watch has no claim to a revision that it could not read. */
