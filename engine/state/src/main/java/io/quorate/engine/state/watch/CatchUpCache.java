@@ -43,7 +43,8 @@ final class CatchUpCache {
             this.query = query;
             this.firstRevision = firstRevision;
             this.lastRevision = lastRevision;
-            this.events = events.stream().filter(event -> event.revision() >= firstRevision).toList();
+            this.events =
+                    events.stream().filter(event -> event.revision() >= firstRevision).toList();
             bytes = query.keyBytes() + this.events.stream().mapToLong(WatchEvent::bytes).sum();
         }
 

@@ -79,7 +79,8 @@ final class HistoryBatch {
             if (events != null
                     && firstUncached <= endRevision
                     && session.readBytes() - earlierBytes >= CatchUpCache.MIN_READ_BYTES) {
-                uncached = new CatchUpCache.Segment(watcher.query, firstUncached, endRevision, events);
+                uncached =
+                        new CatchUpCache.Segment(watcher.query, firstUncached, endRevision, events);
             }
         }
 

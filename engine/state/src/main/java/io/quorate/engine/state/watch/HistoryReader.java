@@ -229,7 +229,8 @@ final class HistoryReader {
         }
 
         /** Visits cached events for as long as the segments are consecutive. */
-        private void visitCached(Watcher watcher, long lastRevision, Predicate<WatchEvent> visitor) {
+        private void visitCached(
+                Watcher watcher, long lastRevision, Predicate<WatchEvent> visitor) {
             while (revision <= lastRevision) {
                 CatchUpCache.Segment segment = cache.find(watcher.query, revision);
                 if (segment == null) return;

@@ -427,8 +427,8 @@ public final class WatchHub implements AutoCloseable {
     // ---- eviction ----
 
     /**
-     * Evicts cached events that are no longer used, and all events if other responses are waiting for memory. Should be called
-     * about once per second while streams are open.
+     * Evicts cached events that are no longer used, and all events if other responses are waiting
+     * for memory. Should be called about once per second while streams are open.
      */
     public void evictPeriodically() {
         if (!lock.tryLock()) return;

@@ -13,9 +13,10 @@ import java.util.concurrent.atomic.LongAdder;
 /**
  * Accounts for the memory of all watches. Thread-safe.
  *
- * <p>Undelivered events may use half of the responses pool. They never wait for it, because they
- * can be read again: at the limit, the hub evicts them instead. An event is counted once, however
- * many streams hold it. Watchers and control messages are charged to the connections pool.
+ * <p>Undelivered and cached events may use half of the responses pool. They never wait for it,
+ * because they can be read again: at the limit, the hub evicts them instead. An event is counted
+ * once, however many streams hold it. Watchers and control messages are charged to the connections
+ * pool.
  */
 final class WatchMemory {
     /** Approximate size of a queued message, excluding its events and its query. */

@@ -113,7 +113,8 @@ public final class WatchService {
     synchronized void onCallStarted() {
         if (callCount++ == 0) {
             evictionTimer =
-                    timer.scheduleWithFixedDelay(watches::evictPeriodically, 1, 1, TimeUnit.SECONDS);
+                    timer.scheduleWithFixedDelay(
+                            watches::evictPeriodically, 1, 1, TimeUnit.SECONDS);
         }
     }
 
