@@ -35,6 +35,7 @@ public final class ChangeSearch {
     /** Later versions are of no interest. Decreases once {@link #oldest} is full. */
     long lastRevision;
 
+    private long readBytes;
     private boolean puts;
     private boolean deletions;
     private int limit;
@@ -109,6 +110,15 @@ public final class ChangeSearch {
         List<IndexEntry> changes = new ArrayList<>(oldest);
         changes.sort(REVISION_ORDER);
         return changes;
+    }
+
+    /** Returns how many bytes of the index have been searched. */
+    public long readBytes() {
+        return readBytes;
+    }
+
+    void onRead(int bytes) {
+        readBytes += bytes;
     }
 
     boolean wants(boolean tombstone) {

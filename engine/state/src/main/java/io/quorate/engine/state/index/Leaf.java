@@ -261,6 +261,7 @@ final class Leaf extends Node {
     /** Passes the versions of the keys in [from, to) to a search, as far as it wants them. */
     void findChanges(byte @Nullable [] from, byte @Nullable [] to, ChangeSearch search) {
         byte[] data = page();
+        search.onRead(data.length);
         Slot first = find(data, from == null ? EMPTY : from);
         int end = to == null ? size : find(data, to).index;
         for (int i = first.index, offset = first.offset;
@@ -281,6 +282,7 @@ final class Leaf extends Node {
             byte[] block = i < 0 ? data : history.block(i);
             int start = i < 0 ? versions(data, offset) : 0;
             int end = i < 0 ? next(data, offset) : block.length;
+            search.onRead(end - start);
             for (int at = start; at < end; at = VersionCodec.end(block, at)) {
                 long mainRevision = VersionCodec.mainRevision(block, at);
                 if (mainRevision < search.firstRevision) break;

@@ -211,7 +211,6 @@ final class HistoryReader {
                     scanWhileCheap(watcher, lastRevision, trial, cost / expectedEvents, visitor);
                     scanFailed = true;
                 } else {
-                    readBytes += cost;
                     WatchQuery query = watcher.query;
                     List<IndexEntry> versions =
                             search.oldest(
@@ -219,6 +218,7 @@ final class HistoryReader {
                                     lastRevision,
                                     !query.noPuts(),
                                     !query.noDeletes());
+                    readBytes += search.readBytes();
                     for (IndexEntry version : versions) {
                         if (!visit(version, visitor)) return;
                     }

@@ -21,6 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeSet;
@@ -161,6 +162,20 @@ class WatchCatchUpTest {
         }
         assertReadsAtMost(4 * changes);
         clients.forEach(WatchClient::close);
+    }
+
+    /** The consumer yields only between batches. */
+    @Test
+    void batchEndsAfterALongSearchWithoutEvents() {
+        for (int i = 0; i < 5000; i++) fixture.put("k", "");
+        var noPuts = new WatchQuery(bytes("k"), bytes(""), 1, true, false, false, false, false);
+        var watcher = new Watcher(null, 0, noPuts, KeyRange.of(bytes("k"), bytes("")), -1);
+        watcher.nextRevision = 1;
+        List<Watcher> watchers = Collections.nCopies(HistoryBatch.MAX_WATCHERS, watcher);
+
+        HistoryBatch batch = HistoryBatch.read(fixture.state.watches().hub.reader, watchers);
+
+        assertTrue(batch.parts.size() < 50, batch.parts.size() + " searches");
     }
 
     @Test
