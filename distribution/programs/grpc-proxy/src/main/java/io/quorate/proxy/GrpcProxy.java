@@ -47,9 +47,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -250,35 +247,29 @@ public final class GrpcProxy implements AutoCloseable {
         return terminated.copy();
     }
 
-    /** Stops the proxy after a grace period for in-flight RPCs. Idempotent. */
+    /** Refuses new connections, and stops after a grace period for in-flight RPCs. Idempotent. */
     @Override
     public void close() {
         if (!closing.compareAndSet(false, true)) {
             return;
         }
         registration.close();
-        // Close the long-lived streams first, so that they do not use up the grace period.
+        // Each step makes clients reconnect or retry, so the order matters.
+        listeners.forEach(HttpListener::stopAccepting);
+        if (grpcEndpoint != null) {
+            var _ = grpcEndpoint.stop(SHUTDOWN_GRACE_PERIOD);
+        }
         watchCoalescer.close();
         leaseProxy.close();
-        if (grpcEndpoint != null) {
-            awaitInFlightRpcs(grpcEndpoint);
+        if (!HttpListener.awaitDrained(
+                listeners, HttpListener.DRAIN_IDLE_TIME, SHUTDOWN_GRACE_PERIOD)) {
+            LOG.log(INFO, "aborting RPCs that did not complete within the shutdown grace period");
         }
-        listeners.forEach(HttpListener::close);
         if (grpcEndpoint != null) {
             grpcEndpoint.close();
         }
+        listeners.forEach(HttpListener::close);
         upstream.close();
         terminated.complete(null);
-    }
-
-    private static void awaitInFlightRpcs(GrpcEndpoint endpoint) {
-        try {
-            endpoint.stop(SHUTDOWN_GRACE_PERIOD)
-                    .get(SHUTDOWN_GRACE_PERIOD.toMillis() + 500, TimeUnit.MILLISECONDS);
-        } catch (TimeoutException | ExecutionException e) {
-            LOG.log(INFO, "aborting RPCs that did not complete within the shutdown grace period");
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
     }
 }

@@ -71,6 +71,11 @@ public final class Cluster {
         return node.config.electionTimeout();
     }
 
+    /** Returns the timeout of proposals and linearizable reads. */
+    public Duration requestTimeout() {
+        return node.config.requestTimeout();
+    }
+
     /** Returns whether this member is a learner in its applied configuration. */
     public boolean isLearner() {
         return node.replica.view().conf().learners().contains(node.identity.memberId());

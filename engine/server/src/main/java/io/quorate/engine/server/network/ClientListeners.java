@@ -10,7 +10,6 @@ import static io.quorate.engine.node.settings.MemberSettings.SOCKET_REUSE_PORT;
 import static io.quorate.engine.node.settings.ObservabilitySettings.LISTEN_METRICS_URLS;
 import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_URLS;
 
-import static java.lang.System.Logger.Level.ERROR;
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
@@ -31,15 +30,14 @@ import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.tls.TlsContexts;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.lifecycle.ServerLifecycle;
+import io.quorate.engine.service.pipeline.ShutdownPhase;
 
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import java.util.concurrent.Future;
 
 /**
  * The client and metrics listeners of a member. gRPC and HTTP share a port unless {@code
@@ -52,8 +50,11 @@ import java.util.concurrent.TimeoutException;
 public final class ClientListeners implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
 
-    /** How long in-flight requests may take to complete at shutdown. */
-    private static final Duration GRACE_PERIOD = Duration.ofSeconds(2);
+    /** Leaves time to close storage before Kubernetes kills the process, by default after 30 s. */
+    private static final Duration MAX_GRACE_PERIOD = Duration.ofSeconds(20);
+
+    /** How long the calls that end after the grace period may take to clean up and respond. */
+    private static final Duration FINAL_RESPONSE_TIME = Duration.ofSeconds(2);
 
     /**
      * What a client may send on a stream before its request has a reservation. This is about the
@@ -254,34 +255,49 @@ public final class ClientListeners implements AutoCloseable {
     }
 
     /**
-     * Closes all watches, gives other requests a grace period to complete, and then closes the
-     * listeners.
+     * Refuses new connections, sends GOAWAY, ends the watches, and gives other calls a grace period
+     * to complete. Then ends the calls that still wait, and closes the connections. The metrics
+     * listeners close last.
      */
     @Override
     public synchronized void close() {
-        // Watches never end by themselves, so close them first and keep the grace period for other
-        // requests.
-        services.closeWatches();
-        List<CompletableFuture<Void>> stopFutures = new ArrayList<>();
-        for (GrpcEndpoint endpoint : endpoints) stopFutures.add(endpoint.stop(GRACE_PERIOD));
-        try {
-            CompletableFuture.allOf(stopFutures.toArray(CompletableFuture[]::new))
-                    .get(GRACE_PERIOD.toMillis() + 500, TimeUnit.MILLISECONDS);
-        } catch (TimeoutException e) {
+        List<HttpListener> listeners = new ArrayList<>(clientListeners);
+        listeners.addAll(httpOnlyListeners);
+        // Each step makes clients reconnect or retry, so the order matters.
+        listeners.forEach(HttpListener::stopAccepting);
+        extensionListeners.stopAccepting();
+        Duration gracePeriod = gracePeriod();
+        for (GrpcEndpoint endpoint : endpoints) {
+            var _ = endpoint.stop(gracePeriod.plus(FINAL_RESPONSE_TIME));
+        }
+        services.enter(ShutdownPhase.DRAINING);
+        HttpListener.awaitDrained(listeners, HttpListener.DRAIN_IDLE_TIME, gracePeriod);
+        extensionListeners.awaitDrained();
+        services.enter(ShutdownPhase.GRACE_PERIOD_OVER);
+        if (hasServed()
+                && !HttpListener.awaitDrained(listeners, Duration.ZERO, FINAL_RESPONSE_TIME)) {
             LOG.log(
                     WARNING,
                     "aborting requests that did not complete within the grace period",
-                    LogFields.of("grace-period", GRACE_PERIOD));
-        } catch (ExecutionException e) {
-            LOG.log(ERROR, "failed to close client connection", e.getCause());
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+                    LogFields.of("grace-period", gracePeriod));
         }
-        for (HttpListener listener : clientListeners) listener.close();
+        endpoints.forEach(GrpcEndpoint::close);
+        listeners.forEach(HttpListener::close);
         extensionListeners.close();
-        for (HttpListener listener : httpOnlyListeners) listener.close();
-        for (HttpListener listener : metricsListeners) listener.close();
-        for (GrpcEndpoint endpoint : endpoints) endpoint.close();
+        metricsListeners.forEach(HttpListener::close);
         clientListeners.clear();
+    }
+
+    /** Returns the request timeout, as in etcd, or zero if waiting calls cannot succeed. */
+    private Duration gracePeriod() {
+        if (!hasServed() || lifecycle.isRemoved() || lifecycle.terminated().isDone()) {
+            return Duration.ZERO;
+        }
+        Duration timeout = services.requestTimeout();
+        return timeout.compareTo(MAX_GRACE_PERIOD) < 0 ? timeout : MAX_GRACE_PERIOD;
+    }
+
+    private boolean hasServed() {
+        return lifecycle.ready().state() == Future.State.SUCCESS;
     }
 }

@@ -33,11 +33,13 @@ import io.quorate.engine.service.extension.ExtensionHost;
 import io.quorate.engine.service.extension.ServiceHostEnv;
 import io.quorate.engine.service.http.HttpRoutes;
 import io.quorate.engine.service.pipeline.Pipeline;
+import io.quorate.engine.service.pipeline.ShutdownPhase;
 import io.quorate.engine.service.tracing.Tracer;
 import io.quorate.engine.service.v3.V3Services;
 
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -138,9 +140,14 @@ public final class ClientServices {
                 ready);
     }
 
-    /** Ends all watch streams. */
-    void closeWatches() {
-        node.watches().close();
+    /** Ends the long-lived calls that are due in this phase of a shutdown. */
+    void enter(ShutdownPhase phase) {
+        pipeline.enter(phase);
+    }
+
+    /** Returns how long a proposal or a linearizable read may take. */
+    Duration requestTimeout() {
+        return node.cluster().requestTimeout();
     }
 
     /** Returns the maximum size of a gRPC message. */

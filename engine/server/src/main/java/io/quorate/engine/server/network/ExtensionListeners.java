@@ -93,6 +93,16 @@ public final class ExtensionListeners implements AutoCloseable {
         if (host != null) host.start(env.get());
     }
 
+    /** Starts a graceful shutdown of the listeners. Does not block. */
+    synchronized void stopAccepting() {
+        if (host != null) host.stopAccepting();
+    }
+
+    /** Waits until the connections have ended, or have been closed after their grace period. */
+    synchronized void awaitDrained() {
+        if (host != null) host.awaitDrained();
+    }
+
     @Override
     public synchronized void close() {
         if (host != null) host.close();

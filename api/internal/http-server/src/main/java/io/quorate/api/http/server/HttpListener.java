@@ -30,6 +30,14 @@ public final class HttpListener implements AutoCloseable {
     /** The maximum time that a client may take to send a request head. */
     public static final Duration READ_HEADER_TIMEOUT = Duration.ofMinutes(5);
 
+    /**
+     * How long an idle connection stays open at shutdown. HTTP/1 can announce a close only in a
+     * response, so closing the connection of a busy client at once could fail its next request.
+     */
+    public static final Duration DRAIN_IDLE_TIME = Duration.ofSeconds(1);
+
+    private static final Duration DRAIN_POLL_INTERVAL = Duration.ofMillis(20);
+
     private final ListenSocket listenSocket;
     private final ConnectionAcceptor acceptor;
     private final ReadHeaderTimeout headerTimeout;
@@ -181,6 +189,42 @@ public final class HttpListener implements AutoCloseable {
     /** Returns all bound URLs. There are two if clients may use either TLS or plaintext. */
     public List<MemberUrl> boundUrls() {
         return listenSocket.urls();
+    }
+
+    /**
+     * Starts a graceful shutdown: from now on, connection attempts are refused. Accepted
+     * connections are still served, even if they are in their handshake, and HTTP/1 responses to
+     * new requests carry {@code Connection: close}. Call this before {@link GrpcEndpoint#stop},
+     * because clients answer GOAWAY by reconnecting. Idempotent.
+     */
+    public void stopAccepting() {
+        acceptor.stopAccepting();
+        listenSocket.close();
+    }
+
+    /**
+     * Waits until the connections of listeners that have stopped accepting have ended.
+     *
+     * @param idleTime a connection is closed once it has been idle for this long
+     * @return false if connections remain after the timeout, or the thread is interrupted
+     */
+    public static boolean awaitDrained(
+            List<HttpListener> listeners, Duration idleTime, Duration timeout) {
+        long deadlineNanos = System.nanoTime() + timeout.toNanos();
+        while (true) {
+            boolean drained = true;
+            for (HttpListener listener : listeners) {
+                drained &= listener.acceptor.closeIdleConnections(idleTime);
+            }
+            if (drained) return true;
+            if (System.nanoTime() - deadlineNanos >= 0) return false;
+            try {
+                Thread.sleep(DRAIN_POLL_INTERVAL);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                return false;
+            }
+        }
     }
 
     @Override

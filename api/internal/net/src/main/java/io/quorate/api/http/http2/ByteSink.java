@@ -23,4 +23,13 @@ public interface ByteSink {
      * thread, but never with a lock held.
      */
     void close();
+
+    /**
+     * Sends the end of the stream, and lets the reader continue until the peer closes its side.
+     * Closing a socket on which input still arrives would reset it, and discard unsent output. The
+     * default is {@link #close}.
+     */
+    default void closeOutput() {
+        close();
+    }
 }

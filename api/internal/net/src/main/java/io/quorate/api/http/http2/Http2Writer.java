@@ -83,6 +83,7 @@ public final class Http2Writer {
     private boolean writing;
     private boolean closed;
     private boolean closeWhenDrained;
+    private volatile boolean keepInputOpen;
 
     private int initialWindow = Http2Frames.DEFAULT_WINDOW_BYTES;
 
@@ -799,6 +800,12 @@ public final class Http2Writer {
         flushAsync();
     }
 
+    /** Like {@link #closeWhenDrained}, but with {@link ByteSink#closeOutput}. */
+    public void closeOutputWhenDrained() {
+        keepInputOpen = true;
+        closeWhenDrained();
+    }
+
     /** Shuts down immediately: discards queued output and unblocks waiting senders. */
     public void shutDown(Collection<OutboundStream> streams) {
         lock.lock();
@@ -844,7 +851,8 @@ public final class Http2Writer {
                 return;
             }
         }
-        sink.close();
+        if (keepInputOpen) sink.closeOutput();
+        else sink.close();
     }
 
     private boolean writeToSink(byte[] bytes, int count) {

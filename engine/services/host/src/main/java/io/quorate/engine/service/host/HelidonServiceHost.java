@@ -38,6 +38,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Serves service plugins on one Helidon WebServer per URL. Service discovery is off, and all
@@ -55,12 +56,15 @@ public final class HelidonServiceHost implements ServiceHost {
     /** Memory is the actual limit. Helidon ends a connection that appears to exceed this one. */
     private static final int MAX_STREAMS_PER_CONNECTION = 8192;
 
+    private static final Duration GRACE_PERIOD = Duration.ofSeconds(5);
+
     private static final Duration TIMEOUT_CHECK_INTERVAL = Duration.ofSeconds(1);
 
     private final GrpcServices grpcServices = new GrpcServices();
     private final Map<String, PluginApplication> applications = new HashMap<>();
     private final Map<PluginRunner, List<Object>> dependencies = new LinkedHashMap<>();
     private final List<WebServer> servers = new ArrayList<>();
+    private final List<CompletableFuture<Void>> shutdowns = new ArrayList<>();
 
     /** Called by {@link java.util.ServiceLoader}. */
     public HelidonServiceHost() {}
@@ -127,6 +131,7 @@ public final class HelidonServiceHost implements ServiceHost {
                         .featuresDiscoverServices(false)
                         .protocolsDiscoverServices(false)
                         .shutdownHook(false)
+                        .shutdownGracePeriod(GRACE_PERIOD)
                         .bindAddress(url.address())
                         .connectionOptions(options -> options.tcpNoDelay(true))
                         .maxTcpConnections(
@@ -190,9 +195,24 @@ public final class HelidonServiceHost implements ServiceHost {
     }
 
     @Override
-    public void close() {
-        servers.forEach(WebServer::stop);
+    public void stopAccepting() {
+        for (WebServer server : servers) {
+            shutdowns.add(
+                    CompletableFuture.runAsync(
+                            server::stop, Thread.ofPlatform().name("stop-extension")::start));
+        }
         servers.clear();
+    }
+
+    @Override
+    public void awaitDrained() {
+        shutdowns.forEach(CompletableFuture::join);
+    }
+
+    @Override
+    public void close() {
+        stopAccepting();
+        awaitDrained();
         dependencies.forEach((runner, objects) -> {
             for (Object object : objects) {
                 if (object instanceof AutoCloseable closeable) runner.closeDependency(closeable);

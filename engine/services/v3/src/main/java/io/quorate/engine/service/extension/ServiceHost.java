@@ -20,7 +20,16 @@ public interface ServiceHost extends AutoCloseable {
     /** Binds the listeners. Called at most once. */
     void start(ServiceHostEnv env);
 
-    /** Closes the listeners, which cancels all calls, and then the plugins. */
+    /**
+     * Starts a graceful shutdown: closes the listening sockets, sends GOAWAY, and gives calls in
+     * progress a grace period. Does not block. Idempotent.
+     */
+    void stopAccepting();
+
+    /** Waits until the shutdown that {@link #stopAccepting} has started is complete. */
+    void awaitDrained();
+
+    /** Shuts down the listeners, and then closes the plugins. */
     @Override
     void close();
 }

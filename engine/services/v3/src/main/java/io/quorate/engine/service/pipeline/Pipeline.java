@@ -13,7 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 import java.security.cert.X509Certificate;
 import java.time.InstantSource;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
@@ -30,6 +32,12 @@ public final class Pipeline {
     final InstantSource clock = InstantSource.system();
 
     private final Function<X509Certificate, Optional<String>> certificateUser;
+    private final Map<RequestContext, ShutdownAction> shutdownActions = new ConcurrentHashMap<>();
+
+    /** Null until shutdown begins. */
+    private volatile @Nullable ShutdownPhase shutdownPhase;
+
+    private record ShutdownAction(ShutdownPhase phase, Runnable action) {}
 
     /** Creates a pipeline in which client certificates identify no user. */
     public Pipeline(NodeApi node, RequestPolicies policies) {
@@ -76,6 +84,34 @@ public final class Pipeline {
     /** Admits a request that the server makes itself, for no particular client. */
     public RequestContext beginInternal() {
         return begin(Attributes.EMPTY, Credentials.NONE);
+    }
+
+    /**
+     * Ends the calls that have registered for this phase or an earlier one, and those that do so
+     * later. Does not block. Phases must be entered in order.
+     */
+    public void enter(ShutdownPhase phase) {
+        shutdownPhase = phase;
+        shutdownActions.forEach(this::runIfDue);
+    }
+
+    void addShutdownAction(RequestContext request, ShutdownPhase phase, Runnable action) {
+        var registration = new ShutdownAction(phase, action);
+        shutdownActions.put(request, registration);
+        runIfDue(request, registration);
+    }
+
+    void removeShutdownAction(RequestContext request) {
+        shutdownActions.remove(request);
+    }
+
+    private void runIfDue(RequestContext request, ShutdownAction registration) {
+        ShutdownPhase phase = shutdownPhase;
+        if (phase != null
+                && phase.compareTo(registration.phase) >= 0
+                && shutdownActions.remove(request, registration)) {
+            registration.action.run();
+        }
     }
 
     /** Returns whether audit logging is enabled. */

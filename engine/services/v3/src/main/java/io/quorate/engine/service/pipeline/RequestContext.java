@@ -59,6 +59,7 @@ public final class RequestContext implements AutoCloseable {
 
     private volatile @Nullable Caller authorizedCaller;
     private volatile RequestLimiter.@Nullable Permit rateLimitPermit;
+    private volatile boolean hasShutdownAction;
     private volatile boolean closed;
 
     RequestContext(
@@ -85,6 +86,19 @@ public final class RequestContext implements AutoCloseable {
     /** Returns the open spans of the request, or null if it is not sampled. Does not block. */
     public @Nullable RequestTrace trace() {
         return trace;
+    }
+
+    /**
+     * Registers the action that ends a long-lived call at shutdown. It runs at most once, on any
+     * thread, and immediately if the phase has been reached. A request has at most one action.
+     *
+     * @param action must not block
+     */
+    public void onShutdown(ShutdownPhase phase, Runnable action) {
+        hasShutdownAction = true;
+        pipeline.addShutdownAction(this, phase, action);
+        // Another thread may have closed the request before the action was stored.
+        if (closed) close();
     }
 
     // ---- Rate limit
@@ -344,10 +358,11 @@ public final class RequestContext implements AutoCloseable {
                         AuditTargets.truncate(details.error())));
     }
 
-    /** Releases what the request holds of the rate limits. Idempotent. Does not block. */
+    /** Releases the rate limits and the shutdown action. Idempotent. Does not block. */
     @Override
     public void close() {
         closed = true;
+        if (hasShutdownAction) pipeline.removeShutdownAction(this);
         RequestLimiter.Permit permit = rateLimitPermit;
         if (permit != null) permit.close();
     }

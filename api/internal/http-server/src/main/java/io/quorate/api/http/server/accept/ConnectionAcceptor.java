@@ -242,11 +242,10 @@ public final class ConnectionAcceptor implements AutoCloseable {
     }
 
     /**
-     * Stops accepting, gives open connections the configured grace period, and then closes them.
+     * Closes the listening socket, and makes the next HTTP/1 response of each connection its last.
      * The address is free when this method returns. Idempotent.
      */
-    @Override
-    public void close() {
+    public void stopAccepting() {
         try {
             serverSocket.close();
         } catch (IOException e) {
@@ -256,6 +255,35 @@ public final class ConnectionAcceptor implements AutoCloseable {
         monitorThread.interrupt();
         try {
             acceptThread.join();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        connections.keySet().forEach(connection -> connection.socket().markDraining());
+    }
+
+    /**
+     * Starts closing the connections that have had no request in progress for longer than the given
+     * time. Does not block.
+     *
+     * @return whether all connections have ended
+     */
+    public boolean closeIdleConnections(Duration idleTime) {
+        for (AcceptedConnection connection : connections.keySet()) {
+            if (connection.idleTime().compareTo(idleTime) > 0) {
+                Thread.startVirtualThread(connection::closeGracefully);
+            }
+        }
+        return connections.isEmpty();
+    }
+
+    /**
+     * Stops accepting, gives open connections the configured grace period, and then closes them.
+     * The address is free when this method returns. Idempotent.
+     */
+    @Override
+    public void close() {
+        stopAccepting();
+        try {
             List<Thread> threads = new ArrayList<>(connections.values());
             for (AcceptedConnection connection : connections.keySet()) {
                 Thread.startVirtualThread(connection::closeGracefully);

@@ -66,6 +66,7 @@ public final class ClientSocket implements HelidonSocket {
     private final AtomicLong bytesRead = new AtomicLong();
     private final AtomicLong bytesWritten = new AtomicLong();
     private volatile boolean writing;
+    private volatile boolean draining;
     private volatile @Nullable SslEngineDriver tls;
     private volatile LongSupplier heldInputBytes = () -> 0;
 
@@ -238,15 +239,32 @@ public final class ClientSocket implements HelidonSocket {
     /** Sends a TLS alert unless a write is in progress, and closes the socket. Idempotent. */
     @Override
     public void close() {
+        try {
+            closeOutput();
+        } finally {
+            abort();
+        }
+    }
+
+    /** Like {@link #close}, but the socket can still be read. */
+    void closeOutput() {
         SslEngineDriver tlsLayer = tls;
         try {
             if (tlsLayer != null) tlsLayer.sendCloseAlert();
             channel.shutdownOutput();
         } catch (IOException e) {
             // The client has already closed the connection.
-        } finally {
-            abort();
         }
+    }
+
+    /** Records that the listener is shutting down. */
+    public void markDraining() {
+        draining = true;
+    }
+
+    /** Returns whether the listener is shutting down, so that the client should not reuse this. */
+    public boolean isDraining() {
+        return draining;
     }
 
     /** Releases the charge for TLS, once no handshake step or handler retains this socket. */

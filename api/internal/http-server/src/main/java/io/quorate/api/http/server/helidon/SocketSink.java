@@ -61,6 +61,12 @@ public final class SocketSink implements ByteSink {
         }
     }
 
+    @Override
+    public void closeOutput() {
+        if (socket instanceof ClientSocket clientSocket) clientSocket.closeOutput();
+        else close();
+    }
+
     /**
      * Closes the socket. Closing Helidon's TLS socket would wait for a blocked write, so while a
      * write to one is in progress the reader thread is interrupted instead, which closes the

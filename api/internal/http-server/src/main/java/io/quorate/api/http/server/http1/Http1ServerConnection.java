@@ -147,6 +147,9 @@ public final class Http1ServerConnection implements ServerConnection {
         input.consume(headEnd - input.position());
         RequestHead head = RequestHead.parse(headBytes, 0, headBytes.length, attributes);
         RequestMemory requestMemory = admit(head.request(), headBytes);
+        if (context.serverSocket() instanceof ClientSocket socket && socket.isDraining()) {
+            stopping = true;
+        }
         boolean closeAfterResponse = head.closeConnection() || stopping;
         Http1ResponseWriter writer =
                 new Http1ResponseWriter(sink, head, closeAfterResponse, memory, requestMemory);
@@ -157,7 +160,8 @@ public final class Http1ServerConnection implements ServerConnection {
                 if (head.expectsContinue()) {
                     writer.sendContinue();
                 }
-                return delegateToHelidon(head, headBytes, requestMemory, limit)
+                byte[] helidonHead = stopping ? withConnectionClose(headBytes) : headBytes;
+                return delegateToHelidon(head, helidonHead, requestMemory, limit)
                         && !closeAfterResponse
                         && !stopping;
             }
@@ -173,6 +177,13 @@ public final class Http1ServerConnection implements ServerConnection {
             requestMemory.release();
             if (!handled) requestMemory.release();
         }
+    }
+
+    /** Adds the request header that makes Helidon announce the close in its response. */
+    private static byte[] withConnectionClose(byte[] head) {
+        return new String(head, StandardCharsets.ISO_8859_1)
+                .replaceFirst("\r\n", "\r\nConnection: close\r\n")
+                .getBytes(StandardCharsets.ISO_8859_1);
     }
 
     /** Waits for the previous response. Returns false if the connection is closed first. */

@@ -19,8 +19,8 @@ import java.util.concurrent.ThreadPoolExecutor;
 /**
  * Adds HTTP/2 to a Helidon WebServer listener, serving gRPC and optionally plain HTTP. Thread-safe.
  *
- * <p>To shut down cleanly, call {@link #stop}, wait for it to complete or for the grace period to
- * elapse, call {@code WebServer.stop()}, and then call {@link #close}.
+ * <p>To shut down cleanly, stop accepting connections, call {@link #stop}, wait for the connections
+ * to end or for the grace period to elapse, call {@link #close}, and then close the listener.
  */
 public final class GrpcEndpoint implements AutoCloseable {
     private final GrpcServer server;
@@ -70,9 +70,9 @@ public final class GrpcEndpoint implements AutoCloseable {
     }
 
     /**
-     * Starts a graceful shutdown of all HTTP/2 connections. Clients receive GOAWAY, and new
-     * connections are closed. Active calls may complete within the grace period, and are cancelled
-     * afterwards.
+     * Starts a graceful shutdown of all HTTP/2 connections. Clients receive GOAWAY, also on
+     * connections that complete their handshake later. Active calls may complete within the grace
+     * period, and are cancelled afterwards.
      *
      * @return a future that completes when all connections are closed
      */

@@ -755,17 +755,13 @@ public final class GrpcServerConnection {
 
     /**
      * Starts a graceful shutdown. Active calls continue, and the connection closes after the last
-     * one. A connection that was never used closes immediately.
+     * one. That includes an unused connection, whose first requests may be in flight.
      *
      * <p>The shutdown has two steps (RFC 9113 §6.8). First, a GOAWAY with the maximum stream ID and
      * a PING are sent. Once the PING is acknowledged, or after 5 s, all requests in flight have
      * arrived, and a final GOAWAY names the last stream.
      */
     public void stop() {
-        if (!hasReceivedRequest()) {
-            closeWithGoAway(Http2ErrorCode.NO_ERROR, "stopping");
-            return;
-        }
         synchronized (this) {
             if (phase != Phase.SERVING) {
                 return;
@@ -799,7 +795,7 @@ public final class GrpcServerConnection {
             }
             phase = Phase.CLOSED;
         }
-        writer.closeWhenDrained();
+        writer.closeOutputWhenDrained();
         scheduleSinkClose();
         keepAlive.stop();
         server.onConnectionClosed(this);

@@ -1,11 +1,15 @@
 package io.quorate.engine.service.host.connection;
 
 import io.grpc.Attributes;
+import io.helidon.common.buffers.BufferData;
 import io.helidon.common.buffers.DataReader;
+import io.helidon.common.buffers.DataWriter;
 import io.helidon.common.concurrency.limits.Limit;
 import io.helidon.webserver.CloseConnectionException;
 import io.helidon.webserver.ConnectionContext;
 import io.helidon.webserver.spi.ServerConnection;
+import io.quorate.api.http.http2.frame.Http2ErrorCode;
+import io.quorate.api.http.http2.frame.Http2Frames;
 import io.quorate.api.http.server.helidon.PeerAttributes;
 import io.quorate.engine.service.host.memory.Charge;
 import io.quorate.engine.service.host.memory.ListenerMemory;
@@ -45,6 +49,9 @@ public final class GuardedConnection implements ServerConnection {
     private volatile long lastRequestNanos = System.nanoTime();
     private volatile boolean closed;
 
+    /** Starts a graceful shutdown; null until the protocol is known. */
+    private volatile @Nullable Runnable drain;
+
     /** Must be called on the thread that then calls {@link #handle}. */
     GuardedConnection(GuardedSelector selector, ConnectionContext context) {
         this.selector = selector;
@@ -81,14 +88,28 @@ public final class GuardedConnection implements ServerConnection {
         DataReader input = context.dataReader();
         if (input.getBuffer(4).readString(4).equals("PRI ")) {
             Http2Input frames = new Http2Input(this, input);
-            return selector.http2()
-                    .connection(
-                            new GuardedContext(context, this, DataReader.create(frames), frames));
+            var guarded = new GuardedContext(context, this, DataReader.create(frames), frames);
+            drain = () -> startThread(() -> sendGoAway(guarded.dataWriter()));
+            return selector.http2().connection(guarded);
         }
-        return selector.http1()
-                .connection(
-                        new GuardedContext(
-                                context, this, new Http1Input(this, input).reader(), null));
+        ServerConnection http1 =
+                selector.http1()
+                        .connection(
+                                new GuardedContext(
+                                        context, this, new Http1Input(this, input).reader(), null));
+        drain = () -> http1.close(false);
+        return http1;
+    }
+
+    /** Tells the client to close the connection after its calls in progress (ADR 4, D8). */
+    private void sendGoAway(DataWriter writer) {
+        byte[] frame =
+                Http2Frames.goAway(Http2Frames.MAX_STREAM_ID, Http2ErrorCode.NO_ERROR, "stopping");
+        try {
+            writer.writeNow(BufferData.create(frame));
+        } catch (RuntimeException e) {
+            abort();
+        }
     }
 
     /** Interrupts repeatedly, because Helidon may swallow an interrupt and block again. */
@@ -210,9 +231,17 @@ public final class GuardedConnection implements ServerConnection {
         return expired ? EXPIRED : Duration.ZERO;
     }
 
-    /** Aborts the connection. Interrupting a thread that is blocked on the socket closes it. */
+    /** Lets requests in progress complete at the start of a shutdown, and otherwise aborts. */
     @Override
     public void close(boolean interrupt) {
+        Runnable action = drain;
+        // GOAWAY must not precede Helidon's SETTINGS, which it has sent by the first request.
+        if (interrupt || action == null || requestEvents() == 0 || !idleTime().isZero()) abort();
+        else action.run();
+    }
+
+    /** Interrupting a thread that is blocked on the socket closes it. */
+    private void abort() {
         closed = true;
         readerThread.interrupt();
     }

@@ -3,6 +3,7 @@ package io.quorate.engine.service.v3.concurrency;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.Status;
+import io.quorate.engine.state.model.EtcdError;
 
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +23,7 @@ final class CancellableWait implements AutoCloseable {
             cancelled -> signals.release();
 
     private @Nullable Deadline sessionEnd;
+    private volatile boolean stopped;
 
     /** Thrown when the session of the call's external user has ended. */
     static final class SessionEndedException extends RuntimeException {
@@ -35,6 +37,12 @@ final class CancellableWait implements AutoCloseable {
     /** Wakes the waiting thread. */
     void signal() {
         signals.release();
+    }
+
+    /** Fails the current wait and all later ones because the member is stopping. Thread-safe. */
+    void stop() {
+        stopped = true;
+        signal();
     }
 
     /** Limits later waits to the caller's session. Only the waiting thread may call this. */
@@ -53,6 +61,7 @@ final class CancellableWait implements AutoCloseable {
      * @throws io.grpc.StatusRuntimeException {@code CANCELLED} if the call is cancelled or the
      *     thread is interrupted
      * @throws SessionEndedException if the session ends first
+     * @throws io.quorate.engine.state.model.EtcdException STOPPED after {@link #stop}
      */
     void await() {
         try {
@@ -70,6 +79,7 @@ final class CancellableWait implements AutoCloseable {
         if (context.isCancelled()) {
             throw Status.CANCELLED.asRuntimeException();
         }
+        if (stopped) throw EtcdError.STOPPED.exception();
     }
 
     @Override

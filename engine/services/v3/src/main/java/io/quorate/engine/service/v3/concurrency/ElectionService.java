@@ -15,6 +15,7 @@ import io.quorate.api.proto.election.ProclaimResponse;
 import io.quorate.api.proto.election.ResignRequest;
 import io.quorate.api.proto.election.ResignResponse;
 import io.quorate.engine.service.pipeline.RequestContext;
+import io.quorate.engine.service.pipeline.ShutdownPhase;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.response.ResponseStreamer;
@@ -222,6 +223,7 @@ public final class ElectionService {
                         queues.apply(context),
                         LockQueue.keyPrefix(ZeroCopyBytes.of(request.getName())),
                         observer);
+        context.onShutdown(ShutdownPhase.DRAINING, leaderObserver.wakeup::stop);
         leaderObserver.thread.start();
     }
 

@@ -14,6 +14,7 @@ import io.quorate.engine.node.Leases;
 import io.quorate.engine.node.proposal.ProposalValidator;
 import io.quorate.engine.service.pipeline.Access;
 import io.quorate.engine.service.pipeline.RequestContext;
+import io.quorate.engine.service.pipeline.ShutdownPhase;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.service.v3.rpc.Rpc;
 import io.quorate.engine.state.KvReader;
@@ -134,13 +135,15 @@ public final class LockQueue {
     }
 
     /**
-     * Waits until an entry is at the head of the queue.
+     * Waits until an entry is at the head of the queue. As in etcd, the wait continues during the
+     * grace period of a shutdown.
      *
      * @return the revision at which that was observed
      * @throws EntryLostException if the entry no longer exists
      * @throws io.grpc.StatusRuntimeException {@code CANCELLED} if the call is cancelled
      */
     long awaitHead(Entry entry, CancellableWait wakeup) {
+        context.onShutdown(ShutdownPhase.GRACE_PERIOD_OVER, wakeup::stop);
         while (true) {
             Position position = readPosition(entry);
             if (position.predecessorKey() == null) {
@@ -348,9 +351,10 @@ public final class LockQueue {
 
     /**
      * Declares a method of the Lock or Election service. Its permissions are those of the keys that
-     * it reads and writes. It reports errors other than overload, {@code INTERNAL} and {@code
-     * CANCELLED} with code {@code UNKNOWN} and their original message. This matches etcd, where
-     * these services are clients of the KV and Lease services and do not preserve the status code.
+     * it reads and writes. It reports errors other than overload, shutdown, {@code INTERNAL} and
+     * {@code CANCELLED} with code {@code UNKNOWN} and their original message. This matches etcd,
+     * where these services are clients of the KV and Lease services and do not preserve the status
+     * code, and where a shutdown closes the connection, which clients see as {@code UNAVAILABLE}.
      *
      * @param auditedKey returns the name or the key that a request refers to
      */
@@ -364,7 +368,8 @@ public final class LockQueue {
 
     static Status toStatus(RuntimeException failure) {
         Status status = GrpcStatuses.status(failure);
-        if (status.equals(GrpcStatuses.status(EtcdError.OVERLOADED))) {
+        if (status.equals(GrpcStatuses.status(EtcdError.OVERLOADED))
+                || status.equals(GrpcStatuses.status(EtcdError.STOPPED))) {
             return status;
         }
         return switch (status.getCode()) {

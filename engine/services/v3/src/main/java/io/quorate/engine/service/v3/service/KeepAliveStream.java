@@ -50,6 +50,8 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
                             task -> Thread.ofVirtual().name("lease-keep-alive").start(task),
                             this::sendResponses));
 
+    private volatile boolean stopped;
+
     // Guarded by this, as are the calls to the observer.
     private final Queue<CompletableFuture<LeaseKeepAliveResponse>> inFlight = new ArrayDeque<>();
     private boolean requested = true;
@@ -129,6 +131,13 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
         end();
     }
 
+    /** Ends the stream with STOPPED. Does not block. */
+    void stop() {
+        stopped = true;
+        CoalescingTask task = sender.get();
+        if (task != null) task.schedule();
+    }
+
     private synchronized boolean hasEnded() {
         return ended;
     }
@@ -149,6 +158,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
         if (ended) return;
         try {
             SendBatch.run(this::sendCompletedRenewals);
+            if (stopped) throw EtcdError.STOPPED.exception();
         } catch (RuntimeException failure) {
             end();
             if (!observer.isCancelled()) {

@@ -20,6 +20,7 @@ import io.quorate.engine.node.Leases;
 import io.quorate.engine.node.lease.LeaseTimeToLive;
 import io.quorate.engine.service.pipeline.Access;
 import io.quorate.engine.service.pipeline.RequestContext;
+import io.quorate.engine.service.pipeline.ShutdownPhase;
 import io.quorate.engine.service.tracing.RequestTrace;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.response.ResponseStreamer;
@@ -128,11 +129,17 @@ public final class LeaseService {
             Metadata headers,
             RequestContext context) {
         return ServerCalls.<LeaseKeepAliveRequest, LeaseKeepAliveResponse>asyncBidiStreamingCall(
-                        observer ->
-                                new KeepAliveStream(
-                                        (ServerCallStreamObserver<LeaseKeepAliveResponse>) observer,
-                                        renewals,
-                                        id -> renew(id, context)))
+                        observer -> {
+                            var stream =
+                                    new KeepAliveStream(
+                                            (ServerCallStreamObserver<LeaseKeepAliveResponse>)
+                                                    observer,
+                                            renewals,
+                                            id -> renew(id, context));
+                            // As late as in etcd, because the client may have no other endpoint.
+                            context.onShutdown(ShutdownPhase.GRACE_PERIOD_OVER, stream::stop);
+                            return stream;
+                        })
                 .startCall(call, headers);
     }
 

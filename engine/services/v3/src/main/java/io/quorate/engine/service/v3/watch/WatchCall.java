@@ -14,6 +14,7 @@ import io.quorate.api.proto.WatchCreateRequest.FilterType;
 import io.quorate.api.proto.WatchRequest;
 import io.quorate.api.proto.WatchResponse;
 import io.quorate.engine.service.pipeline.RequestContext;
+import io.quorate.engine.service.pipeline.ShutdownPhase;
 import io.quorate.engine.service.policy.AuditTargets;
 import io.quorate.engine.service.tracing.RequestTrace;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
@@ -95,6 +96,8 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
         this.stream = watches.open(sendTask::schedule);
         service.onCallStarted();
         call.request(1);
+        context.onShutdown(
+                ShutdownPhase.DRAINING, () -> requestClose(GrpcStatuses.status(EtcdError.STOPPED)));
     }
 
     @Override
