@@ -134,6 +134,16 @@ public final class Binaries {
         return installed("fault.workload", "workload-3.7.3/workload");
     }
 
+    /** Returns the Go client of the rolling-restart test. */
+    public static Path restartClient() {
+        return installed("restart.client", "restart-3.7.3/restart");
+    }
+
+    /** Returns a Python interpreter that has etcd3gw. */
+    public static Path python() {
+        return installed("python", "etcd3gw-2.8.0/bin/python");
+    }
+
     /** Returns a directory that {@code .ci/install-tools nightly} adds to the cache. */
     public static Path nightlyTool(String name) {
         Path directory = CACHE_DIRECTORY.resolve(name);
