@@ -107,11 +107,11 @@ final class GatewayResponses {
         return new ResponseHead(httpStatus(status.getCode()), JSON_HEADERS);
     }
 
-    /** Returns the final line of a stream that failed. */
-    static byte[] errorLine(Status status) {
+    /** Returns the last message of a stream that failed. */
+    static byte[] streamError(Status status) {
         JsonWriter json = JsonWriter.plain().beginObject().name("error");
         writeStatus(status, json);
-        return (json.endObject() + "\n").getBytes(StandardCharsets.UTF_8);
+        return json.endObject().toString().getBytes(StandardCharsets.UTF_8);
     }
 
     private static JsonWriter errorBody(Status status) {

@@ -16,12 +16,17 @@ import io.quorate.api.json.JsonException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.concurrent.Executor;
 
 /**
  * A streaming call whose responses are sent as newline-delimited JSON. The call is full duplex:
  * each JSON value in the request body is one request message, delivered as soon as its last byte
  * arrives.
+ *
+ * <p>As in etcd, each response is one chunk, whatever its size, because clients such as etcd3gw
+ * parse each chunk. The newline is a chunk of its own if both do not fit in the buffer of Go's HTTP
+ * server.
  *
  * <p>The service's callbacks run serially, on an executor thread that exists only while events are
  * pending. The thread that observes an event records it, and events are delivered in this order:
@@ -39,7 +44,8 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     private static final Duration MAX_MEMORY_WAIT = Duration.ofSeconds(30);
 
     private static final byte[] RESULT_PREFIX = "{\"result\":".getBytes(StandardCharsets.UTF_8);
-    private static final byte[] RESULT_SUFFIX = "}\n".getBytes(StandardCharsets.UTF_8);
+    private static final byte[] RESULT_SUFFIX = {'}'};
+    private static final byte[] NEWLINE = {'\n'};
 
     private enum Event {
         START,
@@ -378,7 +384,8 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
             if (response.isLarge()) {
                 stream(response);
             } else {
-                write(response.toJson(RESULT_PREFIX, RESULT_SUFFIX), true);
+                byte[] json = response.toJson(RESULT_PREFIX, RESULT_SUFFIX);
+                write(() -> writeLine(json));
             }
         } catch (RuntimeException e) {
             cancel(HandlerErrors.toStatus(gatewayMethod, e));
@@ -395,23 +402,51 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
             throw GatewayMethod.OVERLOADED.asRuntimeException();
         }
         try {
-            write(
-                    response.streamJson(RESULT_PREFIX, RESULT_SUFFIX, chunk -> write(chunk, false)),
-                    true);
+            long length = response.measureJson(RESULT_PREFIX, RESULT_SUFFIX, this::requireOpen);
+            write(() -> {
+                inLine = true;
+                responseWriter.beginChunk(length);
+            });
+            byte[] last =
+                    response.streamJson(
+                            RESULT_PREFIX,
+                            RESULT_SUFFIX,
+                            part -> write(() -> responseWriter.write(part)));
+            write(() -> {
+                responseWriter.write(last);
+                responseWriter.write(NEWLINE);
+                inLine = false;
+            });
         } finally {
             pool.release(SerializedResponse.STREAM_BUFFER_BYTES);
         }
     }
 
-    private void write(byte[] chunk, boolean endsLine) {
+    private void requireOpen() {
+        if (isTerminated()) throw Status.CANCELLED.asRuntimeException();
+    }
+
+    /** Runs an action that writes to the body of a successful response. */
+    private void write(Runnable action) {
         synchronized (sendLock) {
-            if (isTerminated()) throw Status.CANCELLED.asRuntimeException();
+            requireOpen();
             if (!headSent) {
                 headSent = true;
                 responseWriter.begin(GatewayResponses.OK_HEAD);
             }
-            inLine = !endsLine;
-            responseWriter.write(chunk);
+            action.run();
+        }
+    }
+
+    private void writeLine(byte[] json) {
+        if (json.length < responseWriter.goBufferBytes()) {
+            byte[] line = Arrays.copyOf(json, json.length + 1);
+            line[json.length] = '\n';
+            responseWriter.write(line);
+        } else {
+            responseWriter.beginChunk(json.length);
+            responseWriter.write(json);
+            responseWriter.write(NEWLINE);
         }
     }
 
@@ -445,7 +480,7 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
                                 : GatewayResponses.errorHead(status));
             }
             if (!status.isOk()) {
-                responseWriter.write(GatewayResponses.errorLine(status));
+                writeLine(GatewayResponses.streamError(status));
             }
             responseWriter.end();
         }

@@ -6,11 +6,14 @@ import io.quorate.api.http.HttpRequestListener;
 import io.quorate.api.http.HttpResponseWriter;
 import io.quorate.api.http.ResponseHead;
 
+import org.jspecify.annotations.Nullable;
+
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 
 /**
  * A gateway call over a WebSocket, as used by browsers. Each inbound message is part of the request
- * body, and each line of the response is one outbound message. {@link WebSocketHandshake}
+ * body, and each line of the response is one outbound frame, as in etcd. {@link WebSocketHandshake}
  * implements the opening handshake.
  */
 final class WebSocketCall implements HttpRequestListener, WebSocketFrameReader.Listener {
@@ -39,8 +42,14 @@ final class WebSocketCall implements HttpRequestListener, WebSocketFrameReader.L
     /** Set by an invalid frame; later bytes are ignored (RFC 6455 §7.1.7). */
     private boolean invalidFrameReceived;
 
-    /** Guarded by this, which also serializes writes. */
+    // Guarded by this, which also serializes writes.
     private boolean closed;
+
+    /** The payload bytes that are missing from the outbound frame; 0 between frames. */
+    private long remainingFrameBytes;
+
+    /** The payload of the latest ping that arrived within an outbound frame (RFC 6455 §5.5.3). */
+    private byte @Nullable [] pendingPong;
 
     /**
      * Completes the handshake and starts the call.
@@ -97,7 +106,7 @@ final class WebSocketCall implements HttpRequestListener, WebSocketFrameReader.L
     @Override
     public void onControlFrame(int opcode, byte[] payload) {
         if (opcode == WebSocketFrameReader.PING) {
-            send(FIN | WebSocketFrameReader.PONG, payload, payload.length);
+            sendPong(payload);
         } else if (opcode == WebSocketFrameReader.CLOSE) {
             call.onCancel();
             close(NORMAL_CLOSURE, "");
@@ -128,7 +137,38 @@ final class WebSocketCall implements HttpRequestListener, WebSocketFrameReader.L
         }
     }
 
+    private synchronized void sendPong(byte[] payload) {
+        if (remainingFrameBytes > 0) pendingPong = payload;
+        else send(FIN | WebSocketFrameReader.PONG, payload, payload.length);
+    }
+
+    private synchronized void beginTextFrame(long length) {
+        if (closed) return;
+        remainingFrameBytes = length;
+        socketWriter.write(encodeHeader(FIN | WebSocketFrameReader.TEXT, length));
+    }
+
+    /** Sends a part of the current frame. Returns false if no frame has begun. */
+    private synchronized boolean tryContinueFrame(byte[] part) {
+        if (closed || remainingFrameBytes == 0) return false;
+        if (part.length > remainingFrameBytes) {
+            throw new IllegalStateException("a frame is longer than announced");
+        }
+        remainingFrameBytes -= part.length;
+        socketWriter.write(part);
+        byte[] pong = pendingPong;
+        pendingPong = null;
+        if (pong != null) sendPong(pong);
+        return true;
+    }
+
     private synchronized void close(int code, String reason) {
+        if (remainingFrameBytes > 0) {
+            // A Close frame would become a part of the payload.
+            closed = true;
+            socketWriter.resetStream();
+            return;
+        }
         byte[] reasonBytes = reason.getBytes(StandardCharsets.UTF_8);
         byte[] payload = new byte[2 + reasonBytes.length];
         payload[0] = (byte) (code >> 8);
@@ -143,15 +183,21 @@ final class WebSocketCall implements HttpRequestListener, WebSocketFrameReader.L
 
     /** Encodes a frame. Server frames are not masked. */
     static byte[] encodeFrame(int finAndOpcode, byte[] payload, int length) {
-        int lengthBytes = length < 126 ? 0 : length < 1 << 16 ? Short.BYTES : Long.BYTES;
-        byte[] frame = new byte[2 + lengthBytes + length];
-        frame[0] = (byte) finAndOpcode;
-        frame[1] = (byte) (lengthBytes == 0 ? length : lengthBytes == Short.BYTES ? 126 : 127);
-        for (int i = 0; i < lengthBytes; i++) {
-            frame[1 + lengthBytes - i] = (byte) ((long) length >> 8 * i);
-        }
-        System.arraycopy(payload, 0, frame, 2 + lengthBytes, length);
+        byte[] header = encodeHeader(finAndOpcode, length);
+        byte[] frame = Arrays.copyOf(header, header.length + length);
+        System.arraycopy(payload, 0, frame, header.length, length);
         return frame;
+    }
+
+    private static byte[] encodeHeader(int finAndOpcode, long length) {
+        int lengthBytes = length < 126 ? 0 : length < 1 << 16 ? Short.BYTES : Long.BYTES;
+        byte[] header = new byte[2 + lengthBytes];
+        header[0] = (byte) finAndOpcode;
+        header[1] = (byte) (lengthBytes == 0 ? length : lengthBytes == Short.BYTES ? 126 : 127);
+        for (int i = 0; i < lengthBytes; i++) {
+            header[1 + lengthBytes - i] = (byte) (length >> 8 * i);
+        }
+        return header;
     }
 
     /**
@@ -198,9 +244,18 @@ final class WebSocketCall implements HttpRequestListener, WebSocketFrameReader.L
             // The status and headers are dropped.
         }
 
-        /** Sends a part of a line as a fragment. A unary response has no line terminator. */
+        @Override
+        public void beginChunk(long length) {
+            beginTextFrame(length);
+        }
+
+        /**
+         * Drops newlines. A large unary response has neither a newline nor a known length, so its
+         * parts are fragments.
+         */
         @Override
         public void write(byte[] chunk) {
+            if (tryContinueFrame(chunk) || Arrays.equals(chunk, LINE_END)) return;
             sendFragment(chunk, endsWithNewline(chunk));
         }
 

@@ -45,6 +45,9 @@ final class GatewayMemoryTest {
     /** The offset at which reading a response fails, as if its revision had been compacted. */
     private volatile int failAt = Integer.MAX_VALUE;
 
+    /** The number of passes over a response that succeed regardless of {@link #failAt}. */
+    private volatile int failAfterResets;
+
     /** Returns a method whose response is a stream of bytes that may fail. */
     private <ReqT> MethodDescriptor<ReqT, byte[]> withLazyResponse(
             MethodDescriptor<ReqT, ?> method) {
@@ -53,10 +56,19 @@ final class GatewayMemoryTest {
                     @Override
                     public InputStream stream(byte[] message) {
                         return new ByteArrayInputStream(message) {
+                            private int resets;
+
                             @Override
                             public synchronized int read(byte[] target, int offset, int length) {
-                                if (pos >= failAt) throw Status.OUT_OF_RANGE.asRuntimeException();
+                                if (pos >= failAt && resets >= failAfterResets)
+                                    throw Status.OUT_OF_RANGE.asRuntimeException();
                                 return super.read(target, offset, length);
+                            }
+
+                            @Override
+                            public synchronized void reset() {
+                                resets++;
+                                super.reset();
                             }
 
                             @Override
@@ -173,7 +185,17 @@ final class GatewayMemoryTest {
     }
 
     @Test
+    void failureWhileAWatchResponseIsMeasuredIsAnErrorLine() throws InterruptedException {
+        failAt = VALUE_BYTES / 2;
+
+        assertEquals(
+                "400 {\"error\":{\"code\":11}}\n", execute("/v3/watch", "{\"create_request\":{}}"));
+        assertEquals(0, requests.usedBytes());
+    }
+
+    @Test
     void failureWithinAWatchResponseResetsTheStream() throws InterruptedException {
+        failAfterResets = 1;
         failAt = VALUE_BYTES / 2;
 
         assertTrue(execute("/v3/watch", "{\"create_request\":{}}").endsWith("AAAA<reset>"));

@@ -10,6 +10,7 @@ import io.grpc.stub.StreamObserver;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.HttpRequestListener;
+import io.quorate.api.http.HttpResponseWriter;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.api.proto.LeaseKeepAliveRequest;
@@ -29,6 +30,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * Tests calls over a WebSocket at the frame level. Server frames are short enough to be compared as
@@ -172,6 +174,44 @@ final class WebSocketCallTest {
         assertTrue(second.endsWith("AAAA\"}]}"));
         assertEquals(
                 serverFrame(WebSocketFrameReader.CONTINUATION, ""), responseWriter.nextChunk());
+    }
+
+    /** Sends a text frame in two parts, and a client frame between them. */
+    private void interruptFrameWith(byte[] clientFrame) throws InterruptedException {
+        var writer = new AtomicReference<HttpResponseWriter>();
+        var request =
+                new HttpRequest("GET", "/", List.of("sec-websocket-key", "a"), Attributes.EMPTY);
+        var socket =
+                new WebSocketCall(
+                        request,
+                        responseWriter,
+                        true,
+                        (rpcRequest, messages) -> {
+                            writer.set(messages);
+                            return HttpRequestListener.discardingBody(() -> {});
+                        });
+        writer.get().beginChunk(2);
+        writer.get().write(new byte[] {'{'});
+        send(socket, clientFrame);
+        writer.get().write(new byte[] {'}'});
+        writer.get().write(new byte[] {'\n'});
+        assertEquals(serverFrame(1, "{}").substring(0, 2), responseWriter.nextChunk());
+        assertEquals("{", responseWriter.nextChunk());
+    }
+
+    @Test
+    void pongWaitsForTheEndOfAFrame() throws InterruptedException {
+        interruptFrameWith(clientFrame(0x89, "hi"));
+
+        assertEquals("}", responseWriter.nextChunk());
+        assertEquals(serverFrame(10, "hi"), responseWriter.nextChunk());
+    }
+
+    @Test
+    void closeWithinAFrameClosesTheConnection() throws InterruptedException {
+        interruptFrameWith(clientFrame(0x88, ""));
+
+        assertEquals("101 <reset>", responseWriter.awaitResponse());
     }
 
     @Test

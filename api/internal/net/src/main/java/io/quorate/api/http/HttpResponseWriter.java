@@ -76,6 +76,23 @@ public interface HttpResponseWriter {
      */
     void write(byte[] bytes);
 
+    /**
+     * Makes the following writes one chunk, which therefore need not be in memory at once. Many
+     * clients parse each HTTP/1.1 chunk or WebSocket frame as one message. Has no effect on HTTP/2,
+     * where flow control splits large chunks anyway.
+     *
+     * @param length the exact number of bytes in those writes; positive
+     */
+    default void beginChunk(long length) {}
+
+    /**
+     * Returns the size in bytes of the buffer in which Go's HTTP server joins the small writes of a
+     * handler into one chunk: 2,048 on HTTP/1 and 4,096 on HTTP/2.
+     */
+    default int goBufferBytes() {
+        return 2048;
+    }
+
     /** Returns whether the exchange has ended, so that further output is discarded. */
     default boolean isEnded() {
         return false;

@@ -12,6 +12,13 @@ import java.util.function.Consumer;
  * later. While it waits, it retains only its thread and the connection.
  */
 public interface StreamingBody extends AutoCloseable {
+    /** Receives a body in chunks. */
+    @FunctionalInterface
+    interface Output extends Consumer<byte[]> {
+        /** See {@link HttpResponseWriter#beginChunk}. */
+        default void beginChunk(long length) {}
+    }
+
     /**
      * Writes the body, returning when it is complete. Runs on a dedicated thread, which is
      * interrupted if the client disconnects.
@@ -20,7 +27,7 @@ public interface StreamingBody extends AutoCloseable {
      *     throws {@link CancellationException} once the client has disconnected
      * @throws InterruptedException promptly after an interrupt
      */
-    void write(Consumer<byte[]> out) throws InterruptedException;
+    void write(Output out) throws InterruptedException;
 
     /** Releases resources. Always called, even if nothing was written. */
     @Override
@@ -33,12 +40,22 @@ public interface StreamingBody extends AutoCloseable {
     default void writeAndEnd(HttpResponseWriter response) {
         var fairYield = new FairYield();
         try (StreamingBody body = this) {
-            body.write(chunk -> {
-                if (response.isEnded()) throw new CancellationException();
-                response.write(chunk);
-                // A small chunk is an event that the body has waited for, not part of a long run.
-                if (chunk.length > 8 << 10) fairYield.onResponseProgress(chunk.length);
-            });
+            body.write(
+                    new Output() {
+                        @Override
+                        public void beginChunk(long length) {
+                            response.beginChunk(length);
+                        }
+
+                        @Override
+                        public void accept(byte[] chunk) {
+                            if (response.isEnded()) throw new CancellationException();
+                            response.write(chunk);
+                            // A small chunk is an event that the body has waited for, not part of a
+                            // long run.
+                            if (chunk.length > 8 << 10) fairYield.onResponseProgress(chunk.length);
+                        }
+                    });
         } catch (InterruptedException e) {
             // The client has disconnected.
         } catch (RuntimeException e) {

@@ -38,7 +38,6 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Consumer;
 
 @Timeout(60)
 class JerseyHandlerTest {
@@ -102,7 +101,7 @@ class JerseyHandlerTest {
 
     private record SingleLineBody(EventSource events) implements StreamingBody {
         @Override
-        public void write(Consumer<byte[]> out) throws InterruptedException {
+        public void write(Output out) throws InterruptedException {
             try {
                 out.accept(events.lines.take().getBytes(StandardCharsets.UTF_8));
             } catch (InterruptedException e) {
@@ -120,7 +119,7 @@ class JerseyHandlerTest {
     /** Never waits, and so never notices an interrupt. */
     private record EndlessBody(EventSource events) implements StreamingBody {
         @Override
-        public void write(Consumer<byte[]> out) {
+        public void write(Output out) {
             while (true) out.accept(new byte[1024]);
         }
 

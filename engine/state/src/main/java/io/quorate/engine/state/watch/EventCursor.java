@@ -37,7 +37,7 @@ public sealed interface EventCursor extends AutoCloseable permits ResidentEvents
      */
     void beginMeasuring();
 
-    /** Returns to the marked position. */
+    /** Returns to the marked position. May be called again after each further pass. */
     void endMeasuring();
 
     /** Releases the cursor's memory. Idempotent and thread-safe. */

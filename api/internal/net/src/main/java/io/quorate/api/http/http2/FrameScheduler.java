@@ -183,7 +183,7 @@ final class FrameScheduler {
     private void putData(OutboundStream stream) {
         long sendable =
                 Math.min(stream.pendingBytes, Math.min(stream.sendWindow, connectionWindow));
-        int count = (int) Math.min(sendable, maxFrameBytes);
+        int count = (int) Math.min(sendable, Math.min(maxFrameBytes, stream.nextFrameBytes()));
         // Grow the buffer once for the frames that follow, instead of copying it for each.
         buffer.ensureCapacity((int) Math.min(sendable, MAX_BUFFER_BYTES - buffer.length()));
         stream.sendWindow -= count;

@@ -50,6 +50,9 @@ public final class OutboundStream {
     /** The number of bytes of the first message that have been sent. */
     int firstMessageOffset;
 
+    /** Whether a DATA frame ends where a message ends. */
+    private boolean messagesApart;
+
     /** The number of message bytes that have not been sent. */
     int pendingBytes;
 
@@ -102,6 +105,25 @@ public final class OutboundStream {
         this.serverSide = id != 0;
         this.sendWindow = sendWindow;
         this.listener = listener;
+    }
+
+    /**
+     * Keeps the bytes of different messages in different DATA frames, for clients that parse each
+     * frame. Must be called before anything is queued.
+     */
+    public void keepMessagesApart() {
+        messagesApart = true;
+    }
+
+    /** Returns how many of the pending bytes may share the next DATA frame. */
+    int nextFrameBytes() {
+        if (!messagesApart) return pendingBytes;
+        int bytes = -firstMessageOffset;
+        for (byte[] message : messages) {
+            bytes += message.length;
+            if (bytes > 0) break;
+        }
+        return bytes;
     }
 
     /** Returns whether a message that is sent in chunks is incomplete. */

@@ -75,6 +75,9 @@ final class Http1ResponseWriter implements HttpResponseWriter {
 
     private boolean started;
 
+    /** The bytes that are missing from the current chunk; 0 between chunks. */
+    private long remainingChunkBytes;
+
     // Also read without the monitor, which a blocked write holds.
     private volatile boolean fullyWritten;
     private volatile boolean ended;
@@ -222,8 +225,19 @@ final class Http1ResponseWriter implements HttpResponseWriter {
         if (!ended) SendBatch.flush(flushAction);
     }
 
+    @Override
+    public synchronized void beginChunk(long length) {
+        if (ended || closeDelimited) return;
+        if (remainingChunkBytes > 0) throw new IllegalStateException("a chunk is incomplete");
+        appendPendingHead();
+        append(ascii(Long.toHexString(length)));
+        append(CRLF);
+        remainingChunkBytes = length;
+    }
+
     private void writeChunk(byte[] bytes) {
-        if (ended) {
+        // An empty chunk would end the body.
+        if (ended || bytes.length == 0) {
             return;
         }
         if (!serverMemory.await(() -> tryCharge(bytes), () -> !sink.isOpen())) {
@@ -234,10 +248,13 @@ final class Http1ResponseWriter implements HttpResponseWriter {
         if (closeDelimited) {
             append(bytes);
         } else {
-            append(ascii(Integer.toHexString(bytes.length)));
-            append(CRLF);
+            if (remainingChunkBytes == 0) beginChunk(bytes.length);
+            if (bytes.length > remainingChunkBytes) {
+                throw new IllegalStateException("a chunk is longer than announced");
+            }
             append(bytes);
-            append(CRLF);
+            remainingChunkBytes -= bytes.length;
+            if (remainingChunkBytes == 0) append(CRLF);
         }
         if (bufferedBytes > MAX_BUFFERED_BYTES) {
             flush();
@@ -256,6 +273,10 @@ final class Http1ResponseWriter implements HttpResponseWriter {
 
     private void writeEnd() {
         if (ended) {
+            return;
+        }
+        if (remainingChunkBytes > 0) {
+            fail();
             return;
         }
         if (pendingHead != null) {

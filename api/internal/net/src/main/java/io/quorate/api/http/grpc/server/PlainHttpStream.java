@@ -87,6 +87,7 @@ final class PlainHttpStream
         this.headers = headers;
         this.request = request;
         this.outboundStream = connection.writer().newServerStream(streamId, this);
+        outboundStream.keepMessagesApart();
         this.receiveWindow = connection.settings().streamWindowBytes();
     }
 
@@ -369,6 +370,11 @@ final class PlainHttpStream
         } else {
             connection.abandon(this);
         }
+    }
+
+    @Override
+    public int goBufferBytes() {
+        return 4096;
     }
 
     @Override

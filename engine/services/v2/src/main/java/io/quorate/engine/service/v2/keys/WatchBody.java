@@ -1,5 +1,6 @@
 package io.quorate.engine.service.v2.keys;
 
+import io.quorate.api.common.JsonWriter;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.jersey.StreamingBody;
@@ -11,6 +12,7 @@ import io.quorate.engine.v2store.V2Result.Rejection;
 import io.quorate.engine.v2store.V2Watcher;
 
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -88,14 +90,14 @@ final class WatchBody implements StreamingBody {
     }
 
     @Override
-    public void write(Consumer<byte[]> out) throws InterruptedException {
+    public void write(Output out) throws InterruptedException {
         while (!sendPending(out)) {
             wakeups.acquire();
         }
     }
 
     /** Sends the pending events and returns whether the response is complete. */
-    private boolean sendPending(Consumer<byte[]> out) {
+    private boolean sendPending(Output out) {
         boolean watcherEnded = watcher.isEnded();
         for (long bytes = watcher.nextEventBytes(); bytes > 0; bytes = watcher.nextEventBytes()) {
             if (!reserveAndSendNext(bytes, out)) return true;
@@ -109,7 +111,7 @@ final class WatchBody implements StreamingBody {
      *
      * @return false if the watch must end
      */
-    private boolean reserveAndSendNext(long eventBytes, Consumer<byte[]> out) {
+    private boolean reserveAndSendNext(long eventBytes, Output out) {
         if (eventBytes <= SMALL_EVENT_BYTES) return sendNext(out);
         MemoryPool pool = memory.responses();
         long bytes = eventBytes + Math.min(LargeBody.BUFFER_BYTES, ENCODING_EXPANSION * eventBytes);
@@ -121,12 +123,24 @@ final class WatchBody implements StreamingBody {
         }
     }
 
-    private boolean sendNext(Consumer<byte[]> out) {
+    private boolean sendNext(Output out) {
         if (!mayRead.getAsBoolean()) return false;
         watcher.poll()
-                .ifPresent(event ->
-                        KeyJson.stream(json -> KeyJson.writeEvent(event, false, json), out));
+                .ifPresent(event -> send(json -> KeyJson.writeEvent(event, false, json), out));
         return true;
+    }
+
+    /** Sends an event and its newline as one chunk, as etcd does. */
+    private static void send(Consumer<JsonWriter> event, Output out) {
+        Optional<byte[]> line = KeyJson.encodeIfSmall(event);
+        if (line.isPresent()) {
+            out.accept(line.get());
+            return;
+        }
+        long[] length = {0};
+        KeyJson.stream(event, part -> length[0] += part.length);
+        out.beginChunk(length[0]);
+        KeyJson.stream(event, out);
     }
 
     @Override

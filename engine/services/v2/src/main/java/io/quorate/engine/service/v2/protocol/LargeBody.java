@@ -75,7 +75,7 @@ public final class LargeBody implements StreamingBody {
     }
 
     @Override
-    public void write(Consumer<byte[]> out) {
+    public void write(Output out) {
         content.accept(out);
     }
 

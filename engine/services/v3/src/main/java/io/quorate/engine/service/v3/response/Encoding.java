@@ -16,7 +16,7 @@ import java.util.List;
  * Not thread-safe.
  */
 public final class Encoding {
-    /** Consecutive fields of a message, which are read once, in pages. Not thread-safe. */
+    /** Consecutive fields of a message, which are read in pages. Not thread-safe. */
     public interface Part {
         /** Returns the encoded size in bytes. */
         long size();
@@ -32,6 +32,14 @@ public final class Encoding {
          */
         void read(int offset, ByteBuffer page);
 
+        /** Returns whether {@link #rewind} is supported. */
+        default boolean canRewind() {
+            return false;
+        }
+
+        /** Lets a part that has been read to its end be read again, with the same result. */
+        default void rewind() {}
+
         /** Releases what the part holds between pages. Idempotent. */
         default void close() {}
     }
@@ -44,6 +52,11 @@ public final class Encoding {
 
         @Override
         public boolean isResident() {
+            return true;
+        }
+
+        @Override
+        public boolean canRewind() {
             return true;
         }
 

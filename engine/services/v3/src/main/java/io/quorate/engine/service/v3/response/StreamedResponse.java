@@ -136,6 +136,21 @@ public sealed class StreamedResponse extends InputStream implements KnownLength 
         return count;
     }
 
+    /** Returns whether the response can be read again. Only its start can be marked. */
+    @Override
+    public boolean markSupported() {
+        return parts.stream().allMatch(Encoding.Part::canRewind);
+    }
+
+    /** Returns from the end of the response to its start. */
+    @Override
+    public void reset() throws IOException {
+        if (remaining > 0 || !markSupported()) throw new IOException("cannot repeat the response");
+        parts.forEach(Encoding.Part::rewind);
+        remaining = size;
+        partIndex = 0;
+    }
+
     /**
      * Replaces COMPACTED with TIMEOUT. The request was valid, and TIMEOUT is the error that tells a
      * client both that a read may be retried and that a write may have been applied.

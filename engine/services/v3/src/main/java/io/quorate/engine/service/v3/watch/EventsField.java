@@ -22,7 +22,8 @@ import java.util.Objects;
  * stored in wire format, and are copied from an {@link EventCursor} as the transport reads them. No
  * event is held between reads. Not thread-safe.
  *
- * <p>gRPC needs the length of a message before its first byte, so the events are visited twice.
+ * <p>gRPC needs the length of a message before its first byte, so the events are visited twice. The
+ * JSON gateway needs the length of the JSON too, and visits them a third time.
  */
 final class EventsField implements Encoding.Part {
     private static final int FRAGMENT_FIELD_BYTES = 2;
@@ -83,6 +84,16 @@ final class EventsField implements Encoding.Part {
     @Override
     public boolean isResident() {
         return events.residentBytes() > 0;
+    }
+
+    @Override
+    public boolean canRewind() {
+        return true;
+    }
+
+    @Override
+    public void rewind() {
+        events.endMeasuring();
     }
 
     @Override
