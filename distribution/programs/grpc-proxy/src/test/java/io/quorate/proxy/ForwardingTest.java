@@ -1,6 +1,7 @@
 package io.quorate.proxy;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -11,6 +12,7 @@ import io.quorate.api.client.Keys;
 import io.quorate.api.client.LeaseKeepAlive;
 import io.quorate.api.client.RetryPolicy;
 import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.http.http2.frame.Http2Frames;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.api.proto.LeaseRevokeRequest;
@@ -25,9 +27,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.ConnectException;
 import java.net.HttpURLConnection;
+import java.net.Socket;
 import java.net.URI;
 import java.net.URL;
 import java.nio.charset.StandardCharsets;
@@ -35,6 +40,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 
 /** Tests forwarded RPCs and the HTTP endpoints. */
@@ -78,6 +85,41 @@ final class ForwardingTest {
         String lockKey = client.locks().lock(Keys.of("l"), leaseId).getKey().toStringUtf8();
         assertTrue(lockKey.startsWith("l/"), lockKey);
         assertEquals(member.revision(), client.maintenance().status().getHeader().getRevision());
+    }
+
+    @Test
+    void stoppingProxyRefusesConnectionsBeforeItEndsCalls() throws Exception {
+        long holder = client.leases().grant(600).getID();
+        long waiter = client.leases().grant(600).getID();
+        client.locks().lock(Keys.of("stop"), holder);
+        GrpcProxy stopping = TestProxies.start(ClientConfig.of(memberListener.endpoint()));
+        try (stopping;
+                Socket idle = new Socket("127.0.0.1", stopping.address().port());
+                Client other = TestMember.connectClient(stopping.address().text())) {
+            idle.getOutputStream().write(Http2Frames.preface());
+            idle.getOutputStream().write(Http2Frames.settings());
+            var lock =
+                    CompletableFuture.runAsync(() -> other.locks().lock(Keys.of("stop"), waiter));
+            while (client.kv().get("stop/" + Long.toHexString(waiter)).isEmpty()) {
+                assertFalse(lock.isDone());
+            }
+
+            Thread closing = Thread.ofPlatform().start(stopping::close);
+
+            DataInputStream frames = new DataInputStream(idle.getInputStream());
+            for (int head = frames.readInt();
+                    (head & 255) != Http2Frames.GOAWAY;
+                    head = frames.readInt()) {
+                frames.skipNBytes(5 + (head >>> 8));
+            }
+            int port = stopping.address().port();
+            assertThrows(ConnectException.class, () -> new Socket("127.0.0.1", port).close());
+            Throwable failure = assertThrows(ExecutionException.class, lock::get);
+            assertEquals(Status.Code.UNAVAILABLE, Status.fromThrowable(failure).getCode());
+            closing.join();
+        }
+        // The waiter's key is deleted asynchronously, and other tests compare revisions.
+        while (client.kv().get("stop/" + Long.toHexString(waiter)).isPresent()) Thread.yield();
     }
 
     /** etcd's proxy does not support RangeStream. */

@@ -8,10 +8,7 @@ import static io.quorate.e2e.clients.RestartClient.Observation.REQUEST_FAILED;
 import static io.quorate.e2e.clients.RestartClient.Observation.WRITTEN;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.util.HashMap;
-import io.quorate.e2e.clients.RestartClient.Observation;
 import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Exec;
@@ -25,6 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -105,8 +103,10 @@ final class RollingRestartIT {
 
     private void awaitLoad() {
         Map<RestartClient, Integer> targets = new HashMap<>();
-        for (RestartClient client : clients) targets.put(client, client.count(WRITTEN) + WRITES_PER_STEP);
-        targets.forEach((client, target) -> Cluster.await(() -> client.count(WRITTEN) >= target, clients::toString));
+        for (RestartClient client : clients)
+            targets.put(client, client.count(WRITTEN) + WRITES_PER_STEP);
+        targets.forEach((client, target) ->
+                Cluster.await(() -> client.count(WRITTEN) >= target, clients::toString));
     }
 
     /** Releases the gate, and waits for what the clients are still owed. */

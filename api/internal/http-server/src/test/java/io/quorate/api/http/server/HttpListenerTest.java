@@ -1,6 +1,7 @@
 package io.quorate.api.http.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -10,6 +11,7 @@ import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
+import io.quorate.api.http.http2.frame.Http2Frames;
 import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.server.http2.GrpcEndpoint;
 import io.quorate.api.http.server.http2.Http2ConnectionSelector;
@@ -28,10 +30,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -74,6 +78,82 @@ final class HttpListenerTest {
                                             config -> {}));
             assertEquals(
                     "listen tcp " + address + ": bind: address already in use", error.getMessage());
+        }
+    }
+
+    /** Closing such a connection without notice would fail a request that is on its way. */
+    @Test
+    void drainingListenerRefusesConnectionsAndAnnouncesTheCloseOfOpenOnes() throws IOException {
+        try (HttpListener listener =
+                        HttpListener.start(
+                                MemberUrl.parse("http://127.0.0.1:0"),
+                                HttpRouting.builder()
+                                        .get("/", (_, response) -> response.send("ok")),
+                                Optional.empty(),
+                                false,
+                                _ -> {});
+                Socket silent = new Socket("127.0.0.1", listener.boundUrl().port());
+                Socket reused = new Socket("127.0.0.1", listener.boundUrl().port())) {
+            String request = "GET / HTTP/1.1\r\nHost: x\r\nConnection: keep-alive\r\n\r\n";
+            // Connections are accepted in order, so this shows that both have been.
+            write(reused, request);
+            assertEquals("HTTP/1.1 200 OK\r\n", readStatusLine(reused));
+
+            listener.stopAccepting();
+
+            int port = listener.boundUrl().port();
+            assertThrows(ConnectException.class, () -> new Socket("127.0.0.1", port).close());
+            Duration hour = Duration.ofHours(1);
+            assertFalse(HttpListener.awaitDrained(List.of(listener), hour, Duration.ZERO));
+            for (Socket client : List.of(silent, reused)) {
+                write(client, request);
+                String response =
+                        new String(client.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+                assertTrue(response.contains("\r\nConnection: close\r\n"), response);
+                assertFalse(response.contains("keep-alive"), response);
+                assertTrue(response.endsWith("\r\n\r\nok"), response);
+            }
+            assertTrue(HttpListener.awaitDrained(List.of(listener), hour, hour));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"TLSv1.2", "TLSv1.3"})
+    void unusedHttp2ConnectionIsDrainedInTwoSteps(String protocol, @TempDir Path directory)
+            throws Exception {
+        Duration hour = Duration.ofHours(1);
+        try (GrpcOnlyServer server = new GrpcOnlyServer(directory)) {
+            try (SSLSocket client = server.connect(protocol)) {
+                DataInputStream input = new DataInputStream(client.getInputStream());
+                readFrame(input, Http2Frames.SETTINGS);
+                server.listener.stopAccepting();
+                var _ = server.endpoint.stop(hour);
+
+                // Even an unused connection may have requests in flight.
+                ByteBuffer goAway = readFrame(input, Http2Frames.GOAWAY);
+                assertEquals(Http2Frames.MAX_STREAM_ID, goAway.getInt());
+                long ping = readFrame(input, Http2Frames.PING).getLong();
+                client.getOutputStream().write(Http2Frames.ping(true, ping));
+                assertEquals(0, readFrame(input, Http2Frames.GOAWAY).getInt());
+                assertEquals(-1, input.read());
+                // Only the output is closed, or a late frame would reset the connection and discard
+                // unsent responses. A TLS 1.2 client answers the end of the stream by closing.
+                if (protocol.equals("TLSv1.3")) {
+                    List<HttpListener> listeners = List.of(server.listener);
+                    assertFalse(HttpListener.awaitDrained(listeners, hour, Duration.ofMillis(50)));
+                }
+            }
+            assertTrue(HttpListener.awaitDrained(List.of(server.listener), hour, hour));
+        }
+    }
+
+    /** Skips to the next HTTP/2 frame of a type, and returns its payload. */
+    private static ByteBuffer readFrame(DataInputStream input, int type) throws IOException {
+        while (true) {
+            int lengthAndType = input.readInt();
+            input.skipNBytes(5);
+            byte[] payload = input.readNBytes(lengthAndType >>> 8);
+            if ((lengthAndType & 255) == type) return ByteBuffer.wrap(payload);
         }
     }
 

@@ -18,6 +18,7 @@ import static io.quorate.engine.node.settings.SecuritySettings.HOST_WHITELIST;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -26,6 +27,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
+import io.grpc.ConnectivityState;
 import io.grpc.Context;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -65,6 +67,7 @@ import org.junit.jupiter.api.io.TempDir;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.net.ConnectException;
 import java.net.HttpURLConnection;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -79,6 +82,7 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -369,10 +373,39 @@ class ServiceHostIT {
     /** Runs after the other tests, on a new member. */
     @Nested
     class WithShortTimeout {
+        @TempDir static Path nextDirectory;
+
         @BeforeAll
         static void replaceMember(@TempDir Path directory) throws Exception {
             stopMember();
             start(directory, Duration.ofSeconds(3));
+        }
+
+        @Test
+        void stoppingMemberSendsGoAwayAndLetsCallsComplete() throws Exception {
+            var chat =
+                    ClientCalls.blockingBidiStreamingCall(
+                            as("alice", channel), ProbePlugin.CHAT, CallOptions.DEFAULT);
+            chat.write("echo before");
+            assertEquals("before", chat.read());
+            Iterator<String> watch = stream("alice", "watch alice/stop 0");
+            assertEquals("watching", watch.next());
+            var goAway = new CountDownLatch(1);
+            channel.notifyWhenStateChanged(ConnectivityState.READY, goAway::countDown);
+
+            Thread stopping = Thread.ofPlatform().start(ServiceHostIT::stopMember);
+            try {
+                goAway.await();
+                assertThrows(ConnectException.class, () -> new Socket("127.0.0.1", port).close());
+                assertFails(Status.Code.UNAVAILABLE, watch::next);
+                chat.write("put alice/stop during");
+                assertEquals("true", chat.read());
+                chat.halfClose();
+                assertNull(chat.read());
+            } finally {
+                stopping.join();
+                start(nextDirectory, Duration.ofSeconds(3));
+            }
         }
 
         /** The cases run concurrently, because each one waits for a timeout. */

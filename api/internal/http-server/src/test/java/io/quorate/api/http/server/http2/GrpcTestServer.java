@@ -1,5 +1,11 @@
 package io.quorate.api.http.server.http2;
 
+import io.helidon.webserver.spi.ServerConnectionSelector;
+import io.helidon.webserver.spi.ServerConnection;
+import io.helidon.webserver.ConnectionContext;
+import io.helidon.webserver.CloseConnectionException;
+import io.helidon.common.buffers.BufferData;
+import java.util.Set;
 import io.grpc.ServerServiceDefinition;
 import io.helidon.common.tls.Tls;
 import io.helidon.webserver.WebServer;
@@ -24,6 +30,7 @@ import java.util.Optional;
 final class GrpcTestServer implements GrpcConformanceContract.Server {
     private final WebServer webServer;
     private final GrpcEndpoint endpoint;
+    private volatile boolean stopped;
 
     private GrpcTestServer(
             GrpcServerSettings settings,
@@ -36,13 +43,14 @@ final class GrpcTestServer implements GrpcConformanceContract.Server {
     }
 
     /** Installs HTTP/1 and HTTP/2 in the same way as {@code HttpListener}. */
-    private static GrpcEndpoint installProtocols(
+    private GrpcEndpoint installProtocols(
             WebServerConfig.Builder config,
             List<ServerServiceDefinition> services,
             GrpcServerSettings settings) {
         ReadHeaderTimeout headerTimeout = new ReadHeaderTimeout(HttpListener.READ_HEADER_TIMEOUT);
         config.addConnectionSelector(
                 new Http1Selector(HttpHandler.NONE, headerTimeout, settings.memory()));
+        config.addConnectionSelector(new ClosedListener());
         return GrpcEndpoint.install(config, services, Optional.of(HttpHandler.NONE), settings);
     }
 
@@ -96,7 +104,31 @@ final class GrpcTestServer implements GrpcConformanceContract.Server {
 
     @Override
     public void stop(Duration gracePeriod) {
+        stopped = true;
         endpoint.stop(gracePeriod);
+    }
+
+    /** Rejects connections after {@link #stop}, because Helidon cannot close only its socket. */
+    private final class ClosedListener implements ServerConnectionSelector {
+        @Override
+        public int bytesToIdentifyConnection() {
+            return 1;
+        }
+
+        @Override
+        public Support supports(BufferData data) {
+            return stopped ? Support.SUPPORTED : Support.UNSUPPORTED;
+        }
+
+        @Override
+        public Set<String> supportedApplicationProtocols() {
+            return Set.of();
+        }
+
+        @Override
+        public ServerConnection connection(ConnectionContext context) {
+            throw new CloseConnectionException("the server has stopped");
+        }
     }
 
     @Override
