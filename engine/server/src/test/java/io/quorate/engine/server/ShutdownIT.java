@@ -118,7 +118,8 @@ final class ShutdownIT extends ClusterTestBase {
             assertEquals(Status.Code.UNAVAILABLE, call.status.get());
         }
         String response = ByteString.readFrom(jsonWaiter.getInputStream()).toStringUtf8();
-        assertTrue(response.startsWith("HTTP/1.1 503") && response.contains("\"code\":14"), response);
+        assertTrue(
+                response.startsWith("HTTP/1.1 503") && response.contains("\"code\":14"), response);
         stopping.join();
 
         // The keys of the waiters that failed must not block the lock.
@@ -160,7 +161,8 @@ final class ShutdownIT extends ClusterTestBase {
         Socket socket = new Socket("127.0.0.1", port);
         resources.add(socket);
         String head = "POST %s HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: %d\r\n\r\n";
-        socket.getOutputStream().write(utf8(head.formatted(path, body.length()) + body).toByteArray());
+        socket.getOutputStream()
+                .write(utf8(head.formatted(path, body.length()) + body).toByteArray());
         return socket;
     }
 

@@ -1,18 +1,17 @@
 package io.quorate.api.http.server.http2;
 
-import io.helidon.webserver.spi.ServerConnectionSelector;
-import io.helidon.webserver.spi.ServerConnection;
-import io.helidon.webserver.ConnectionContext;
-import io.helidon.webserver.CloseConnectionException;
-import io.helidon.common.buffers.BufferData;
-import java.util.Set;
 import io.grpc.ServerServiceDefinition;
+import io.helidon.common.buffers.BufferData;
 import io.helidon.common.tls.Tls;
+import io.helidon.webserver.CloseConnectionException;
+import io.helidon.webserver.ConnectionContext;
 import io.helidon.webserver.WebServer;
 import io.helidon.webserver.WebServerConfig;
 import io.helidon.webserver.http.HttpRouting;
 import io.helidon.webserver.http.ServerRequest;
 import io.helidon.webserver.http.ServerResponse;
+import io.helidon.webserver.spi.ServerConnection;
+import io.helidon.webserver.spi.ServerConnectionSelector;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
 import io.quorate.api.http.server.HttpListener;
@@ -25,6 +24,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /** A Helidon WebServer on an ephemeral loopback port, with gRPC services and two HTTP routes. */
 final class GrpcTestServer implements GrpcConformanceContract.Server {
