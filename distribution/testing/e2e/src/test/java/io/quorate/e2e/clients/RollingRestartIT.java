@@ -103,8 +103,9 @@ final class RollingRestartIT {
 
     private void awaitLoad() {
         Map<RestartClient, Integer> targets = new HashMap<>();
-        for (RestartClient client : clients)
+        for (RestartClient client : clients) {
             targets.put(client, client.count(WRITTEN) + WRITES_PER_STEP);
+        }
         targets.forEach((client, target) ->
                 Cluster.await(() -> client.count(WRITTEN) >= target, clients::toString));
     }
