@@ -374,7 +374,12 @@ public final class Client implements AutoCloseable {
                     } else if (remainingAttempts > 1 && !result.isDone()) {
                         connectAsync(remainingAttempts - 1, result);
                     } else {
-                        connections.latestFailures().forEach(failureListener);
+                        try {
+                            connections.latestFailures().forEach(failureListener);
+                        } catch (RuntimeException | Error e) {
+                            result.completeExceptionally(
+                                    GrpcClientConnection.toStatus(e).asRuntimeException());
+                        }
                         result.completeExceptionally(
                                 Status.UNAVAILABLE
                                         .withDescription(

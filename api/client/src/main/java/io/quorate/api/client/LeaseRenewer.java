@@ -2,6 +2,7 @@ package io.quorate.api.client;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.quorate.api.http.grpc.client.GrpcClientConnection;
 import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.api.proto.LeaseKeepAliveRequest;
 import io.quorate.api.proto.LeaseKeepAliveResponse;
@@ -79,6 +80,8 @@ final class LeaseRenewer implements AutoCloseable {
                 if (isFatal(e.getStatus())) {
                     failAll(e);
                 }
+            } catch (RuntimeException | Error e) {
+                failAll(GrpcClientConnection.toStatus(e).asRuntimeException());
             }
             backOff();
         }
@@ -238,7 +241,7 @@ final class LeaseRenewer implements AutoCloseable {
             }
             try {
                 onRenewal.accept(response);
-            } catch (RuntimeException e) {
+            } catch (RuntimeException | Error e) {
                 // A failing listener must not affect other leases.
                 LOG.log(System.Logger.Level.ERROR, "lease keep-alive listener failed", e);
             }

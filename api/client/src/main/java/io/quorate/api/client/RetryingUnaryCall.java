@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /**
  * A unary RPC with retries:
@@ -97,13 +98,27 @@ final class RetryingUnaryCall<ReqT, RespT> {
             fail(CLIENT_CLOSED, new Metadata());
             return;
         }
-        connectionFuture.whenComplete((connection, failure) -> {
-            if (failure == null) {
-                authenticateAndSend(connection);
-            } else {
-                onFailureBeforeSend(Status.fromThrowable(failure));
-            }
-        });
+        continueWith(connectionFuture, this::authenticateAndSend);
+    }
+
+    private <T> void continueWith(CompletableFuture<T> step, Consumer<T> next) {
+        step.whenComplete((value, failure) ->
+                runOrFail(() -> {
+                    if (failure == null) {
+                        next.accept(value);
+                    } else {
+                        onFailureBeforeSend(Status.fromThrowable(failure));
+                    }
+                }));
+    }
+
+    /** Runs a step on a thread that would swallow its exception, and leave the caller waiting. */
+    private void runOrFail(Runnable step) {
+        try {
+            step.run();
+        } catch (RuntimeException | Error e) {
+            fail(GrpcClientConnection.toStatus(e), new Metadata());
+        }
     }
 
     private void onFailureBeforeSend(Status status) {
@@ -115,14 +130,7 @@ final class RetryingUnaryCall<ReqT, RespT> {
     }
 
     private void authenticateAndSend(GrpcClientConnection connection) {
-        client.metadataAsync(connection)
-                .whenComplete((metadata, failure) -> {
-                    if (failure == null) {
-                        send(connection, metadata);
-                    } else {
-                        onFailureBeforeSend(Status.fromThrowable(failure));
-                    }
-                });
+        continueWith(client.metadataAsync(connection), metadata -> send(connection, metadata));
     }
 
     private void send(GrpcClientConnection connection, Metadata metadata) {
@@ -140,7 +148,7 @@ final class RetryingUnaryCall<ReqT, RespT> {
                     if (response.isPresent()) {
                         result.complete(response.get());
                     } else {
-                        onAttemptFailure(connection, status, trailers);
+                        runOrFail(() -> onAttemptFailure(connection, status, trailers));
                     }
                 });
         result.whenComplete((response, failure) -> {
@@ -213,7 +221,7 @@ final class RetryingUnaryCall<ReqT, RespT> {
         try {
             client.timer()
                     .schedule(
-                            () -> client.executor().execute(task),
+                            () -> runOrFail(() -> client.executor().execute(() -> runOrFail(task))),
                             delayNanos,
                             TimeUnit.NANOSECONDS);
         } catch (RejectedExecutionException e) {
@@ -257,7 +265,12 @@ final class RetryingUnaryCall<ReqT, RespT> {
                 },
                 metadata);
         call.request(2);
-        call.sendMessage(request);
+        try {
+            call.sendMessage(request);
+        } catch (RuntimeException | Error e) {
+            call.cancel("cannot send the request: " + e, e);
+            return;
+        }
         call.halfClose();
     }
 }

@@ -24,13 +24,6 @@ import java.util.List;
 public final class EtcdctlJson {
     private EtcdctlJson() {}
 
-    /** Returns a message as JSON, without a line terminator. */
-    public static String toJson(Message message) {
-        JsonWriter json = JsonWriter.goCompatible();
-        write(message, json);
-        return json.toString();
-    }
-
     /** Writes a message as a JSON object within a larger document. */
     public static void write(Message message, JsonWriter json) {
         json.beginObject();

@@ -3,7 +3,9 @@ package io.quorate.api.json;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
 
+import io.quorate.api.common.JsonWriter;
 import io.quorate.api.proto.DowngradeInfo;
 import io.quorate.api.proto.Member;
 import io.quorate.api.proto.MemberListResponse;
@@ -50,7 +52,7 @@ final class EtcdctlJsonTest {
                         + "\"revision\":4,\"raft_term\":2},\"kvs\":[{\"key\":\"YQ==\","
                         + "\"create_revision\":3,\"mod_revision\":3,\"version\":1,\"value\":\"MQ==\"}],"
                         + "\"count\":1}",
-                EtcdctlJson.toJson(response));
+                toJson(response));
     }
 
     @Test
@@ -63,8 +65,7 @@ final class EtcdctlJsonTest {
                         .setDowngradeInfo(DowngradeInfo.getDefaultInstance())
                         .build();
         assertEquals(
-                "{\"version\":\"3.7.3\",\"dbSize\":20480,\"downgradeInfo\":{}}",
-                EtcdctlJson.toJson(status));
+                "{\"version\":\"3.7.3\",\"dbSize\":20480,\"downgradeInfo\":{}}", toJson(status));
         var members =
                 MemberListResponse.newBuilder()
                         .addMembers(
@@ -75,7 +76,7 @@ final class EtcdctlJsonTest {
                         .build();
         assertEquals(
                 "{\"members\":[{\"ID\":7,\"name\":\"\\u003cm\\u00261\\u003e\",\"peerURLs\":[\"http://h\"]}]}",
-                EtcdctlJson.toJson(members));
+                toJson(members));
     }
 
     @Test
@@ -96,13 +97,19 @@ final class EtcdctlJsonTest {
         assertEquals(
                 "{\"succeeded\":true,\"responses\":[{\"Response\":{\"response_put\":{\"header\":{\"revision\":4}}}},"
                         + "{\"Response\":{}}]}",
-                EtcdctlJson.toJson(txn));
+                toJson(txn));
     }
 
     @Test
     @Tag("CT-08")
     void writesEnumsAsNumbers() {
         Event deleteEvent = Event.newBuilder().setType(Event.EventType.DELETE).build();
-        assertEquals("{\"type\":1}", EtcdctlJson.toJson(deleteEvent));
+        assertEquals("{\"type\":1}", toJson(deleteEvent));
+    }
+
+    private static String toJson(Message message) {
+        JsonWriter json = JsonWriter.goCompatible();
+        EtcdctlJson.write(message, json);
+        return json.toString();
     }
 }

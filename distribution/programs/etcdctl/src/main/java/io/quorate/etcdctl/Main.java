@@ -4,7 +4,9 @@ import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.tls.NetworkDefaults;
 import io.quorate.cli.Program;
 import io.quorate.cli.system.ProcessName;
+import io.quorate.cli.system.UncaughtFailures;
 import io.quorate.cli.terminal.Terminal;
+import io.quorate.etcdctl.connection.RpcException;
 import io.quorate.etcdctl.v2.EtcdctlV2;
 
 import java.util.HashMap;
@@ -22,7 +24,9 @@ public final class Main {
     public static void main(String[] args) {
         ProcessName.set("etcdctl");
         NetworkDefaults.apply();
-        int code = run(Terminal.ofProcess(), environment(), Program.rawArguments(args));
+        Terminal terminal = Terminal.ofProcess();
+        UncaughtFailures.exitProcess(terminal, RpcException.outOfMemoryMessage());
+        int code = run(terminal, environment(), Program.rawArguments(args));
         Runtime.getRuntime().halt(code);
     }
 

@@ -4,6 +4,7 @@ import io.quorate.api.tls.NetworkDefaults;
 import io.quorate.cli.Command;
 import io.quorate.cli.Program;
 import io.quorate.cli.system.ProcessName;
+import io.quorate.cli.system.UncaughtFailures;
 import io.quorate.cli.terminal.Terminal;
 
 import java.util.List;
@@ -17,8 +18,9 @@ public final class Main {
     public static void main(String[] arguments) {
         ProcessName.set("etcd");
         NetworkDefaults.apply();
-        int exitCode =
-                program(Terminal.ofProcess(), System.getenv()).run(Program.rawArguments(arguments));
+        Terminal terminal = Terminal.ofProcess();
+        UncaughtFailures.exitProcess(terminal, "out of memory; raise -Xmx in QUORATE_JAVA_OPTS");
+        int exitCode = program(terminal, System.getenv()).run(Program.rawArguments(arguments));
         Runtime.getRuntime().halt(exitCode);
     }
 

@@ -89,7 +89,7 @@ public final class PeerListeners implements AutoCloseable {
         while (!closed) {
             try {
                 acceptor.accept(serverSocket.accept(), secure);
-            } catch (IOException e) {
+            } catch (IOException | RuntimeException | Error e) {
                 if (closed) return;
                 // Usually too many open files; back off until some are closed.
                 LOG.log(WARNING, "cannot accept a peer connection: " + e.getMessage());

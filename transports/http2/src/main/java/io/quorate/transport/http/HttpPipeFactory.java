@@ -294,6 +294,8 @@ final class HttpPipeFactory implements PipeFactory {
             return "the peer closed the connection";
         } catch (IOException e) {
             return String.valueOf(e.getMessage());
+        } catch (RuntimeException | Error e) {
+            return e.toString();
         }
     }
 

@@ -88,7 +88,7 @@ final class Pipeline implements Runnable {
                     serve(
                             verifiedUrl.orElseThrow(() ->
                                     new IOException("the peer does not accept stream requests")));
-                } catch (IOException | RuntimeException e) {
+                } catch (IOException | RuntimeException | Error e) {
                     context.metrics().sendFailed(peerId, queue.suspend());
                     onFailure.accept(e.getMessage());
                     dialer.backOff(++consecutiveFailures);

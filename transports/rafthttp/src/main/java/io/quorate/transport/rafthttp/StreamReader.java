@@ -66,7 +66,7 @@ final class StreamReader implements Runnable {
             MemberUrl url = urls.get(urlIndex);
             try (PeerConnection connection = dialer.dial(url)) {
                 readStream(connection, url);
-            } catch (IOException | RuntimeException e) {
+            } catch (IOException | RuntimeException | Error e) {
                 onAttempt.accept(Optional.empty());
                 if (!dialer.isClosed()) reportFailure(url, e);
                 urlIndex = (urlIndex + 1) % urls.size();
@@ -109,7 +109,7 @@ final class StreamReader implements Runnable {
      * Reports a failed attempt. A peer that is down is logged at INFO, and the same error is not
      * logged twice in a row.
      */
-    private void reportFailure(MemberUrl url, Exception e) {
+    private void reportFailure(MemberUrl url, Throwable e) {
         if (e instanceof PeerRejectedException rejection) {
             context.handler()
                     .onRejected(peer.memberId(), rejection.reason(), rejection.getMessage());

@@ -27,7 +27,7 @@ final class ConnectionFailures {
     private ConnectionFailures() {}
 
     /** Classifies a failure to open the socket. */
-    static ConnectionException fromDial(ClientEndpoint endpoint, Exception e) {
+    static ConnectionException fromDial(ClientEndpoint endpoint, Throwable e) {
         Reason reason =
                 e instanceof UnknownHostException ? Reason.UNKNOWN_HOST : Reason.UNREACHABLE;
         return new ConnectionException(endpoint, reason, messageOf(e), e);

@@ -115,7 +115,11 @@ public final class ConnectionPool implements AutoCloseable {
             pendingConnection = new CompletableFuture<>();
             state.pendingConnection = pendingConnection;
         }
-        executor.execute(() -> connect(state, pendingConnection));
+        try {
+            executor.execute(() -> connect(state, pendingConnection));
+        } catch (RuntimeException | Error e) {
+            onConnectFailed(state, pendingConnection, e);
+        }
         return pendingConnection;
     }
 
@@ -156,18 +160,23 @@ public final class ConnectionPool implements AutoCloseable {
             if (obsolete) {
                 connection.shutdown();
             }
-        } catch (IOException | RuntimeException e) {
-            ConnectionException failure =
-                    e instanceof ConnectionException connectionException
-                            ? connectionException
-                            : ConnectionFailures.fromDial(state.endpoint, e);
-            synchronized (this) {
-                state.pendingConnection = null;
-                state.failure = failure;
-                state.markFailed();
-            }
-            result.completeExceptionally(failure);
+        } catch (IOException | RuntimeException | Error e) {
+            onConnectFailed(state, result, e);
         }
+    }
+
+    private void onConnectFailed(
+            EndpointState state, CompletableFuture<GrpcClientConnection> result, Throwable e) {
+        ConnectionException failure =
+                e instanceof ConnectionException connectionException
+                        ? connectionException
+                        : ConnectionFailures.fromDial(state.endpoint, e);
+        synchronized (this) {
+            state.pendingConnection = null;
+            state.failure = failure;
+            state.markFailed();
+        }
+        result.completeExceptionally(failure);
     }
 
     /** Returns the failure of each endpoint whose latest connection attempt failed. */

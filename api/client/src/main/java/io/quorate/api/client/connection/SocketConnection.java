@@ -78,7 +78,7 @@ final class SocketConnection implements ByteSink {
                             rawSocket,
                             endpoint.tls() ? TlsSockets.wrap(rawSocket, endpoint, tls) : rawSocket);
             rawSocket.setSoTimeout(0);
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | RuntimeException | Error e) {
             rawSocket.close();
             throw e;
         }
@@ -105,7 +105,12 @@ final class SocketConnection implements ByteSink {
                                                 endpoint, tls, reason.getDescription()));
                             }
                         });
-        readerThreadFactory.newThread(() -> socket.readLoop(connection)).start();
+        try {
+            readerThreadFactory.newThread(() -> socket.readLoop(connection)).start();
+        } catch (RuntimeException | Error e) {
+            connection.failed(e);
+            throw e;
+        }
         connection.flush();
         awaitSettings(settingsReceived, timeout, connection);
         return connection;
@@ -155,9 +160,8 @@ final class SocketConnection implements ByteSink {
     }
 
     private void readLoop(GrpcClientConnection connection) {
-        byte[] buffer = new byte[READ_BUFFER_BYTES];
-        String reason = "error reading from server: EOF";
         try {
+            byte[] buffer = new byte[READ_BUFFER_BYTES];
             while (true) {
                 int count = in.read(buffer);
                 if (count < 0 || !connection.receive(buffer, 0, count)) {
@@ -165,11 +169,14 @@ final class SocketConnection implements ByteSink {
                 }
                 connection.readComplete();
             }
+            connection.disconnected("error reading from server: EOF");
         } catch (IOException e) {
-            reason = "error reading from server: " + e.getMessage();
+            connection.disconnected("error reading from server: " + e.getMessage());
+        } catch (RuntimeException | Error e) {
+            connection.failed(e);
+        } finally {
+            close();
         }
-        connection.disconnected(reason);
-        close();
     }
 
     @Override

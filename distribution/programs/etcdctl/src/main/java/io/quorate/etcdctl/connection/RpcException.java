@@ -19,6 +19,21 @@ public final class RpcException extends RuntimeException {
         return status;
     }
 
+    /** Returns the cause and the remedies for an {@link OutOfMemoryError} in this process. */
+    public static String outOfMemoryMessage() {
+        // A StringBuilder, because this runs on every start, and linking a concatenation is slow.
+        return new StringBuilder("out of memory: the data does not fit in etcdctl's heap of ")
+                .append(Runtime.getRuntime().maxMemory() >> 20)
+                .append(" MiB; read fewer keys at a time (get --limit), or raise the memory limit")
+                .append(" of the container and any -Xmx in QUORATE_JAVA_OPTS")
+                .toString();
+    }
+
+    /** Returns whether the call failed because this process ran out of memory. */
+    public boolean isOutOfMemory() {
+        return status.getCause() instanceof OutOfMemoryError;
+    }
+
     /** Returns whether the status has exactly this description. */
     public boolean hasDescription(String description) {
         return description.equals(status.getDescription());
@@ -29,6 +44,7 @@ public final class RpcException extends RuntimeException {
      * otherwise.
      */
     private static String formatMessage(Status status) {
+        if (status.getCause() instanceof OutOfMemoryError) return outOfMemoryMessage();
         String description = description(status);
         if (KnownErrors.contains(description)) return description;
         if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) return "context deadline exceeded";

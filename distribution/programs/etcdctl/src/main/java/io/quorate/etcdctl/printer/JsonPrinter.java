@@ -39,12 +39,14 @@ final class JsonPrinter extends Printer {
 
     @Override
     void printDefault(Message response) {
-        terminal.println(Latin1Strings.encodeUtf8(EtcdctlJson.toJson(response)));
+        printObject(json -> EtcdctlJson.writeFields(response, json));
     }
 
+    /** Prints the JSON while it is written, because it may be larger than the heap. */
     private void printObject(Consumer<JsonWriter> fields) {
-        JsonWriter json = JsonWriter.goCompatible().beginObject();
-        fields.accept(json);
+        JsonWriter json =
+                JsonWriter.goCompatible(part -> terminal.print(Latin1Strings.encodeUtf8(part)));
+        fields.accept(json.beginObject());
         terminal.println(Latin1Strings.encodeUtf8(json.endObject().toString()));
     }
 

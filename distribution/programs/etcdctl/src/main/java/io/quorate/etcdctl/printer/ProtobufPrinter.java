@@ -10,6 +10,10 @@ import io.quorate.api.proto.LeaseTimeToLiveResponse;
 import io.quorate.cli.terminal.ExitException;
 import io.quorate.cli.terminal.Terminal;
 
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -23,7 +27,24 @@ final class ProtobufPrinter extends Printer {
 
     @Override
     void printDefault(Message response) {
-        terminal.print(response.toByteArray());
+        // Not as one array, which would be a second copy of a large response.
+        var out =
+                new OutputStream() {
+                    @Override
+                    public void write(int value) {
+                        terminal.print(new byte[] {(byte) value});
+                    }
+
+                    @Override
+                    public void write(byte[] bytes, int offset, int length) {
+                        terminal.print(Arrays.copyOfRange(bytes, offset, offset + length));
+                    }
+                };
+        try {
+            response.writeTo(out);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e); // the terminal throws ExitException instead
+        }
     }
 
     @Override

@@ -12,6 +12,7 @@ import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.api.proto.LeaseKeepAliveRequest;
 import io.quorate.api.proto.LeaseKeepAliveResponse;
 import io.quorate.proxy.upstream.CallerMetadata;
+import io.quorate.proxy.upstream.ProxyFailures;
 import io.quorate.proxy.upstream.ReconnectingStream;
 import io.quorate.proxy.upstream.Upstream;
 
@@ -149,7 +150,11 @@ public final class LeaseKeepAliveProxy implements AutoCloseable {
         private final UpstreamStream upstreamStream;
         private final ConcurrentLinkedQueue<LeaseKeepAliveResponse> responses =
                 new ConcurrentLinkedQueue<>();
-        private final CoalescingTask sendTask = new CoalescingTask(executor(), this::send);
+        private final CoalescingTask sendTask =
+                new CoalescingTask(
+                        executor(),
+                        this::send,
+                        failure -> closeWith(ProxyFailures.toStatus(failure)));
         private volatile @Nullable Status closeStatus;
 
         /** Opens when the call has ended and no renewal retains it. */

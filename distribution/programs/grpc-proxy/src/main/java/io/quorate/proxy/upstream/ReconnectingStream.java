@@ -141,7 +141,7 @@ public final class ReconnectingStream<RespT> {
         this.handler = handler;
         this.monitor = monitor;
         this.prefetch = prefetch;
-        this.sendTask = new CoalescingTask(executor, this::connectAndSend);
+        this.sendTask = new CoalescingTask(executor, this::connectAndSend, this::reconnectAfter);
         this.chargedBytes = STREAM_BYTES + (long) TOKEN_COPIES * caller.token().length();
         upstream.streamMemory().forceAcquire(chargedBytes);
     }
@@ -237,6 +237,20 @@ public final class ReconnectingStream<RespT> {
         } catch (InterruptedException e) {
             throw new AssertionError("this thread is never interrupted", e);
         }
+    }
+
+    /** Replaces the connection, on which a request may have been lost. */
+    private void reconnectAfter(Throwable failure) {
+        Status status = ProxyFailures.toStatus(failure);
+        Connection failedConnection;
+        synchronized (monitor) {
+            failedConnection = connection;
+            connection = null;
+            onFailure(status);
+            if (failedConnection != null) handler.onDisconnected();
+        }
+        if (failedConnection != null) failedConnection.call.cancel("the proxy failed", failure);
+        sendTask.schedule();
     }
 
     private static long backoffMillis(int consecutiveFailures) {

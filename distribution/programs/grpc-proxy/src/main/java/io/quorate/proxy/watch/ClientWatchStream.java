@@ -11,6 +11,7 @@ import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.WatchRequest;
 import io.quorate.api.proto.WatchResponse;
 import io.quorate.proxy.upstream.CallerMetadata;
+import io.quorate.proxy.upstream.ProxyFailures;
 
 import org.jspecify.annotations.Nullable;
 
@@ -61,7 +62,11 @@ final class ClientWatchStream extends ServerCall.Listener<WatchRequest> {
         this.coalescer = coalescer;
         this.call = call;
         this.caller = caller;
-        this.sendTask = new CoalescingTask(coalescer.executor(), this::send);
+        this.sendTask =
+                new CoalescingTask(
+                        coalescer.executor(),
+                        this::send,
+                        failure -> close(ProxyFailures.toStatus(failure)));
         call.request(1);
     }
 

@@ -58,7 +58,7 @@ public interface StreamingBody extends AutoCloseable {
                     });
         } catch (InterruptedException e) {
             // The client has disconnected.
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) {
             if (e instanceof CancellationException && response.isEnded()) return;
             System.getLogger("io.quorate.api.jersey")
                     .log(

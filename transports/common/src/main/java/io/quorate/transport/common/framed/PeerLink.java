@@ -121,7 +121,7 @@ final class PeerLink {
             }
             activeConnection.codec().flush();
             env.metrics().sent(peer.memberId(), bytes);
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | RuntimeException | Error e) {
             env.metrics().sendFailed(peer.memberId(), messages.size());
             activeConnection.close();
         } finally {
@@ -198,7 +198,7 @@ final class PeerLink {
             write(activeConnection);
         } catch (PeerRejectedException e) {
             handler.onRejected(peer.memberId(), e.reason(), e.getMessage());
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | RuntimeException | Error e) {
             if (!closed) logFailure(url, established, consecutiveFailures, e);
         } finally {
             if (established) onDisconnected();
@@ -226,7 +226,7 @@ final class PeerLink {
      * once, at INFO.
      */
     private void logFailure(
-            MemberUrl url, boolean established, int consecutiveFailures, Exception e) {
+            MemberUrl url, boolean established, int consecutiveFailures, Throwable e) {
         boolean newTlsError =
                 e instanceof SSLException && !String.valueOf(e.getMessage()).equals(lastTlsError);
         if (newTlsError) lastTlsError = String.valueOf(e.getMessage());

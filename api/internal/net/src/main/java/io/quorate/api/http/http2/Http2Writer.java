@@ -339,6 +339,12 @@ public final class Http2Writer {
         return memory.await(() -> hasMemoryFor(stream, messageBytes), () -> hasEnded(stream));
     }
 
+    /** Like {@link #awaitMemoryFor}, but the message may use the reserve. */
+    public boolean awaitReserveFor(OutboundStream stream, int messageBytes) {
+        return memory.await(
+                () -> memory.hasRoom(messageBytes, Priority.ESSENTIAL), () -> hasEnded(stream));
+    }
+
     /** Announces a message of the given size, which the caller then sends in chunks. */
     public void beginChunkedMessage(OutboundStream stream, long messageBytes) {
         lock.lock();
@@ -815,7 +821,20 @@ public final class Http2Writer {
         }
     }
 
+    /** Any failure closes the connection. Otherwise, no thread would ever write again. */
     private void drain(int maxRounds) {
+        try {
+            writeRounds(maxRounds);
+        } catch (IOException e) {
+            // Not logged, because disconnects are routine. The connection's calls are cancelled.
+            onWriteFailed();
+        } catch (RuntimeException | Error e) {
+            onWriteFailed();
+            throw e;
+        }
+    }
+
+    private void writeRounds(int maxRounds) throws IOException {
         for (int round = 0; ; round++) {
             byte[] filledBuffer;
             int count;
@@ -840,29 +859,20 @@ public final class Http2Writer {
             } finally {
                 lock.unlock();
             }
-            if (!writeToSink(filledBuffer, count)) {
-                return;
-            }
+            sink.write(filledBuffer, 0, count);
         }
         sink.close();
     }
 
-    private boolean writeToSink(byte[] bytes, int count) {
+    private void onWriteFailed() {
+        lock.lock();
         try {
-            sink.write(bytes, 0, count);
-            return true;
-        } catch (IOException e) {
-            // Not logged, because disconnects are routine. The connection's calls are cancelled.
-            lock.lock();
-            try {
-                writing = false;
-                closed = true;
-            } finally {
-                lock.unlock();
-            }
-            onFailure.run();
-            return false;
+            writing = false;
+            closed = true;
+        } finally {
+            lock.unlock();
         }
+        onFailure.run();
     }
 
     private void updateCharge() {

@@ -161,8 +161,10 @@ public final class WatchCommand {
         try {
             printResponses(spec, watch);
         } catch (ExitException exit) {
-            // A failed child command must exit the whole process, although this is not the main
-            // thread.
+            // A failure must exit the whole process, although this is not the main thread.
+            if (!exit.getMessage().isEmpty()) {
+                context.terminal().printlnErr("Error: " + exit.getMessage());
+            }
             context.terminal().flush();
             Runtime.getRuntime().halt(exit.code());
         }
@@ -184,7 +186,7 @@ public final class WatchCommand {
         } catch (WatchCanceledException e) {
             printCanceled(e);
         } catch (StatusRuntimeException e) {
-            printCanceled(new RpcException(e.getStatus()).getMessage());
+            printCanceled(new RpcException(e.getStatus()));
         }
         return Optional.empty();
     }
@@ -199,7 +201,7 @@ public final class WatchCommand {
         } catch (WatchCanceledException e) {
             printCanceled(e);
         } catch (StatusRuntimeException e) {
-            printCanceled(new RpcException(e.getStatus()).getMessage());
+            printCanceled(new RpcException(e.getStatus()));
         } finally {
             watches.remove(watch);
         }
@@ -209,6 +211,11 @@ public final class WatchCommand {
         printCanceled(String.valueOf(e.getMessage()));
         context.printer().watch(withoutInternalFields(e.response()));
         context.terminal().flush();
+    }
+
+    private void printCanceled(RpcException e) {
+        if (e.isOutOfMemory()) throw new ExitException(ExitException.ERROR, e.getMessage());
+        printCanceled(e.getMessage());
     }
 
     private void printCanceled(String reason) {

@@ -85,7 +85,7 @@ final class QueryCall implements HttpRequestListener {
             send(json);
         } catch (ConsoleException consoleError) {
             consoleError.sendTo(responseWriter);
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) {
             LOG.log(System.Logger.Level.WARNING, "console query failed", e);
             new ConsoleException(500, "internal error; see the server log").sendTo(responseWriter);
         } finally {

@@ -113,7 +113,7 @@ public final class ConnectionAcceptor implements AutoCloseable {
             while (serverSocket.isOpen()) {
                 try {
                     admit(accept());
-                } catch (IOException e) {
+                } catch (IOException | RuntimeException | Error e) {
                     if (!serverSocket.isOpen()) return;
                     // Usually too many open files; back off until some are closed.
                     LOG.log(WARNING, "failed to accept a connection", e);

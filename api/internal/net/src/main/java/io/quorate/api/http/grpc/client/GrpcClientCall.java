@@ -406,7 +406,15 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
 
     void onData(byte[] bytes, int offset, int length, int flowControlledBytes, boolean endStream)
             throws Http2ConnectionException {
-        Optional<Status> failure = deframer.onData(bytes, offset, length, flowControlledBytes);
+        Optional<Status> failure;
+        try {
+            failure = deframer.onData(bytes, offset, length, flowControlledBytes);
+        } catch (OutOfMemoryError e) {
+            // Only this call's message is too large, so the connection's other calls continue.
+            deframer.discard();
+            failAndDiscardMessages(GrpcClientConnection.toStatus(e));
+            return;
+        }
         accounting.charge(deframer).ifPresent(this::failAndDiscardMessages);
         if (failure.isPresent()) {
             abort(failure.get());
@@ -552,6 +560,8 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
                                         + method.getFullMethodName()
                                         + " failed",
                         e);
+            } else if (e instanceof OutOfMemoryError) {
+                failAndDiscardMessages(GrpcClientConnection.toStatus(e));
             } else {
                 failAndDiscardMessages(
                         Status.CANCELLED

@@ -258,6 +258,27 @@ public final class GrpcClientConnection extends Channel {
         abort(Status.UNAVAILABLE.withDescription(reason));
     }
 
+    /** Signals that the reader thread has failed. All calls fail with {@link #toStatus}. */
+    public void failed(Throwable failure) {
+        abort(toStatus(failure));
+    }
+
+    /**
+     * Returns the status for an unexpected failure within the client, which is its cause:
+     * RESOURCE_EXHAUSTED for an {@link OutOfMemoryError}, and otherwise UNKNOWN. Clients retry
+     * neither.
+     */
+    public static Status toStatus(Throwable failure) {
+        Status status =
+                failure instanceof OutOfMemoryError
+                        ? Status.RESOURCE_EXHAUSTED.withDescription(
+                                "the client ran out of memory ("
+                                        + failure.getMessage()
+                                        + "); read fewer keys at a time, or give it a larger heap")
+                        : Status.UNKNOWN.withDescription("the client failed: " + failure);
+        return status.withCause(failure);
+    }
+
     private boolean onFrame(
             int type, int flags, int streamId, byte[] payload, int offset, int length)
             throws Http2ConnectionException {

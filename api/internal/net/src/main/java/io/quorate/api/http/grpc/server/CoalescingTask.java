@@ -2,6 +2,7 @@ package io.quorate.api.http.grpc.server;
 
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 
 /**
  * A task that any thread may schedule at any time, and that never runs concurrently with itself.
@@ -14,16 +15,20 @@ import java.util.concurrent.atomic.AtomicInteger;
 public final class CoalescingTask {
     private final Executor executor;
     private final Runnable work;
+    private final Consumer<Throwable> onFailure;
     private final AtomicInteger pendingScheduleCount = new AtomicInteger();
 
     /**
      * Creates a task.
      *
      * @param executor must accept every task, and must not run it on the calling thread
+     * @param onFailure receives whatever the work throws, and must fail the calls that wait for the
+     *     work. The task can still be scheduled afterwards
      */
-    public CoalescingTask(Executor executor, Runnable work) {
+    public CoalescingTask(Executor executor, Runnable work, Consumer<Throwable> onFailure) {
         this.executor = executor;
         this.work = work;
+        this.onFailure = onFailure;
     }
 
     /** Ensures that the task runs at least once more, on the executor. Does not block. */
@@ -36,7 +41,11 @@ public final class CoalescingTask {
     private void run() {
         int scheduleCount = pendingScheduleCount.get();
         while (scheduleCount != 0) {
-            work.run();
+            try {
+                work.run();
+            } catch (RuntimeException | Error failure) {
+                onFailure.accept(failure);
+            }
             scheduleCount = pendingScheduleCount.addAndGet(-scheduleCount);
         }
     }

@@ -83,8 +83,12 @@ public final class ConnectionPair {
         int writeCount;
         boolean closed;
 
+        /** Runs before each write, and may throw. */
+        Runnable onWrite = () -> {};
+
         @Override
         public void write(byte[] source, int offset, int length) {
+            onWrite.run();
             writeCount++;
             bytes.write(source, offset, length);
         }

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.CallOptions;
@@ -90,6 +91,24 @@ final class GrpcClientConnectionTest {
         byte[] bytes = new byte[size];
         new Random(size).nextBytes(bytes);
         return bytes;
+    }
+
+    @Test
+    void errorWhileWritingFailsAllCalls() {
+        var pair = newConnectionPair();
+        var stream = pair.startCall(STREAM);
+        pair.runUntilIdle();
+        pair.toServer.onWrite =
+                () -> {
+                    throw new OutOfMemoryError("injected");
+                };
+
+        assertThrows(
+                OutOfMemoryError.class, () -> pair.startCall(ECHO).sendUnaryRequest(new byte[1]));
+        pair.runUntilIdle();
+
+        assertEquals(Status.Code.UNAVAILABLE, stream.status.getCode());
+        assertTrue(pair.toServer.closed);
     }
 
     @Test

@@ -64,7 +64,11 @@ final class ResponseQueue {
         this.transportBuffers = stream.buffers();
         this.charge = member.memory().forCall();
         this.maxMessageBytes = member.maxMessageBytes();
-        this.writer = new CoalescingTask(stream.connection()::startThread, this::write);
+        this.writer =
+                new CoalescingTask(
+                        stream.connection()::startThread,
+                        this::write,
+                        failure -> abort(Statuses.of(failure)));
     }
 
     synchronized void sendHeaders(Metadata responseHeaders) {

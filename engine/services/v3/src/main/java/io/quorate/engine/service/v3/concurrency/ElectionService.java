@@ -279,6 +279,8 @@ public final class ElectionService {
                 if (status.getCode() != Status.Code.CANCELLED) {
                     observer.onError(status.asRuntimeException());
                 }
+            } catch (Error failure) {
+                observer.onError(GrpcStatuses.status(failure).asRuntimeException());
             }
         }
 

@@ -48,7 +48,8 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
             new AtomicReference<>(
                     new CoalescingTask(
                             task -> Thread.ofVirtual().name("lease-keep-alive").start(task),
-                            this::sendResponses));
+                            this::sendResponses,
+                            this::fail));
 
     // Guarded by this, as are the calls to the observer.
     private final Queue<CompletableFuture<LeaseKeepAliveResponse>> inFlight = new ArrayDeque<>();
@@ -145,15 +146,19 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
         inFlight.clear();
     }
 
+    private synchronized void fail(Throwable failure) {
+        end();
+        if (!observer.isCancelled()) {
+            observer.onError(GrpcStatuses.status(failure).asRuntimeException());
+        }
+    }
+
     private synchronized void sendResponses() {
         if (ended) return;
         try {
             SendBatch.run(this::sendCompletedRenewals);
         } catch (RuntimeException failure) {
-            end();
-            if (!observer.isCancelled()) {
-                observer.onError(GrpcStatuses.status(failure).asRuntimeException());
-            }
+            fail(failure);
             return;
         }
         if (halfClosed && inFlight.isEmpty()) {

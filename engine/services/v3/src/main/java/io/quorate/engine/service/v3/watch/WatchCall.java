@@ -91,7 +91,11 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
         this.service = service;
         this.call = call;
         this.context = context;
-        this.sendTask = new CoalescingTask(service.sendExecutor(), this::send);
+        this.sendTask =
+                new CoalescingTask(
+                        service.sendExecutor(),
+                        this::send,
+                        failure -> requestClose(GrpcStatuses.status(failure)));
         this.stream = watches.open(sendTask::schedule);
         service.onCallStarted();
         call.request(1);
