@@ -24,7 +24,7 @@ final class EtcdRequestClassifier implements ServerMemory.RequestClassifier {
                     "Observe",
                     "observe");
 
-    /** Lease renewals, health checks, and what an operator needs to relieve a member. */
+    /** Lease renewals, health checks, and what an operator needs to relieve or back up a member. */
     private static final Set<String> ESSENTIAL_PATHS =
             Set.of(
                     "/etcdserverpb.Lease/LeaseKeepAlive",
@@ -36,6 +36,7 @@ final class EtcdRequestClassifier implements ServerMemory.RequestClassifier {
                     "/etcdserverpb.KV/Range",
                     "/etcdserverpb.Maintenance/Alarm",
                     "/etcdserverpb.Maintenance/Defragment",
+                    "/etcdserverpb.Maintenance/Snapshot",
                     "/etcdserverpb.Maintenance/Status",
                     "/grpc.health.v1.Health/Check",
                     "/v3/auth/authenticate",
@@ -61,6 +62,12 @@ final class EtcdRequestClassifier implements ServerMemory.RequestClassifier {
     @Override
     public boolean isEssential(String target) {
         return ESSENTIAL_PATHS.contains(pathOf(target));
+    }
+
+    /** A snapshot would have to start over if one of its messages found no memory. */
+    @Override
+    public boolean hasEssentialResponses(MethodDescriptor<?, ?> method) {
+        return method.getFullMethodName().equals("etcdserverpb.Maintenance/Snapshot");
     }
 
     @Override

@@ -71,6 +71,14 @@ public final class ServerMemory {
             return false;
         }
 
+        /**
+         * Returns whether the responses of a gRPC method wait for memory, and may use the reserve.
+         * The service must limit how many such calls send at a time.
+         */
+        default boolean hasEssentialResponses(MethodDescriptor<?, ?> method) {
+            return false;
+        }
+
         /** Estimates the heap, in bytes, that a serialized request occupies once it is parsed. */
         default long parsedBytes(MethodDescriptor<?, ?> method, byte[] message) {
             return message.length;

@@ -630,7 +630,8 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     /**
      * Serializes and charges a message, or returns null if the server has no memory for it. A
      * message that is produced on demand waits for memory. A {@link Drainable} one is assumed to be
-     * in memory already, so waiting would only keep it there uncharged.
+     * in memory already, so waiting would only keep it there uncharged. Essential responses are
+     * few, and wait too.
      */
     private byte @Nullable [] frameIfMemoryPermits(InputStream in) throws IOException {
         Http2Writer writer = connection.writer();
@@ -643,7 +644,11 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
             return GrpcMessageCodec.frame(in, messageCompressor);
         }
         byte[] framedMessage = GrpcMessageCodec.frame(in, messageCompressor);
-        if (!writer.hasMemoryFor(outboundStream, framedMessage.length)) return null;
+        if (!writer.hasMemoryFor(outboundStream, framedMessage.length)
+                && !(connection.settings().memory().classifier().hasEssentialResponses(method)
+                        && writer.awaitReserveFor(outboundStream, framedMessage.length))) {
+            return null;
+        }
         // The handler still holds the original.
         memory.setOutputBytes(2L * framedMessage.length);
         return framedMessage;

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.Attributes;
 import io.grpc.Codec;
+import io.grpc.Drainable;
 import io.grpc.KnownLength;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -29,7 +30,9 @@ import org.junit.jupiter.api.Timeout;
 
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -43,6 +46,7 @@ final class ServerMemoryTest {
     private static final String DOWNLOAD = "/t.D/Download";
     private static final String OVERLOADED = "8 etcdserver: too many requests";
 
+    private volatile boolean essentialResponses;
     private final MemoryBudget budget = MemoryBudget.ofHeap(4 << 20);
     private final ServerMemory memory =
             new ServerMemory(
@@ -56,6 +60,11 @@ final class ServerMemoryTest {
                         @Override
                         public boolean isEssential(String target) {
                             return target.equals(DOWNLOAD);
+                        }
+
+                        @Override
+                        public boolean hasEssentialResponses(MethodDescriptor<?, ?> method) {
+                            return essentialResponses;
                         }
 
                         /** The first byte stands for the number of fields, in thousands. */
@@ -314,6 +323,39 @@ final class ServerMemoryTest {
         download.close(Status.OK, new Metadata());
 
         assertEquals("0 ", lastStatus(client));
+    }
+
+    @Test
+    void essentialResponseWaitsForTheReserveInsteadOfFailing() throws InterruptedException {
+        essentialResponses = true;
+        RawHttp2Client client = startDownload(true);
+        long capacity = budget.connections().capacityBytes();
+        // Ordinary requests can fill the pool up to here.
+        long requestBytes = capacity / 100 * 116 - budget.connections().usedBytes();
+        budget.connections().forceAcquire(requestBytes + capacity);
+        InputStream response = new ResidentMessage(10_000);
+        Thread sender = Thread.ofPlatform().start(() -> download.sendMessage(response));
+        while (sender.isAlive() && sender.getState() != Thread.State.TIMED_WAITING) Thread.yield();
+
+        budget.connections().release(capacity);
+        sender.join();
+        download.close(Status.OK, new Metadata());
+        budget.connections().release(requestBytes);
+
+        assertEquals("0 ", lastStatus(client));
+    }
+
+    /** Like the stream of a generated message. */
+    private static final class ResidentMessage extends ByteArrayInputStream
+            implements KnownLength, Drainable {
+        ResidentMessage(int bytes) {
+            super(new byte[bytes]);
+        }
+
+        @Override
+        public int drainTo(OutputStream target) throws IOException {
+            return (int) transferTo(target);
+        }
     }
 
     private RawHttp2Client connect() {

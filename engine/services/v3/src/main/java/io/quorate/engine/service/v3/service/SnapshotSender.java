@@ -6,6 +6,7 @@ import static java.lang.System.Logger.Level.WARNING;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.PlatformThreadPool;
 import io.quorate.api.metrics.Histogram;
 import io.quorate.api.proto.SnapshotResponse;
 import io.quorate.engine.formats.bbolt.BoltFile;
@@ -15,6 +16,8 @@ import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.state.StorageReader;
 import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.spi.storage.ReadView;
+
+import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -30,25 +33,36 @@ import java.util.concurrent.TimeUnit;
  * digest. The file is generated on the fly from one read view, so writes continue and only a few
  * pages are held on the heap.
  *
- * <p>Runs on its own thread, which blocks while the client is not ready. The call's callbacks wake
- * it. The view retains memory and disk space, so few snapshots are sent at a time, and a client
- * that stops reading is disconnected.
+ * <p>The view retains memory and disk space, so few snapshots are sent at a time, and a client that
+ * stops reading is disconnected. A sender waits for its turn on a virtual thread, and then sends on
+ * a platform thread, which blocks while the client is not ready. A virtual thread would have to
+ * yield after each time slice or slow disk read, and wait behind every runnable request.
  */
 final class SnapshotSender extends OutputStream {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v3");
     private static final int BLOB_BYTES = 32 << 10;
+    private static final int MAX_CONCURRENT_SNAPSHOTS = 2;
     private static final long POLL_MILLIS = 500;
 
     /**
      * The limits that the senders of one member share.
      *
      * @param permits one for each snapshot that may be sent at a time
+     * @param threads as many as there are permits
      * @param contendedStallTimeout how long a client may take to accept a blob while others wait
      * @param stallTimeout how long it may take otherwise
      */
-    record Limits(Semaphore permits, Duration contendedStallTimeout, Duration stallTimeout) {
+    record Limits(
+            Semaphore permits,
+            PlatformThreadPool threads,
+            Duration contendedStallTimeout,
+            Duration stallTimeout) {
         static Limits defaults() {
-            return new Limits(new Semaphore(2, true), Duration.ofSeconds(5), Duration.ofMinutes(5));
+            return new Limits(
+                    new Semaphore(MAX_CONCURRENT_SNAPSHOTS, true),
+                    new PlatformThreadPool("snapshot", MAX_CONCURRENT_SNAPSHOTS),
+                    Duration.ofSeconds(5),
+                    Duration.ofMinutes(5));
         }
 
         private boolean isStalled(long waitedNanos) {
@@ -63,6 +77,10 @@ final class SnapshotSender extends OutputStream {
     private final Limits limits;
     private final MessageDigest sha256 = BoltFile.sha256();
     private final Thread thread = Thread.ofVirtual().name("snapshot").unstarted(this::run);
+
+    /** The platform thread while it sends; null otherwise. */
+    private volatile @Nullable Thread sendingThread;
+
     private String storageVersion = "";
     private long remainingBytes;
 
@@ -101,7 +119,8 @@ final class SnapshotSender extends OutputStream {
     /** Waits for the thread, because the call is charged only until this callback returns. */
     private void awaitEnd() {
         wakeUp();
-        if (Thread.currentThread().equals(thread)) return;
+        if (Thread.currentThread().equals(thread) || Thread.currentThread().equals(sendingThread))
+            return;
         try {
             thread.join();
         } catch (InterruptedException e) {
@@ -113,8 +132,13 @@ final class SnapshotSender extends OutputStream {
         try {
             acquirePermit();
             try {
-                send();
+                limits.threads.call(() -> {
+                    sendingThread = Thread.currentThread();
+                    send();
+                    return true;
+                });
             } finally {
+                sendingThread = null;
                 limits.permits.release();
             }
             observer.onCompleted();

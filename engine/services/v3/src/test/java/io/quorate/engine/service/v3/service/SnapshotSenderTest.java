@@ -35,6 +35,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -183,6 +184,23 @@ class SnapshotSenderTest {
         assertThrows(
                 StatusRuntimeException.class,
                 () -> stalledStreams.forEach(stream -> stream.forEachRemaining(message -> {})));
+    }
+
+    /** On a virtual thread, the export would wait behind all runnable requests after each slice. */
+    @Test
+    void snapshotIsReadOnAPlatformThread() {
+        putKeys(20_000);
+        Iterator<SnapshotResponse> stream = requestSnapshot();
+
+        // Flow control keeps the sender in the middle of the export.
+        stream.next();
+
+        // The result does not include virtual threads.
+        assertTrue(
+                Thread.getAllStackTraces().values().stream()
+                        .flatMap(Arrays::stream)
+                        .anyMatch(frame -> frame.getClassName().endsWith(".SnapshotExporter")));
+        stream.forEachRemaining(message -> {});
     }
 
     private Iterator<SnapshotResponse> requestSnapshot() {
