@@ -48,7 +48,8 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
             new AtomicReference<>(
                     new CoalescingTask(
                             task -> Thread.ofVirtual().name("lease-keep-alive").start(task),
-                            this::sendResponses));
+                            this::sendResponses,
+                            this::fail));
 
     private volatile boolean stopped;
 
@@ -154,16 +155,20 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
         inFlight.clear();
     }
 
+    private synchronized void fail(Throwable failure) {
+        end();
+        if (!observer.isCancelled()) {
+            observer.onError(GrpcStatuses.status(failure).asRuntimeException());
+        }
+    }
+
     private synchronized void sendResponses() {
         if (ended) return;
         try {
             SendBatch.run(this::sendCompletedRenewals);
             if (stopped) throw EtcdError.STOPPED.exception();
         } catch (RuntimeException failure) {
-            end();
-            if (!observer.isCancelled()) {
-                observer.onError(GrpcStatuses.status(failure).asRuntimeException());
-            }
+            fail(failure);
             return;
         }
         if (halfClosed && inFlight.isEmpty()) {
