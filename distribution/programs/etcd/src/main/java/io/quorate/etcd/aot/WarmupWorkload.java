@@ -58,6 +58,10 @@ final class WarmupWorkload {
                                             put.toBuilder().setLease(leaseId).build(), revision));
                     watch.next();
                     client.kv().prefix(prefix);
+                    // The first load after a restart is that of clients that resume their watches.
+                    try (Watch resumed = client.watch(watchRequest.toBuilder().setStartRevision(revision).build())) {
+                        resumed.next();
+                    }
                 }
             }
             client.leases().keepAliveOnce(leaseId);
