@@ -60,8 +60,9 @@ final class GatewayMemoryTest {
 
                             @Override
                             public synchronized int read(byte[] target, int offset, int length) {
-                                if (pos >= failAt && resets >= failAfterResets)
+                                if (pos >= failAt && resets >= failAfterResets) {
                                     throw Status.OUT_OF_RANGE.asRuntimeException();
+                                }
                                 return super.read(target, offset, length);
                             }
 

@@ -119,8 +119,8 @@ final class SnapshotSender extends OutputStream {
     /** Waits for the thread, because the call is charged only until this callback returns. */
     private void awaitEnd() {
         wakeUp();
-        if (Thread.currentThread().equals(thread) || Thread.currentThread().equals(sendingThread))
-            return;
+        Thread current = Thread.currentThread();
+        if (current.equals(thread) || current.equals(sendingThread)) return;
         try {
             thread.join();
         } catch (InterruptedException e) {
