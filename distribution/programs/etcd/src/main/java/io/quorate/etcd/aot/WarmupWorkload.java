@@ -59,7 +59,9 @@ final class WarmupWorkload {
                     watch.next();
                     client.kv().prefix(prefix);
                     // The first load after a restart is that of clients that resume their watches.
-                    try (Watch resumed = client.watch(watchRequest.toBuilder().setStartRevision(revision).build())) {
+                    try (Watch resumed =
+                            client.watch(
+                                    watchRequest.toBuilder().setStartRevision(revision).build())) {
                         resumed.next();
                     }
                 }
