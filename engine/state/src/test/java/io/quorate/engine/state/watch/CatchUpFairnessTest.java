@@ -20,18 +20,20 @@ import java.util.concurrent.Semaphore;
 
 class CatchUpFairnessTest {
     private static final List<String> STREAMS = List.of("a", "b", "c");
+    private static final int BATCHES = 4;
     private static final int OBSERVED_READS = 3 * STREAMS.size();
 
     private final List<String> readers = new CopyOnWriteArrayList<>();
     private volatile Semaphore permits;
 
-    /** Each stream scans five batches without a match, and the budget allows one at a time. */
+    /** Each stream has missed four batches, and the budget allows one at a time. */
     @Test
     @Timeout(60)
     void streamsTakeTurnsInArrivalOrder() throws Exception {
         try (var fixture = new StateMachineFixture()) {
-            for (int i = 0; i < 100; i++) fixture.put("other", "v".repeat(100_000));
-            fixture.put("k", "1");
+            for (int i = 0; i < BATCHES * HistoryBatch.MAX_REVISIONS; i++) {
+                for (String name : STREAMS) fixture.put(name, "");
+            }
             fixture.commit();
             fixture.state.close();
             var store =
@@ -42,24 +44,22 @@ class CatchUpFairnessTest {
                             return super.view();
                         }
                     };
-            var options = new StateOptions(0, 0).with(MemoryBudget.ofHeap(25_000_000));
+            var options = new StateOptions(0, 0).with(MemoryBudget.ofHeap(150_000_000));
             fixture.state = StateWriter.open(store, options, Runnable::run);
             permits = fixture.state.watches().hub.memory.batchReads;
             assertEquals(1, permits.drainPermits());
 
-            List<FutureTask<String>> results = new ArrayList<>();
+            List<FutureTask<List<WatchMessage>>> results = new ArrayList<>();
             for (String name : STREAMS) {
                 var client = new WatchClient(fixture.state);
-                client.watch("k", 1);
-                results.add(new FutureTask<>(client::drainAsText));
+                client.watch(name, 1);
+                results.add(new FutureTask<>(client::drain));
                 Thread.ofPlatform().daemon().name(name).start(results.getLast());
                 while (permits.getQueueLength() < results.size()) Thread.yield();
             }
             permits.release();
 
-            for (FutureTask<String> result : results) {
-                assertEquals("created 0 @102 | 0 @102: new k=1 102", result.get());
-            }
+            for (var result : results) assertEquals(1 + BATCHES, result.get().size());
             assertEquals("abcabcabc", String.join("", readers));
         }
     }
