@@ -21,7 +21,10 @@ public final class FileDescriptors {
      * The lowest open file limit at which the reserve reaches its maximum, which covers 1,024
      * incoming peer connections.
      */
-    public static final int RECOMMENDED_LIMIT = 4096;
+    public static final int RECOMMENDED_LIMIT = 8192;
+
+    /** The reserve is a quarter of the limit, but half of a low one, up to this many. */
+    private static final int LOW_LIMIT_RESERVE = 512;
 
     private FileDescriptors() {}
 
@@ -41,8 +44,12 @@ public final class FileDescriptors {
      * @param listenerCount the number of client and metrics listeners in this process; positive
      */
     public static int connectionsPerListener(int listenerCount) {
-        int limit = limit();
-        int reservedDescriptors = Math.clamp(limit / 2, MIN_RESERVED, RECOMMENDED_LIMIT / 2);
+        return connectionsPerListener(limit(), listenerCount);
+    }
+
+    static int connectionsPerListener(int limit, int listenerCount) {
+        int share = Math.max(limit / 4, Math.min(limit / 2, LOW_LIMIT_RESERVE));
+        int reservedDescriptors = Math.clamp(share, MIN_RESERVED, RECOMMENDED_LIMIT / 4);
         return Math.max(1, (limit - reservedDescriptors) / listenerCount);
     }
 }
