@@ -25,7 +25,7 @@ import java.util.concurrent.Executor;
  * arrives.
  *
  * <p>As in etcd, each response is one chunk, whatever its size, because clients such as etcd3gw
- * parse each chunk. The newline is a chunk of its own if both do not fit in the buffer of Go's HTTP
+ * parse each chunk. The newline is a separate chunk if both do not fit in the buffer of Go's HTTP
  * server.
  *
  * <p>The service's callbacks run serially, on an executor thread that exists only while events are
