@@ -114,7 +114,12 @@ public final class FileStateStore implements StateStore {
         try {
             FileStateStore store = openThread.call(() -> openLocked(env, settings, directoryLock));
             opened = true;
-            store.maybeScheduleCompaction();
+            // Other compactions wait for the next flush, because clients are about to reconnect.
+            VersionResources tables = store.version.resources();
+            if (SsTableCompaction.hasExcessGarbage(
+                    tables.tableBytes(), tables.totalTableLiveBytes())) {
+                store.maybeScheduleCompaction();
+            }
             return store;
         } finally {
             openThread.shutdown();
