@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.Base64;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /** This member's view of the cluster, and changes to its leadership and membership. Thread-safe. */
@@ -79,6 +80,14 @@ public final class Cluster {
     /** Returns whether this member is a learner in its applied configuration. */
     public boolean isLearner() {
         return node.replica.view().conf().learners().contains(node.identity.memberId());
+    }
+
+    /**
+     * Returns the IDs of the running voters that this member has yet to connect to after its start.
+     * Until it is empty, the loss of another member may end the quorum. It then stays empty.
+     */
+    public Set<Long> missingVoters() {
+        return node.peers.map(PeerManager::missingVoters).orElse(Set.of());
     }
 
     /** Returns the highest log index known to be committed. */

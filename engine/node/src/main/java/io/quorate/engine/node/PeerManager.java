@@ -11,6 +11,7 @@ import io.quorate.engine.node.codec.RaftMessageCodec;
 import io.quorate.engine.node.membership.IdentityGate;
 import io.quorate.engine.node.metrics.AppendStatistics;
 import io.quorate.engine.node.peer.PeerHandler;
+import io.quorate.engine.node.peer.VoterConnections;
 import io.quorate.engine.node.proposal.ProposalValidator;
 import io.quorate.engine.node.protocol.ProtocolGate;
 import io.quorate.engine.node.raft.PeerSender;
@@ -37,6 +38,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
@@ -65,7 +67,16 @@ final class PeerManager implements PeerSender, AutoCloseable {
     private static final int MAX_UNKNOWN_PEERS = 16;
 
     /** Ticks between two checks for peers whose recorded URLs may be stale. */
-    private static final int STALE_URL_CHECK_TICKS = 20;
+    private static final int CONNECTION_CHECK_TICKS = 20;
+
+    /** Ticks for which a peer's list of connected voters is used; it sends one at each tick. */
+    private static final int VOTER_LIST_TICKS = 20;
+
+    /**
+     * How many connection attempts in a row must find another member before that is a warning. With
+     * the default backoff, they take longer than a DNS cache usually keeps an old address.
+     */
+    private static final int MISMATCHES_BEFORE_WARNING = 90;
 
     private static final String ETCD_PEER_WARNING =
             "peer runs etcd and cannot follow the cluster protocol version; restart a member with --transport=rafthttp";
@@ -86,6 +97,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
     private final SnapshotTransfers snapshots;
     private final AppendStatistics appendStatistics;
 
+    private final VoterConnections voterConnections;
     private final Transport transport;
 
     // Encoded messages awaiting the next flush, by member ID. Confined to the Raft thread.
@@ -97,6 +109,8 @@ final class PeerManager implements PeerSender, AutoCloseable {
     // when they connected.
     private final Map<Long, Peer> recordedPeers = new HashMap<>();
     private final Map<Long, Peer> announcedPeers = new LinkedHashMap<>();
+    // Guarded by this: the attempts that have found another member since a peer was last connected.
+    private final Map<Long, Integer> mismatchCounts = new HashMap<>();
     private int ticks;
 
     /** Admits one thread at a time to decoding that needs much more memory than its input. */
@@ -130,6 +144,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
         this.identityGate = identityGate;
         this.snapshots = snapshots;
         this.appendStatistics = appendStatistics;
+        this.voterConnections = new VoterConnections(localId, VOTER_LIST_TICKS, this::isConnected);
         // Peers can connect as soon as the transport is open. The lock blocks their threads until
         // the transport field is assigned.
         synchronized (this) {
@@ -171,28 +186,43 @@ final class PeerManager implements PeerSender, AutoCloseable {
     void tick() {
         identityGate.tick(
                 refusal -> transport.send(refusal.message().to(), encode(refusal)), shutdown::fail);
-        refreshStaleUrls();
+        voterConnections.tick(
+                state.membership().members().stream()
+                        .filter(member -> !member.learner())
+                        .map(Member::id)
+                        .toList());
+        checkConnections();
+    }
+
+    /** See {@link VoterConnections#missingVoters}. */
+    Set<Long> missingVoters() {
+        return voterConnections.missingVoters();
+    }
+
+    private synchronized void checkConnections() {
+        if (++ticks % CONNECTION_CHECK_TICKS != 0) return;
+        mismatchCounts.keySet().removeIf(this::isConnected);
+        for (long id : announcedPeers.keySet()) {
+            if (!isConnected(id)) addAnnouncedUrls(id);
+        }
     }
 
     /**
-     * Periodically adds the URLs that a disconnected peer has announced to the URLs that are
-     * dialed.
+     * Adds the URLs that a peer has announced to the URLs that are dialed.
      *
      * <p>The state store lags behind the cluster after a restart or during a join, so it may record
      * a URL that the peer no longer uses. Without the announced URLs, this member could never
      * respond to that peer, and would never receive the entry that updates the URL.
      */
-    private synchronized void refreshStaleUrls() {
-        if (++ticks % STALE_URL_CHECK_TICKS != 0) return;
-        announcedPeers.forEach((id, peer) -> {
-            if (isConnected(id)
-                    || requireNonNull(registeredPeers.get(id)).urls().containsAll(peer.urls())) {
-                return;
-            }
-            var urls = new LinkedHashSet<>(recordedPeers.getOrDefault(id, peer).urls());
-            urls.addAll(peer.urls());
-            putPeer(new Peer(id, List.copyOf(urls)));
-        });
+    private synchronized void addAnnouncedUrls(long id) {
+        Peer peer = announcedPeers.get(id);
+        if (peer == null
+                || requireNonNull(registeredPeers.get(id)).urls().containsAll(peer.urls())) {
+            return;
+        }
+        var urls = new LinkedHashSet<>(recordedPeers.getOrDefault(id, peer).urls());
+        urls.addAll(peer.urls());
+        putPeer(new Peer(id, List.copyOf(urls)));
     }
 
     private synchronized void putPeer(Peer peer) {
@@ -225,6 +255,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
     private void removePeer(long id) {
         registeredPeers.remove(id);
         announcedPeers.remove(id);
+        mismatchCounts.remove(id);
         transport.removePeer(id);
         LOG.log(
                 INFO,
@@ -236,7 +267,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
     public void send(Message message) {
         Optional<Envelope> envelope = gate.wrap(message).filter(this::isDeliverable);
         if (envelope.isEmpty()) return;
-        byte[] bytes = encode(envelope.get());
+        byte[] bytes = encode(voterConnections.addTo(envelope.get()));
         appendStatistics.sent(message, bytes.length);
         unsentMessages.computeIfAbsent(message.to(), to -> new ArrayList<>()).add(bytes);
     }
@@ -267,6 +298,8 @@ final class PeerManager implements PeerSender, AutoCloseable {
             raftEventSink.accept(new RaftEvent.SnapshotSent(to, false));
             return;
         }
+        // The peer may be connected only because it has dialed this member.
+        addAnnouncedUrls(to);
         snapshots.send(transport, message, encode(envelope), view);
     }
 
@@ -395,6 +428,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
                             "dropped a forwarded proposal that the etcd members of the cluster cannot apply");
                     return;
                 }
+                voterConnections.onReceived(from, envelope);
                 appendStatistics.received(message, bytes.length);
                 if (message.type() == MessageType.PROP) {
                     addValidProposalEntries(from, message, target);
@@ -484,12 +518,27 @@ final class PeerManager implements PeerSender, AutoCloseable {
                 } else {
                     warnOnce(memberId, "request cluster ID mismatch", "error", explanation);
                 }
+            } else if (reason == RejectionReason.MEMBER_ID_MISMATCH) {
+                onMemberIdMismatch(memberId, explanation);
             } else {
                 warnOnce(memberId, explanation);
             }
             if (reason == RejectionReason.REMOVED && mayReportRemoval(memberId)) {
                 shutdown.onRemoved();
             }
+        }
+
+        /**
+         * Warns only if the mismatch persists. It is normal while a DNS cache holds an old address,
+         * and while a member that has replaced another replays the old member list.
+         */
+        private void onMemberIdMismatch(long peerId, String explanation) {
+            int count;
+            synchronized (PeerManager.this) {
+                if (!registeredPeers.containsKey(peerId)) return;
+                count = mismatchCounts.merge(peerId, 1, Integer::sum);
+            }
+            if (count >= MISMATCHES_BEFORE_WARNING) warnOnce(peerId, explanation);
         }
 
         /** A restored member must not yield to a stranger from the cluster that it replaces. */

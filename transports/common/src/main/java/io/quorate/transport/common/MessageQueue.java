@@ -3,7 +3,6 @@ package io.quorate.transport.common;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
@@ -131,22 +130,6 @@ public final class MessageQueue {
             messages.clear();
             queuedBytes = 0;
             notEmpty.signalAll();
-        } finally {
-            lock.unlock();
-        }
-    }
-
-    /** Sleeps for the given time or until the queue is closed. Returns false if it is closed. */
-    public boolean sleepUnlessClosed(long timeoutNanos) throws InterruptedException {
-        lock.lock();
-        try {
-            long deadline = System.nanoTime() + timeoutNanos;
-            for (long remainingNanos = timeoutNanos;
-                    !closed && remainingNanos > 0;
-                    remainingNanos = deadline - System.nanoTime()) {
-                notEmpty.await(remainingNanos, TimeUnit.NANOSECONDS);
-            }
-            return !closed;
         } finally {
             lock.unlock();
         }

@@ -55,6 +55,11 @@ final class TopicPipeFactory implements PipeFactory {
     }
 
     @Override
+    public boolean dialsPeerUrls() {
+        return false;
+    }
+
+    @Override
     public Pipe accept(Socket rawSocket, InputStream in, OutputStream out) throws IOException {
         if (!(rawSocket instanceof TopicSocket)) {
             throw new IOException("the connection did not arrive through Hazelcast");

@@ -17,6 +17,11 @@ final class RaftHttpTransportIT extends TransportContract {
     }
 
     @Override
+    protected boolean needsOnlyOneDialer() {
+        return true;
+    }
+
+    @Override
     protected Map<String, String> shortTimeoutSettings() {
         return Map.of(
                 "connect-timeout", "2s",

@@ -11,15 +11,21 @@ import io.quorate.engine.raft.protocol.Message;
  * @param requestedVersion the cluster protocol version that the sender requests, or {@link
  *     #NO_VERSION}
  * @param identity the cluster identity that the sender knows (ADR 41), or no bytes
+ * @param connectedVoters the IDs of the voters that the sender is connected to, as big-endian
+ *     64-bit integers, or no bytes
  */
 public record Envelope(
-        Message message, boolean restricted, int requestedVersion, ByteString identity) {
+        Message message,
+        boolean restricted,
+        int requestedVersion,
+        ByteString identity,
+        ByteString connectedVoters) {
     /** Denotes an absent version field. */
     public static final int NO_VERSION = -1;
 
-    /** Creates an envelope without an identity. */
+    /** Creates an envelope without an identity and connected voters. */
     public Envelope(Message message, boolean restricted, int requestedVersion) {
-        this(message, restricted, requestedVersion, ByteString.EMPTY);
+        this(message, restricted, requestedVersion, ByteString.EMPTY, ByteString.EMPTY);
     }
 
     /** Returns an envelope without a requested version. */
@@ -29,6 +35,11 @@ public record Envelope(
 
     /** Returns a copy with another {@link #identity}. */
     public Envelope withIdentity(ByteString newIdentity) {
-        return new Envelope(message, restricted, requestedVersion, newIdentity);
+        return new Envelope(message, restricted, requestedVersion, newIdentity, connectedVoters);
+    }
+
+    /** Returns a copy with other {@link #connectedVoters}. */
+    public Envelope withConnectedVoters(ByteString voters) {
+        return new Envelope(message, restricted, requestedVersion, identity, voters);
     }
 }

@@ -27,8 +27,8 @@ import java.util.List;
  *
  * <p>The type is written first, so that a transport can inspect it. Numeric fields are written even
  * if they are 0, as in etcd 3.5 and 3.6, and are optional when decoding. The responses of storage
- * messages are local and are not encoded. An {@link Envelope} adds two fields, which etcd ignores,
- * and may add an offset to the type.
+ * messages are local and are not encoded. An {@link Envelope} adds three fields, which etcd
+ * ignores, and may add an offset to the type.
  */
 public final class RaftMessageCodec {
     private static final int VARINT = WireFormat.WIRETYPE_VARINT;
@@ -53,6 +53,7 @@ public final class RaftMessageCodec {
 
     private static final int REQUESTED_VERSION = 1001 << 3 | VARINT;
     private static final int IDENTITY = 1002 << 3 | BYTES;
+    private static final int CONNECTED_VOTERS = 1003 << 3 | BYTES;
 
     /** Added to the type of a restricted message. */
     private static final int RESTRICTED_TYPE_OFFSET = 64;
@@ -93,11 +94,11 @@ public final class RaftMessageCodec {
                         ? null
                         : SnapshotMetadataCodec.toProto(message.snapshot());
         int snapshotBytes = snapshot == null ? 0 : 1 + computeMessageSizeNoTag(snapshot);
-        ByteString identity = envelope.identity();
         long size =
                 encodedSize(message)
                         + snapshotBytes
-                        + (identity.isEmpty() ? 0 : 2 + computeBytesSizeNoTag(identity))
+                        + extensionSize(envelope.identity())
+                        + extensionSize(envelope.connectedVoters())
                         + versionSize(envelope.requestedVersion());
         byte[] bytes = new byte[Math.toIntExact(size)];
         CodedOutputStream out = CodedOutputStream.newInstance(bytes);
@@ -126,9 +127,8 @@ public final class RaftMessageCodec {
             writeField(out, VOTE, message.vote());
 
             writeVersion(out, REQUESTED_VERSION, envelope.requestedVersion());
-            if (!identity.isEmpty()) {
-                out.writeBytes(WireFormat.getTagFieldNumber(IDENTITY), identity);
-            }
+            writeExtension(out, IDENTITY, envelope.identity());
+            writeExtension(out, CONNECTED_VOTERS, envelope.connectedVoters());
         } catch (IOException e) {
             throw new AssertionError("computed message size is too small", e);
         }
@@ -153,6 +153,15 @@ public final class RaftMessageCodec {
         if (version == Envelope.NO_VERSION) return;
         out.writeUInt32NoTag(tag);
         out.writeUInt32NoTag(version);
+    }
+
+    private static void writeExtension(CodedOutputStream out, int tag, ByteString bytes)
+            throws IOException {
+        if (!bytes.isEmpty()) out.writeBytes(WireFormat.getTagFieldNumber(tag), bytes);
+    }
+
+    private static int extensionSize(ByteString bytes) {
+        return bytes.isEmpty() ? 0 : 2 + computeBytesSizeNoTag(bytes);
     }
 
     private static int versionSize(int version) {
@@ -242,6 +251,7 @@ public final class RaftMessageCodec {
 
         int requestedVersion = Envelope.NO_VERSION;
         ByteString identity = ByteString.EMPTY;
+        ByteString connectedVoters = ByteString.EMPTY;
         long to = 0;
         long from = 0;
         long term = 0;
@@ -286,6 +296,7 @@ public final class RaftMessageCodec {
 
                 case REQUESTED_VERSION -> requestedVersion = in.readUInt32();
                 case IDENTITY -> identity = in.readBytes();
+                case CONNECTED_VOTERS -> connectedVoters = in.readBytes();
                 default -> in.skipField(tag);
             }
         }
@@ -306,7 +317,7 @@ public final class RaftMessageCodec {
                         rejectHint,
                         context,
                         List.of());
-        return new Envelope(message, restricted, requestedVersion, identity);
+        return new Envelope(message, restricted, requestedVersion, identity, connectedVoters);
     }
 
     private static Entry readEntry(CodedInputStream in) throws IOException {

@@ -120,6 +120,15 @@ public abstract class TransportContract {
         return false;
     }
 
+    /**
+     * Returns whether two members can exchange messages if only one can dial the other, as in etcd.
+     * This is optional, but lets a restarted member take part while DNS caches hold its old
+     * address.
+     */
+    protected boolean needsOnlyOneDialer() {
+        return false;
+    }
+
     @AfterEach
     final void closeAll() throws Exception {
         for (AutoCloseable closeable : resources.reversed()) closeable.close();
@@ -150,6 +159,71 @@ public abstract class TransportContract {
         sendUntilDelivered(b, a, new byte[] {2});
         awaitTrue(() -> a.transport.connectedSince(2).isPresent(), "a must be connected");
         awaitTrue(() -> b.transport.connectedSince(1).isPresent(), "b must be connected");
+    }
+
+    @Test
+    void messagesFlowInBothDirectionsIfOneAddressIsRefused() throws Exception {
+        assumeTrue(needsOnlyOneDialer());
+        assertOneDialerSuffices(openPeer(1), openPeer(2), unboundAddress());
+    }
+
+    @Test
+    void messagesFlowInBothDirectionsIfOneAddressDoesNotRespond() throws Exception {
+        assumeTrue(needsOnlyOneDialer());
+        TestPeer b = openPeer(2);
+        FaultyLink oldAddress = openLink(b);
+        oldAddress.stall();
+        assertOneDialerSuffices(openPeer(1), b, oldAddress.address());
+    }
+
+    @Test
+    void messagesFlowInBothDirectionsOverTlsIfOneAddressBelongsToAnotherMember(
+            @TempDir Path directory) throws Exception {
+        assumeTrue(needsOnlyOneDialer() && supportsTls());
+        TestKeyPair keyPair = TestKeyPair.generate(directory, "all");
+        var tls = keyPair.createTlsConfig(true, keyPair);
+        assertOneDialerSuffices(
+                openPeer(Options.of(1).with(tls)),
+                openPeer(Options.of(2).with(tls)),
+                openPeer(Options.of(3).with(tls)).address());
+    }
+
+    private static void assertOneDialerSuffices(
+            TestPeer a, TestPeer b, InetSocketAddress oldAddress) throws InterruptedException {
+        a.transport.putPeer(b.asPeerAt(oldAddress));
+        b.transport.putPeer(a.asPeer());
+        exchangeMessages(a, b);
+        sendUntilDelivered(a, b, randomBytes(4 << 20));
+        sendUntilDelivered(b, a, randomBytes(4 << 20));
+        awaitTrue(() -> b.transport.connectedSince(1).isPresent(), "b must be connected");
+    }
+
+    @Test
+    void eitherMemberCanBeTheOnlyDialer() throws Exception {
+        assumeTrue(needsOnlyOneDialer());
+        TestPeer a = openPeer(1);
+        TestPeer b = openPeer(2);
+        FaultyLink linkToA = openLink(a);
+        FaultyLink linkToB = openLink(b);
+        a.transport.putPeer(b.asPeerAt(linkToB.address()));
+        b.transport.putPeer(a.asPeerAt(linkToA.address()));
+        for (FaultyLink link : List.of(linkToA, linkToB, linkToA, linkToB)) {
+            link.down();
+            exchangeMessages(a, b);
+            link.up();
+        }
+    }
+
+    @Test
+    void stoppedPeerThatCouldNotDialIsReportedDown() throws Exception {
+        assumeTrue(needsOnlyOneDialer() && reportsPeerDown());
+        TestPeer a = openPeer(1);
+        TestPeer b = openPeer(2);
+        a.transport.putPeer(b.asPeer());
+        b.transport.putPeer(a.asPeerAt(unboundAddress()));
+        exchangeMessages(a, b);
+        b.close();
+        assertEquals(2, awaitNext(a.downIds));
     }
 
     @Test
@@ -857,6 +931,13 @@ public abstract class TransportContract {
     /** Opens a peer with the default timeouts, for a transfer that fails if one expires. */
     private TestPeer openPatientPeer(Options options) {
         return openPeer(options, Map.of());
+    }
+
+    private InetSocketAddress unboundAddress() throws IOException {
+        assumeTrue(usesTcp());
+        Socket reservation = reservePort();
+        resources.add(reservation);
+        return (InetSocketAddress) reservation.getLocalSocketAddress();
     }
 
     private FaultyLink openLink(TestPeer to) {

@@ -85,7 +85,9 @@ final class FrameCodec {
         /** The receiver has accepted the complete snapshot. */
         SNAPSHOT_ACCEPTED,
         /** The receiver has rejected the snapshot. The payload is the reason. */
-        SNAPSHOT_REJECTED
+        SNAPSHOT_REJECTED,
+        /** No more messages follow on a {@link ReverseConnection}; the receiver closes it. */
+        END
     }
 
     record Frame(Kind kind, byte[] payload) {

@@ -1,5 +1,6 @@
 package io.quorate.transport.common.framed;
 
+import io.quorate.api.common.MemberUrl;
 import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.SnapshotBody;
@@ -11,7 +12,6 @@ import io.quorate.transport.common.GuardedHandler;
 import io.quorate.transport.common.InboundSockets;
 import io.quorate.transport.common.PeerDownDetector;
 import io.quorate.transport.common.PeerListeners;
-import io.quorate.transport.common.ReceiveLimit;
 import io.quorate.transport.common.SocketDeadlines;
 import io.quorate.transport.common.TransportSettings;
 
@@ -27,8 +27,8 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * A transport that runs the framed protocol over a {@link PipeFactory}. Each member dials each peer
  * for its own outgoing traffic: one persistent connection for messages, and one per snapshot. Only
- * responses flow back, so members that dial each other simultaneously need no tie-breaking.
- * Thread-safe.
+ * responses flow back, so members that dial each other simultaneously need no tie-breaking. A peer
+ * that responds but has not dialed this member is offered a {@link ReverseConnection}. Thread-safe.
  */
 public final class FramedTransport implements Transport {
 
@@ -40,10 +40,11 @@ public final class FramedTransport implements Transport {
     private final PeerDialer dialer;
     private final PeerListeners listeners;
     private final InboundSockets inboundSockets;
-    private final ReceiveLimit receiveLimit;
+    private final MessageReceiver receiver;
     private final Map<Long, PeerLink> links = new ConcurrentHashMap<>();
     private final Set<OutboundSnapshot> snapshots = ConcurrentHashMap.newKeySet();
     private final Set<InboundConnection> inboundConnections = ConcurrentHashMap.newKeySet();
+    private final Map<Long, ReverseConnection> reverseConnections = new ConcurrentHashMap<>();
     private final GuardedHandler guardedHandler;
     private final PeerDownDetector downDetector;
     private volatile boolean closed;
@@ -62,7 +63,7 @@ public final class FramedTransport implements Transport {
         this.downDetector = new PeerDownDetector(guardedHandler, settings);
         this.listeners = listeners;
         this.inboundSockets = new InboundSockets(settings.maxIncoming());
-        this.receiveLimit = settings.receiveLimit(env);
+        this.receiver = new MessageReceiver(env, guardedHandler, settings.receiveLimit(env));
         this.dialer = new PeerDialer(env, settings, deadlines, pipeFactory);
     }
 
@@ -90,7 +91,7 @@ public final class FramedTransport implements Transport {
         PeerListeners listeners = new PeerListeners(env, settings);
         FramedTransport transport =
                 new FramedTransport(env, settings, handler, pipeFactory, listeners);
-        listeners.accept((socket, secure) -> transport.serve(socket, secure, true));
+        listeners.accept(transport::serve);
         return transport;
     }
 
@@ -98,10 +99,10 @@ public final class FramedTransport implements Transport {
      * Accepts a connection that did not come from a listen address; see {@link PipeFactory#socket}.
      */
     public void accept(Socket socket) {
-        serve(socket, false, false);
+        serve(socket, false);
     }
 
-    private void serve(Socket socket, boolean secure, boolean fromListener) {
+    private void serve(Socket socket, boolean secure) {
         InboundConnection connection =
                 new InboundConnection(
                         socket,
@@ -111,7 +112,8 @@ public final class FramedTransport implements Transport {
                         handler,
                         deadlines,
                         pipeFactory,
-                        receiveLimit);
+                        receiver,
+                        links::get);
         inboundSockets.serve(
                 socket,
                 onRole -> {
@@ -121,18 +123,43 @@ public final class FramedTransport implements Transport {
                     } finally {
                         inboundConnections.remove(connection);
                     }
-                    if (fromListener) probeIfLastConnection(connection);
+                    long peerId = connection.peerId();
+                    if (connection.carriesMessagesFrom(peerId)) probeUnlessReceiving(peerId);
                 });
     }
 
+    /** Dials a connection for the messages of a peer that responds at a URL, unless it has one. */
+    private void offerReverseConnection(Peer peer, MemberUrl url) {
+        long peerId = peer.memberId();
+        if (!pipeFactory.dialsPeerUrls() || hasDialedThisMember(peerId)) return;
+        var reverse = new ReverseConnection();
+        if (reverseConnections.putIfAbsent(peerId, reverse) != null) return;
+        // Checked after the insertion, so that a concurrent removePeer() cannot miss it.
+        if (!links.containsKey(peerId)) reverse.cancel();
+        Thread.ofPlatform()
+                .daemon()
+                .name("peer-from-" + Long.toHexString(peerId))
+                .start(() -> {
+                    try {
+                        reverse.run(peer, url, dialer, receiver);
+                    } finally {
+                        reverseConnections.remove(peerId);
+                    }
+                    if (reverse.wasEstablished()) probeUnlessReceiving(peerId);
+                });
+    }
+
+    private boolean hasDialedThisMember(long peerId) {
+        return inboundConnections.stream().anyMatch(open -> open.carriesMessagesFrom(peerId));
+    }
+
     /** Checks whether a peer is down if its messages can no longer arrive. */
-    private void probeIfLastConnection(InboundConnection closedConnection) {
-        long peerId = closedConnection.peerId();
+    private void probeUnlessReceiving(long peerId) {
         PeerLink link = links.get(peerId);
-        if (link != null
-                && closedConnection.carriesMessagesFrom(peerId)
-                && inboundConnections.stream()
-                        .noneMatch(open -> open.carriesMessagesFrom(peerId))) {
+        ReverseConnection reverse = reverseConnections.get(peerId);
+        boolean receiving =
+                hasDialedThisMember(peerId) || (reverse != null && reverse.wasEstablished());
+        if (link != null && !receiving && pipeFactory.dialsPeerUrls()) {
             downDetector.onConnectionClosed(link.peer());
         }
     }
@@ -146,7 +173,15 @@ public final class FramedTransport implements Transport {
                         return existingLink;
                     }
                     if (existingLink != null) existingLink.close();
-                    return closed ? null : new PeerLink(peer, env, settings, handler, dialer);
+                    return closed
+                            ? null
+                            : new PeerLink(
+                                    peer,
+                                    env,
+                                    settings,
+                                    handler,
+                                    dialer,
+                                    url -> offerReverseConnection(peer, url));
                 });
         if (closed) removePeer(peer.memberId());
     }
@@ -155,6 +190,8 @@ public final class FramedTransport implements Transport {
     public void removePeer(long memberId) {
         PeerLink link = links.remove(memberId);
         if (link != null) link.close();
+        ReverseConnection reverse = reverseConnections.get(memberId);
+        if (reverse != null) reverse.cancel();
         for (OutboundSnapshot snapshot : snapshots) {
             if (snapshot.peerId() == memberId) snapshot.cancel();
         }

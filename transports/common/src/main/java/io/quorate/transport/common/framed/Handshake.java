@@ -20,8 +20,11 @@ import java.util.List;
 record Handshake(long clusterId, Peer from, long to, String version, ConnectionType type) {
     /** The purpose of a connection. The ordinal is the value on the wire. */
     enum ConnectionType {
+        /** Carries the messages of the dialing member. */
         MESSAGES,
-        SNAPSHOT
+        SNAPSHOT,
+        /** Carries the messages of the accepting member; see {@link ReverseConnection}. */
+        REVERSE
     }
 
     byte[] encode() {

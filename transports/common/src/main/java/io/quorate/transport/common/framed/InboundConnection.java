@@ -15,6 +15,8 @@ import io.quorate.transport.common.ReceiveLimit;
 import io.quorate.transport.common.SocketDeadlines;
 import io.quorate.transport.common.TransportSettings;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -23,11 +25,11 @@ import java.io.SequenceInputStream;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 import java.util.stream.Stream;
 
 /** Serves one inbound connection, from protocol detection until it closes. */
@@ -47,7 +49,8 @@ final class InboundConnection implements AutoCloseable {
     private final TransportHandler handler;
     private final SocketDeadlines deadlines;
     private final PipeFactory pipeFactory;
-    private final ReceiveLimit receiveLimit;
+    private final MessageReceiver receiver;
+    private final LongFunction<@Nullable PeerLink> links;
     private volatile long peerId;
     private volatile boolean carriesMessages;
 
@@ -59,8 +62,10 @@ final class InboundConnection implements AutoCloseable {
             TransportHandler handler,
             SocketDeadlines deadlines,
             PipeFactory pipeFactory,
-            ReceiveLimit receiveLimit) {
-        this.receiveLimit = receiveLimit;
+            MessageReceiver receiver,
+            LongFunction<@Nullable PeerLink> links) {
+        this.receiver = receiver;
+        this.links = links;
         this.pipeFactory = pipeFactory;
         this.rawSocket = rawSocket;
         this.secure = secure;
@@ -282,34 +287,17 @@ final class InboundConnection implements AutoCloseable {
 
     private void serve(FramedConnection connection, Handshake handshake) throws IOException {
         connection.setReadTimeout((int) settings.idleTimeout().toMillis());
-        try (var reservation = receiveLimit.newReservation(connection::close)) {
-            switch (handshake.type()) {
-                case MESSAGES -> serveMessages(connection, reservation);
-                case SNAPSHOT -> serveSnapshot(connection, reservation);
-            }
-        }
-    }
-
-    private void serveMessages(FramedConnection connection, ReceiveLimit.Reservation reservation)
-            throws IOException {
-        List<byte[]> batch = new ArrayList<>();
-        while (true) {
-            FrameCodec.Frame frame = connection.codec().read(reservation);
-            switch (frame.kind()) {
-                case MESSAGE -> {
-                    env.metrics().received(peerId, frame.payload().length);
-                    batch.add(frame.payload());
+        switch (handshake.type()) {
+            case MESSAGES -> receiver.receive(peerId, connection);
+            case SNAPSHOT -> {
+                try (var reservation = receiver.limit().newReservation(connection::close)) {
+                    serveSnapshot(connection, reservation);
                 }
-                case PING -> connection.send(FrameCodec.Kind.PONG, frame.payload());
-                default ->
-                        throw new IOException(
-                                "unexpected frame " + frame.kind() + " on a message connection");
             }
-            if (!batch.isEmpty() && !connection.codec().hasBufferedFrame()) {
-                handler.onMessages(peerId, batch);
-                batch.clear();
+            case REVERSE -> {
+                PeerLink link = links.apply(peerId);
+                if (link != null) link.serveReverse(connection);
             }
-            if (batch.isEmpty()) reservation.clear();
         }
     }
 

@@ -6,6 +6,7 @@ import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.MemberUrl;
 import io.quorate.spi.transport.Peer;
+import io.quorate.spi.transport.RejectionReason;
 import io.quorate.spi.transport.TransportEnv;
 import io.quorate.spi.transport.TransportHandler;
 import io.quorate.transport.common.MessageQueue;
@@ -15,29 +16,40 @@ import io.quorate.transport.common.TransportSettings;
 
 import org.jspecify.annotations.Nullable;
 
+import java.io.EOFException;
 import java.io.IOException;
+import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 
 import javax.net.ssl.SSLException;
 
 /**
- * Sends messages to one peer. It has a queue, a connection and a writer thread.
+ * Sends messages to one peer. It has a queue, at most one current connection, a dialer thread and a
+ * writer thread. Thread-safe.
  *
  * <pre>
- * connecting --handshake--> connected --failure--> disconnected --handshake--> connected
- *      \--failure--> disconnected
- *
- * connecting, connected   messages are queued
- * disconnected            messages are dropped, because they would arrive stale
+ * state          messages   event                              next state
+ * connecting     queued     the first dial fails               disconnected
+ * disconnected   dropped
+ * (either)                  a dial succeeds                    dialed
+ *                           the peer offers a connection       reverse
+ * dialed         queued     the connection ends                disconnected
+ * reverse        queued     a dial succeeds                    dialed
+ *                           the peer offers a connection       reverse
+ *                           the connection ends                disconnected
  * </pre>
  *
- * A second thread reads the responses to pings. If none arrives in time it closes the connection,
- * which also aborts a blocked write.
+ * Messages are dropped while disconnected, because they would arrive stale. The link keeps dialing
+ * while it uses a {@link ReverseConnection}, because only a dialed connection supports direct
+ * writes. The thread that provided the connection reads the responses to pings. If none arrives in
+ * time it closes the connection, which also aborts a blocked write.
  *
  * <p>If the queue is empty and the socket is writable, the sender writes small messages directly,
  * because waking the writer thread costs as much as the write. That thread then handles only pings,
@@ -56,12 +68,19 @@ final class PeerLink {
      */
     private static final int MAX_DIRECT_WRITE_BYTES = 32 << 10;
 
+    /**
+     * The number of failed dials after which the use of a reverse connection is reported. With the
+     * default backoff, they take longer than a DNS cache usually keeps an old address.
+     */
+    private static final int DIAL_FAILURES_BEFORE_WARNING = 90;
+
     private final Peer peer;
     private final List<MemberUrl> urls;
     private final TransportEnv env;
     private final TransportSettings settings;
     private final TransportHandler handler;
     private final PeerDialer dialer;
+    private final Consumer<MemberUrl> onResponse;
     private final MessageQueue queue;
 
     /**
@@ -70,29 +89,40 @@ final class PeerLink {
      */
     private final ReentrantLock writeLock = new ReentrantLock();
 
+    // Written under the monitor, which is never held during I/O or a call of the handler.
     private volatile @Nullable FramedConnection connection;
-    private volatile boolean connected;
     private volatile boolean closed;
-    private volatile boolean overflowReported;
     private volatile long connectedSince;
+    private boolean dialed;
 
-    /** The TLS error that was logged last. Confined to the writer thread. */
+    private volatile boolean overflowReported;
+
+    /** The TLS error that was logged last. Confined to the dialer thread. */
     private String lastTlsError = "";
 
+    /**
+     * Creates a link and starts dialing.
+     *
+     * @param onResponse receives the URL of the dialed connection whenever the peer responds to a
+     *     ping on it; must not block
+     */
     PeerLink(
             Peer peer,
             TransportEnv env,
             TransportSettings settings,
             TransportHandler handler,
-            PeerDialer dialer) {
+            PeerDialer dialer,
+            Consumer<MemberUrl> onResponse) {
         this.peer = peer;
         this.urls = PeerUrls.dialableUrls(peer);
         this.env = env;
         this.settings = settings;
         this.handler = handler;
         this.dialer = dialer;
+        this.onResponse = onResponse;
         this.queue = new MessageQueue(settings.queueBytes(), settings.queueMessages());
-        Thread.ofPlatform().daemon().name("peer-to-" + peerIdHex()).start(this::run);
+        Thread.ofPlatform().daemon().name("peer-to-" + peerIdHex()).start(this::runWriter);
+        Thread.ofPlatform().daemon().name("peer-dial-" + peerIdHex()).start(this::runDialer);
     }
 
     Peer peer() {
@@ -127,7 +157,7 @@ final class PeerLink {
         } finally {
             writeLock.unlock();
         }
-        // The writer thread drains the spilled bytes, or reconnects.
+        // The writer thread drains the spilled bytes.
         if (!activeConnection.isWritable()) queue.wakeup();
         return true;
     }
@@ -142,34 +172,102 @@ final class PeerLink {
         if (queue.offer(message)) return;
         env.metrics().sendFailed(peer.memberId(), 1);
         // Report once per overflow, not once per message.
-        if (connected && !overflowReported) {
+        if (connection != null && !overflowReported) {
             overflowReported = true;
             handler.onUnreachable(peer.memberId());
         }
     }
 
     OptionalLong connectedSince() {
-        return connected ? OptionalLong.of(connectedSince) : OptionalLong.empty();
+        return connection != null ? OptionalLong.of(connectedSince) : OptionalLong.empty();
     }
 
-    /** Closes the link. Its thread exits shortly afterwards. */
+    /** Closes the link. Its threads exit shortly afterwards. */
     void close() {
-        closed = true;
+        synchronized (this) {
+            closed = true;
+            notifyAll();
+        }
         queue.close();
         FramedConnection activeConnection = connection;
         if (activeConnection != null) activeConnection.close();
     }
 
-    private void run() {
+    /**
+     * Sends messages on a connection that the peer has dialed, until it ends. Returns at once if
+     * this member's own connection works.
+     */
+    void serveReverse(FramedConnection reverseConnection) {
+        if (!attach(reverseConnection, /* isDialed= */ false)) return;
+        LOG.log(INFO, "connected to peer " + peerIdHex() + " over a connection that it dialed");
+        readPongs(reverseConnection, () -> {});
+    }
+
+    // ---- state transitions ----
+
+    /** Makes a connection the current one. Returns false if it is not needed. */
+    private synchronized boolean attach(FramedConnection newConnection, boolean isDialed) {
+        if (closed || (connection != null && dialed)) return false;
+        if (connection == null) {
+            connectedSince = System.nanoTime();
+            // Before the assignment, so that no message is dropped once the peer is connected.
+            queue.resume();
+            env.metrics().connected(peer.memberId());
+        }
+        connection = newConnection;
+        dialed = isDialed;
+        notifyAll();
+        queue.wakeup();
+        return true;
+    }
+
+    /** Closes a connection that has failed, and reports the failure if it was the current one. */
+    private void detach(FramedConnection failedConnection, Throwable cause) {
+        failedConnection.close();
+        synchronized (this) {
+            if (!failedConnection.equals(connection)) return;
+            connection = null;
+            env.metrics().disconnected(peer.memberId());
+            queue.wakeup();
+        }
+        if (!closed) logLostConnection(cause);
+        dropMessagesIfDisconnected();
+    }
+
+    private void dropMessagesIfDisconnected() {
+        synchronized (this) {
+            if (closed || connection != null) return;
+            env.metrics().sendFailed(peer.memberId(), queue.suspend());
+        }
+        handler.onUnreachable(peer.memberId());
+    }
+
+    /** Waits for a connection. Returns null if the link is closed. */
+    private synchronized @Nullable FramedConnection awaitConnection() throws InterruptedException {
+        while (!closed && connection == null) wait();
+        return closed ? null : connection;
+    }
+
+    private synchronized void sleepUnlessClosed(long nanos) throws InterruptedException {
+        long deadline = System.nanoTime() + nanos;
+        for (long left = nanos; !closed && left > 0; left = deadline - System.nanoTime()) {
+            TimeUnit.NANOSECONDS.timedWait(this, left);
+        }
+    }
+
+    // ---- the dialer thread ----
+
+    private void runDialer() {
         int consecutiveFailures = 0;
         try {
             while (!closed) {
-                boolean wasConnected = runConnection(consecutiveFailures);
-                consecutiveFailures = wasConnected ? 1 : consecutiveFailures + 1;
-                if (closed) return;
-                env.metrics().sendFailed(peer.memberId(), queue.suspend());
-                handler.onUnreachable(peer.memberId());
-                queue.sleepUnlessClosed(settings.backoffNanos(consecutiveFailures));
+                if (runConnection(consecutiveFailures)) {
+                    consecutiveFailures = 1;
+                } else {
+                    consecutiveFailures++;
+                    dropMessagesIfDisconnected();
+                }
+                sleepUnlessClosed(settings.backoffNanos(consecutiveFailures));
             }
         } catch (InterruptedException e) {
             throw new AssertionError("unexpected interrupt", e);
@@ -180,79 +278,110 @@ final class PeerLink {
      * Dials the peer and serves the connection until it ends. Returns false if none was
      * established.
      */
-    private boolean runConnection(int consecutiveFailures) throws InterruptedException {
+    private boolean runConnection(int consecutiveFailures) {
         if (urls.isEmpty()) return false;
         MemberUrl url = urls.get(consecutiveFailures % urls.size());
-        boolean established = false;
-        try (FramedConnection activeConnection =
+        try (FramedConnection newConnection =
                 dialer.dial(peer, url, Handshake.ConnectionType.MESSAGES)) {
-            connection = activeConnection;
-            // Checked after the assignment, so that a concurrent close() cannot miss the
-            // connection.
-            if (closed) return false;
-            established = true;
-            onConnected(url);
-            Thread.ofVirtual()
-                    .name("peer-pong-reader-" + peerIdHex())
-                    .start(() -> readPongs(activeConnection));
-            write(activeConnection);
+            if (!attach(newConnection, /* isDialed= */ true)) return false;
+            lastTlsError = "";
+            LOG.log(INFO, "connected to peer " + peerIdHex() + " at " + url);
+            readPongs(newConnection, () -> onResponse.accept(url));
+            return true;
         } catch (PeerRejectedException e) {
+            if (e.reason() == RejectionReason.MEMBER_ID_MISMATCH) {
+                logDialFailure(url, consecutiveFailures, e);
+            }
             handler.onRejected(peer.memberId(), e.reason(), e.getMessage());
         } catch (IOException | RuntimeException | Error e) {
-            if (!closed) logFailure(url, established, consecutiveFailures, e);
-        } finally {
-            if (established) onDisconnected();
+            if (!closed) logDialFailure(url, consecutiveFailures, e);
         }
-        return established;
+        return false;
     }
 
-    private void onConnected(MemberUrl url) {
-        connectedSince = System.nanoTime();
-        lastTlsError = "";
-        // In this order, so that no message is dropped once the peer is reported as connected.
-        queue.resume();
-        connected = true;
-        env.metrics().connected(peer.memberId());
-        LOG.log(INFO, "connected to peer " + peerIdHex() + " at " + url);
-    }
-
-    private void onDisconnected() {
-        connected = false;
-        env.metrics().disconnected(peer.memberId());
+    /** Reads the responses to pings until the connection fails. */
+    private void readPongs(FramedConnection activeConnection, Runnable onPong) {
+        try {
+            while (true) {
+                FrameCodec.Frame frame =
+                        activeConnection.codec().read(FrameCodec.MAX_HANDSHAKE_BYTES);
+                if (frame.kind() == FrameCodec.Kind.PONG && frame.payload().length == Long.BYTES) {
+                    long sentNanos = ByteBuffer.wrap(frame.payload()).getLong();
+                    env.metrics().roundTrip(peer.memberId(), System.nanoTime() - sentNanos);
+                    onPong.run();
+                }
+            }
+        } catch (IOException | RuntimeException | Error e) {
+            detach(activeConnection, e);
+        }
     }
 
     /**
-     * Warns of a lost connection and of each new TLS error. A peer that is merely down is logged
-     * once, at INFO.
+     * Warns of each new TLS error, and of a running peer that cannot be dialed for a long time. A
+     * peer that is merely down is logged once, at INFO.
      */
-    private void logFailure(
-            MemberUrl url, boolean established, int consecutiveFailures, Throwable e) {
-        boolean newTlsError =
-                e instanceof SSLException && !String.valueOf(e.getMessage()).equals(lastTlsError);
-        if (newTlsError) lastTlsError = String.valueOf(e.getMessage());
-        boolean warn = established || newTlsError;
-        System.Logger.Level level = warn ? WARNING : consecutiveFailures == 0 ? INFO : DEBUG;
-        if (LOG.isLoggable(level)) {
-            String prefix =
-                    established ? "lost the connection to peer " : "cannot connect to peer ";
-            String reason =
-                    Objects.requireNonNullElse(e.getMessage(), e.getClass().getSimpleName());
-            LOG.log(level, prefix + peerIdHex() + " at " + url + ": " + reason);
+    private void logDialFailure(MemberUrl url, int consecutiveFailures, Throwable e) {
+        String message = "cannot connect to peer " + peerIdHex() + " at " + url + ": " + reason(e);
+        if (e instanceof SSLException && !reason(e).equals(lastTlsError)) {
+            lastTlsError = reason(e);
+            LOG.log(WARNING, message);
+        } else if (connection != null
+                && (consecutiveFailures + 1) % DIAL_FAILURES_BEFORE_WARNING == 0) {
+            LOG.log(
+                    WARNING,
+                    message
+                            + "; Raft messages use a connection that the peer dialed, but snapshots"
+                            + " and lease renewals cannot; check its peer URL, DNS and firewalls");
+        } else {
+            LOG.log(consecutiveFailures == 0 ? INFO : DEBUG, message);
         }
     }
 
-    private void write(FramedConnection activeConnection) throws IOException, InterruptedException {
+    /** Warns unless the connection was closed, as it is whenever a peer stops. */
+    private void logLostConnection(Throwable e) {
+        boolean wasClosed = e instanceof IOException && !(e instanceof SocketTimeoutException);
+        LOG.log(
+                wasClosed ? INFO : WARNING,
+                "lost the connection to peer " + peerIdHex() + ": " + reason(e));
+    }
+
+    private static String reason(Throwable e) {
+        String name =
+                e instanceof EOFException ? "connection closed" : e.getClass().getSimpleName();
+        return Objects.requireNonNullElse(e.getMessage(), name);
+    }
+
+    // ---- the writer thread ----
+
+    private void runWriter() {
+        try {
+            for (FramedConnection next; (next = awaitConnection()) != null; ) {
+                try {
+                    writeWhileCurrent(next);
+                    // The peer closes a replaced connection after reading what is in flight.
+                    if (!next.isClosed()) next.send(FrameCodec.Kind.END, new byte[0]);
+                } catch (IOException | RuntimeException | Error e) {
+                    detach(next, e);
+                }
+            }
+        } catch (InterruptedException e) {
+            throw new AssertionError("unexpected interrupt", e);
+        }
+    }
+
+    private void writeWhileCurrent(FramedConnection activeConnection)
+            throws IOException, InterruptedException {
         long pingIntervalNanos = settings.pingInterval().toNanos();
         long nextPingNanos = System.nanoTime();
         List<byte[]> batch = new ArrayList<>();
-        while (!activeConnection.isClosed()) {
+        while (true) {
             queue.awaitMessage(nextPingNanos - System.nanoTime());
             long now = System.nanoTime();
             boolean pingDue = now - nextPingNanos >= 0;
             if (pingDue) nextPingNanos = now + pingIntervalNanos;
             writeLock.lock();
             try {
-                if (!queue.drainTo(batch, 0)) return;
+                if (!activeConnection.equals(connection) || !queue.drainTo(batch, 0)) return;
                 overflowReported = false;
                 write(activeConnection, batch, pingDue);
             } finally {
@@ -260,7 +389,6 @@ final class PeerLink {
             }
             batch.clear();
         }
-        throw new IOException("the peer is not responding");
     }
 
     private void write(FramedConnection activeConnection, List<byte[]> batch, boolean pingDue)
@@ -277,21 +405,6 @@ final class PeerLink {
         activeConnection.codec().flush();
         activeConnection.drainSpill();
         if (!batch.isEmpty()) env.metrics().sent(peer.memberId(), totalBytes(batch));
-    }
-
-    private void readPongs(FramedConnection activeConnection) {
-        try (activeConnection) {
-            while (true) {
-                FrameCodec.Frame frame =
-                        activeConnection.codec().read(FrameCodec.MAX_HANDSHAKE_BYTES);
-                if (frame.kind() == FrameCodec.Kind.PONG && frame.payload().length == Long.BYTES) {
-                    long sentNanos = ByteBuffer.wrap(frame.payload()).getLong();
-                    env.metrics().roundTrip(peer.memberId(), System.nanoTime() - sentNanos);
-                }
-            }
-        } catch (IOException e) {
-            // The writer thread will find the connection closed and report it.
-        }
     }
 
     private static byte[] encodeTimestamp(long nanos) {

@@ -51,6 +51,15 @@ public interface PipeFactory extends AutoCloseable {
     }
 
     /**
+     * Returns whether {@link #socket} connects to the address in the peer URL. If so, the transport
+     * probes that address to find out whether a peer is down, and offers a reverse connection to a
+     * peer that cannot dial this member's address.
+     */
+    default boolean dialsPeerUrls() {
+        return true;
+    }
+
+    /**
      * Returns whether this factory uses ordinary sockets and its pipes block only on the socket. If
      * so, senders write small messages directly, without waking another thread, and {@link #socket}
      * is not used for those connections.

@@ -88,7 +88,8 @@ final class HealthEndpoints implements HttpService {
                         Map.entry("data_corruption", this::checkNotCorrupt),
                         Map.entry("serializable_read", this::checkSerializableRead),
                         Map.entry("linearizable_read", this::checkLinearizableRead),
-                        Map.entry("non_learner", this::checkNotLearner)));
+                        Map.entry("non_learner", this::checkNotLearner),
+                        Map.entry("voter_connections", this::checkVoterConnections)));
     }
 
     /** Handles {@code /health}. */
@@ -295,6 +296,16 @@ final class HealthEndpoints implements HttpService {
                 .set("count_only", false)
                 .set("keys_only", true)
                 .end();
+    }
+
+    /** Must follow the linearizable read, which brings the leader's list of running voters. */
+    private String checkVoterConnections() {
+        List<String> ids = cluster.missingVoters().stream().map(Long::toHexString).toList();
+        return ids.isEmpty()
+                ? ""
+                : "not connected to running voters "
+                        + String.join(", ", ids)
+                        + "; if this lasts, check their peer URLs, DNS and firewalls";
     }
 
     private String checkNotLearner() {

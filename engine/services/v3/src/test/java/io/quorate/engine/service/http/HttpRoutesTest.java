@@ -120,7 +120,7 @@ class HttpRoutesTest {
                 "[-]data_corruption failed: alarm activated: CORRUPT\n"
                         + "[+]serializable_read ok\n"
                         + "[+]linearizable_read ok\n"
-                        + "[+]non_learner ok\n\n");
+                        + "[+]non_learner ok\n[+]voter_connections ok\n\n");
         assertResponse(get("/readyz?exclude=data_corruption"), 200, NO_SNIFF_HEADERS, "ok\n");
         assertResponse(get("/livez"), 200, NO_SNIFF_HEADERS, "ok\n");
     }
@@ -181,7 +181,7 @@ class HttpRoutesTest {
                 NO_SNIFF_HEADERS,
                 "[+]data_corruption ok\n"
                         + "[-]linearizable_read failed: etcdserver: server stopped\n"
-                        + "[+]non_learner ok\n\n");
+                        + "[+]non_learner ok\n[+]voter_connections ok\n\n");
         assertEquals(503, get("/readyz/linearizable_read").statusCode());
         assertEquals(200, get("/readyz/non_learner").statusCode());
         assertResponse(
@@ -246,7 +246,7 @@ class HttpRoutesTest {
                 get("/readyz?verbose&exclude=data_corruption&exclude=unknown"),
                 200,
                 NO_SNIFF_HEADERS,
-                "[+]serializable_read ok\n[+]linearizable_read ok\n[+]non_learner ok\nok\n");
+                "[+]serializable_read ok\n[+]linearizable_read ok\n[+]non_learner ok\n[+]voter_connections ok\nok\n");
         assertResponse(
                 get("/readyz/linearizable_read?verbose"),
                 200,
