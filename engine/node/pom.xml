@@ -65,10 +65,6 @@
       <artifactId>quorate-spi-toolkit</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.apache.httpcomponents.core5</groupId>
-      <artifactId>httpcore5</artifactId>
-    </dependency>
-    <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-backends-memory</artifactId>
       <scope>test</scope>

@@ -41,6 +41,10 @@
       <artifactId>quorate-api-net</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.apache.httpcomponents.core5</groupId>
+      <artifactId>httpcore5</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-spi-service</artifactId>
     </dependency>

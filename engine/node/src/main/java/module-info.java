@@ -19,8 +19,6 @@ module io.quorate.engine.node {
     requires io.quorate.api.proto;
     requires spring.security.crypto;
     requires com.nimbusds.jose.jwt;
-    // For HttpClient.
-    requires org.apache.httpcomponents.core5.httpcore5;
 
     exports io.quorate.engine.node;
     exports io.quorate.engine.node.admission;

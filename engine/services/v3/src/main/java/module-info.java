@@ -18,6 +18,8 @@ module io.quorate.engine.service {
     requires io.helidon.http;
     requires java.management;
     requires jdk.management;
+    // For HttpClient.
+    requires org.apache.httpcomponents.core5.httpcore5;
 
     exports io.quorate.engine.service.v3;
     exports io.quorate.engine.service.pipeline;
@@ -25,4 +27,5 @@ module io.quorate.engine.service {
     exports io.quorate.engine.service.extension;
     exports io.quorate.engine.service.tracing;
     exports io.quorate.engine.service.http;
+    exports io.quorate.engine.service.peer;
 }

@@ -1,17 +1,12 @@
 package io.quorate.engine.node;
 
-import com.google.protobuf.ByteString;
-
-import io.quorate.api.http.client.Request;
-import io.quorate.engine.node.maintenance.PeerHashClient;
 import io.quorate.engine.node.metrics.AppendStatistics;
+import io.quorate.engine.node.peer.PeerClient;
 import io.quorate.engine.state.MembershipReader;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 
-import java.io.IOException;
 import java.time.Duration;
-import java.util.Base64;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -139,14 +134,6 @@ public final class Cluster {
     }
 
     /**
-     * Checks whether a learner may be promoted, and changes nothing. Fails with NOT_LEADER,
-     * MEMBER_NOT_FOUND, LEARNER_NOT_READY, NOT_ENOUGH_STARTED or STOPPED.
-     */
-    public CompletableFuture<Void> checkPromotion(long learnerId) {
-        return node.promoter.checkPromotable(new Command.MemberPromote(learnerId));
-    }
-
-    /**
      * Transfers leadership. The future completes when this member sees the target as leader, or
      * fails with NOT_LEADER, BAD_LEADER_TRANSFEREE, TIMEOUT_LEADER_TRANSFER or STOPPED.
      *
@@ -156,34 +143,9 @@ public final class Cluster {
         return node.leadershipTransfer.transferTo(target);
     }
 
-    /**
-     * Tests whether a peer's request comes from a cluster with another identity (ADR 41).
-     *
-     * @param header the value of {@link PeerHashClient#IDENTITY_HEADER}; empty if there is none
-     * @return true also if the value is malformed
-     */
-    public boolean isOtherCluster(String header) {
-        try {
-            return node.identityGate.conflictsWith(
-                    ByteString.copyFrom(Base64.getDecoder().decode(header)));
-        } catch (IllegalArgumentException e) {
-            return true;
-        }
-    }
-
-    /**
-     * Sends a GET request to a peer URL with this member's peer certificate, and returns the
-     * response body. Blocks.
-     *
-     * @param path the path, beginning with a slash
-     * @param timeout the limit for the whole request
-     * @throws IOException if there is no response or its status is not 200
-     */
-    public byte[] getFromPeer(String url, String path, Duration timeout) throws IOException {
-        return node.peerClient.send(
-                url,
-                Request.of("GET", path, timeout)
-                        .withHeader("X-Etcd-Cluster-ID", Long.toHexString(clusterId())));
+    /** Returns the client for requests to other members. The caller must not close it. */
+    public PeerClient peerClient() {
+        return node.peerClient;
     }
 
     /** Returns the statistics of sent and received append messages. */

@@ -1,6 +1,6 @@
 package io.quorate.engine.node;
 
-import io.quorate.engine.node.lease.LeaseTimeToLive;
+import io.quorate.engine.node.peer.LeaseTimeToLive;
 import io.quorate.engine.state.LeaseReader;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
@@ -76,37 +76,5 @@ public final class Leases {
     /** Returns the IDs of the leases in the local state. The leader sorts them by expiry time. */
     public List<Long> ids() {
         return node.leases.leaseIds();
-    }
-
-    /**
-     * Handles a renewal that a follower forwarded to {@code POST /leases}. The request and response
-     * bodies are etcd's protobuf messages. The future fails with LEASE_NOT_FOUND, with NOT_LEADER
-     * if this member is not the leader or loses leadership, or as for {@link #renew}.
-     *
-     * @throws IllegalArgumentException if the request is malformed
-     */
-    public CompletableFuture<byte[]> handleRenewal(byte[] request) {
-        return node.leases.handleRenewal(request);
-    }
-
-    /**
-     * Renews the leases of a {@code POST /leases/batch} request from a follower. The future fails
-     * with NOT_LEADER if this member is not the leader.
-     *
-     * @param request up to 4,096 lease IDs, as 64-bit big-endian integers
-     * @return for each lease, in the same encoding and order: its TTL in seconds, 0 if it does not
-     *     exist, or -1 if the follower should retry
-     * @throws IllegalArgumentException if the request is malformed or too large
-     */
-    public CompletableFuture<byte[]> handleRenewalBatch(byte[] request) {
-        return node.leases.handleRenewalBatch(request);
-    }
-
-    /**
-     * Handles a time-to-live query that a follower forwarded to {@code POST /leases/internal}. The
-     * response includes the attached keys if requested. Fails like {@link #handleRenewal}.
-     */
-    public CompletableFuture<byte[]> handleTimeToLive(byte[] request) {
-        return node.leases.handleTimeToLive(request);
     }
 }

@@ -146,6 +146,7 @@ public final class Node implements AutoCloseable {
                         clusterApi,
                         new Auth(components),
                         new Maintenance(components, clusterApi),
+                        new PeerService(components),
                         config.memory());
         NodeGauges.register(registry, this);
         components.metrics.reloadStateGauges(clusterApi.memberId(), state());
@@ -330,7 +331,6 @@ public final class Node implements AutoCloseable {
         components.publisher.stop();
         components.negotiator.stop();
         components.leases.stop();
-        components.renewalClient.close();
         components.peerClient.close();
     }
 

@@ -21,4 +21,5 @@ public record NodeApi(
         Cluster cluster,
         Auth auth,
         Maintenance maintenance,
+        PeerService peerService,
         MemoryBudget memory) {}

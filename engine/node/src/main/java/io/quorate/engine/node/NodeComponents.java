@@ -45,7 +45,8 @@ import io.quorate.engine.node.membership.ReconfigValidator;
 import io.quorate.engine.node.metrics.AppendStatistics;
 import io.quorate.engine.node.metrics.MemoryMetrics;
 import io.quorate.engine.node.metrics.NodeMetrics;
-import io.quorate.engine.node.peer.PeerHttpClient;
+import io.quorate.engine.node.peer.PeerClient;
+import io.quorate.engine.node.peer.StandalonePeerClient;
 import io.quorate.engine.node.peer.TransportFactory;
 import io.quorate.engine.node.proposal.ProposalSubmitter;
 import io.quorate.engine.node.proposal.Proposer;
@@ -167,10 +168,7 @@ final class NodeComponents {
     final ApplyLoop applyLoop;
     final StallDetector stallDetector;
     final RaftLoop raftLoop;
-    final PeerHttpClient peerClient;
-
-    /** A separate connection pool, so that slow requests cannot delay lease renewals. */
-    final PeerHttpClient renewalClient;
+    final PeerClient peerClient;
 
     private final StateWriter writer;
 
@@ -251,12 +249,13 @@ final class NodeComponents {
                 new MaintenanceOperations(
                         state, writer::defragment, registry, nanoTime, shutdown::fail);
         Optional<TransportFactory> transport = cluster.transportFactory();
-        var socketFactory = transport.flatMap(TransportFactory::sslSocketFactory);
-        this.peerClient = new PeerHttpClient(timeout, socketFactory);
-        this.renewalClient = new PeerHttpClient(timeout, socketFactory);
-        var hashClient =
-                new PeerHashClient(
-                        identity, identityGate::identity, state.membership()::members, peerClient);
+        this.peerClient =
+                transport
+                        .map(factory ->
+                                factory.openClient(
+                                        identity.clusterId(), identityGate::identity, timeout))
+                        .orElseGet(StandalonePeerClient::new);
+        var hashClient = new PeerHashClient(memberId, state.membership()::members, peerClient);
         boolean standalone = transport.isEmpty();
         this.corruptionChecker =
                 createCorruptionChecker(
@@ -308,12 +307,7 @@ final class NodeComponents {
                         shutdown::isStopping,
                         command -> proposer.propose(command, replica.term()),
                         negotiator::nextVersion,
-                        () ->
-                                CompletableFuture.supplyAsync(
-                                        versionClient::fetchLowestVersion,
-                                        task ->
-                                                runtime.workers()
-                                                        .execute("member-versions", task)));
+                        versionClient::fetchLowestVersion);
         this.v2Expirer =
                 new V2KeyExpirer(
                         state.v2Store(),
@@ -358,12 +352,7 @@ final class NodeComponents {
         this.raftLoop = createRaftLoop(rawNode, storage, snapshots, requestIds.next());
 
         // The path from the client APIs to the proposer.
-        var etcdMembers =
-                new EtcdMemberDetector(
-                        memberId,
-                        state,
-                        peerClient,
-                        task -> runtime.workers().execute("etcd-member-probe", task));
+        var etcdMembers = new EtcdMemberDetector(memberId, state, peerClient::runsEtcd);
         this.admission =
                 new AdmissionGate(state, etcdMembers, inbox::readBarrier, proposer::propose);
 
@@ -382,7 +371,6 @@ final class NodeComponents {
         this.leases =
                 new LeaseManager(
                         config,
-                        state,
                         requestIds::next,
                         proposer::propose,
                         lessor,
@@ -468,9 +456,7 @@ final class NodeComponents {
                         replica::isLeader,
                         () -> reconfigValidator.member(replica.leader()),
                         inbox::readBarrier),
-                renewalClient,
                 peerClient,
-                runtime.workers(),
                 nanoTime,
                 config.requestTimeout().toNanos(),
                 config.electionTimeout().toNanos());

@@ -5,6 +5,7 @@ import static io.quorate.engine.node.TestMember.bytes;
 import static io.quorate.engine.node.TestMember.errorOf;
 import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -12,7 +13,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.node.config.NodeConfig;
-import io.quorate.engine.node.lease.LeaseTimeToLive;
+import io.quorate.engine.node.peer.LeaseTimeToLive;
+import io.quorate.engine.node.peer.PeerClient;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.lease.Lease;
@@ -23,9 +25,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -120,30 +122,26 @@ class LeaseExpiryTest {
     @Test
     void completedBatchesDoNotCountTowardTheLimit() {
         grant(7, 60);
-        ByteBuffer request = ByteBuffer.allocate(4096 * Long.BYTES);
-        while (request.hasRemaining()) request.putLong(7);
-        for (int batch = 0; batch < 10; batch++) {
-            assertEquals(
-                    60,
-                    ByteBuffer.wrap(await(member.node.leases().handleRenewalBatch(request.array())))
-                            .getLong());
-        }
+        long[] ids = new long[PeerClient.MAX_BATCH_SIZE];
+        Arrays.fill(ids, 7);
+        for (int batch = 0; batch < 10; batch++) assertEquals(60, renewAll(ids)[0]);
+    }
+
+    private long[] renewAll(long... ids) {
+        return await(member.node.api().peerService().renewAll(ids));
     }
 
     @Test
     void batchRenewalDoesNotWaitForRevocationOfExpiredLease() {
         grant(7, 10);
         grant(8, 60);
-        byte[] request = ByteBuffer.allocate(16).putLong(7).putLong(8).array();
         log.stall();
         member.advanceClock(Duration.ofSeconds(11));
-        ByteBuffer ttls = ByteBuffer.wrap(await(member.node.leases().handleRenewalBatch(request)));
-        assertEquals(List.of(-1L, 60L), List.of(ttls.getLong(), ttls.getLong()));
+        assertArrayEquals(new long[] {-1, 60}, renewAll(7, 8));
         log.release();
         awaitCondition(() -> member.node.state().leases().get(7).isEmpty());
         assertEquals(0, await(member.node.leases().renew(7)));
-        ttls = ByteBuffer.wrap(await(member.node.leases().handleRenewalBatch(request)));
-        assertEquals(List.of(0L, 60L), List.of(ttls.getLong(), ttls.getLong()));
+        assertArrayEquals(new long[] {0, 60}, renewAll(7, 8));
     }
 
     @Test

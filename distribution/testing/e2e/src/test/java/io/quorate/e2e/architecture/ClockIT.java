@@ -42,7 +42,7 @@ final class ClockIT {
                     "io/quorate/engine/server/plugin/AuthenticationPluginsFactory",
                     // Timestamps reported by /raft/probing.
                     "io/quorate/engine/service/http/HttpRoutes",
-                    "io/quorate/engine/service/http/PeerStatusEndpoints",
+                    "io/quorate/engine/service/peer/PeerEndpoints",
                     "io/quorate/transport/rafthttp/InboundHttpConnection",
                     // v2 keys expire at an absolute time that is stored in the Raft log.
                     "io/quorate/engine/service/v2/V2Api",

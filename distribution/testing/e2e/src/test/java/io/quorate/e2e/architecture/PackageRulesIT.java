@@ -1,6 +1,7 @@
 package io.quorate.e2e.architecture;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -15,6 +16,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
+import java.net.Socket;
+import java.net.URL;
+import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -29,6 +33,8 @@ import java.util.stream.Stream;
 final class PackageRulesIT {
     private static final Path REPOSITORY = Path.of(System.getProperty("quorate.base", ""));
     private static final Pattern MODULE = Pattern.compile("<module>(.+?)</module>");
+    private static final Pattern PEER_PATH =
+            Pattern.compile("\"/(leases|members|version|raft|downgrade)\\b");
     private static final String SOURCE_DIRECTORY = "src/main/java/io/quorate";
 
     /** Modules with hand-written main code. */
@@ -62,6 +68,33 @@ final class PackageRulesIT {
     @Test
     void packagesHaveNoDependencyCycles() {
         slices().matching("io.quorate.(**)").should().beFreeOfCycles().check(mainClasses);
+    }
+
+    /** Otherwise the simulator could not replace everything that a member says to its peers. */
+    @Test
+    void nodeReachesItsPeersOnlyThroughInterfaces() throws IOException {
+        noClasses()
+                .that()
+                .resideInAPackage("io.quorate.engine.node..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(
+                        "io.quorate.api.http..",
+                        "java.net.http..",
+                        "org.apache.hc..",
+                        "io.helidon..")
+                .orShould()
+                .dependOnClassesThat()
+                .belongToAnyOf(Socket.class, SocketChannel.class, URL.class)
+                .check(mainClasses);
+        try (Stream<Path> files =
+                Files.walk(REPOSITORY.resolve("engine/node/" + SOURCE_DIRECTORY))) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                assertFalse(
+                        PEER_PATH.matcher(Files.readString(file)).find(),
+                        file + " names the path of a peer endpoint; use PeerClient");
+            }
+        }
     }
 
     @Test

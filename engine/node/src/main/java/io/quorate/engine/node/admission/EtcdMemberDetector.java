@@ -1,15 +1,13 @@
 package io.quorate.engine.node.admission;
 
-import io.quorate.engine.node.membership.ExistingCluster;
-import io.quorate.engine.node.peer.PeerHttpClient;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.model.Member;
 
-import java.io.IOException;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
+import java.util.function.Function;
 
 /**
  * Finds the members that run etcd, by asking each peer while the cluster is at protocol version 0.
@@ -21,37 +19,25 @@ public final class EtcdMemberDetector {
 
     private final long memberId;
     private final StateReader state;
-    private final Probe probe;
-    private final Executor executor;
+    private final Function<Member, CompletableFuture<Boolean>> runsEtcd;
     private final Set<Long> etcdIds = ConcurrentHashMap.newKeySet();
     private final Set<Long> probedIds = ConcurrentHashMap.newKeySet();
 
     // Accessed only by the ticker.
     private long ticks;
 
-    /** Asks a peer what it runs, and may block. */
-    interface Probe {
-        boolean runsEtcd(Member peer) throws IOException;
-    }
-
-    /** Creates a detector whose blocking requests run on the executor. */
+    /**
+     * Creates a detector.
+     *
+     * @param runsEtcd asks a peer whether it runs etcd, without blocking
+     */
     public EtcdMemberDetector(
-            long memberId, StateReader state, PeerHttpClient client, Executor executor) {
-        this(memberId, state, peer -> lacksProtocolHeader(client, peer), executor);
-    }
-
-    EtcdMemberDetector(long memberId, StateReader state, Probe probe, Executor executor) {
+            long memberId,
+            StateReader state,
+            Function<Member, CompletableFuture<Boolean>> runsEtcd) {
         this.memberId = memberId;
         this.state = state;
-        this.probe = probe;
-        this.executor = executor;
-    }
-
-    private static boolean lacksProtocolHeader(PeerHttpClient client, Member peer)
-            throws IOException {
-        return client.exchange(peer, client.request("GET", "/members"))
-                .header(ExistingCluster.PROTOCOL_HEADER)
-                .isEmpty();
+        this.runsEtcd = runsEtcd;
     }
 
     /** Returns the ID of a current member that is known to run etcd. Does not block. */
@@ -70,20 +56,18 @@ public final class EtcdMemberDetector {
         } else if (ticks++ % PROBE_INTERVAL_TICKS == 0) {
             for (Member peer : state.membership().members()) {
                 if (peer.id() != memberId && probedIds.add(peer.id())) {
-                    executor.execute(() -> update(peer));
+                    probe(peer);
                 }
             }
         }
     }
 
-    private void update(Member peer) {
-        try {
-            if (probe.runsEtcd(peer)) etcdIds.add(peer.id());
-            else etcdIds.remove(peer.id());
-        } catch (IOException ignored) {
-            // The last result stands.
-        } finally {
-            probedIds.remove(peer.id());
-        }
+    private void probe(Member peer) {
+        runsEtcd.apply(peer)
+                .whenComplete((isEtcd, thrown) -> {
+                    if (thrown == null && isEtcd) etcdIds.add(peer.id());
+                    else if (thrown == null) etcdIds.remove(peer.id());
+                    probedIds.remove(peer.id());
+                });
     }
 }

@@ -1,29 +1,27 @@
 package io.quorate.engine.node.lease;
 
-import io.quorate.api.http.client.Request;
-import io.quorate.engine.node.peer.PeerHttpClient;
+import io.quorate.engine.node.peer.LeaseTimeToLive;
+import io.quorate.engine.node.peer.PeerClient;
+import io.quorate.engine.node.peer.UnsupportedRequestException;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.Member;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 
 /**
- * Forwards lease requests to one leader over its peer URLs, until that member is no longer the
- * leader. Thread-safe; no method blocks.
+ * Forwards lease requests to one leader, until that member is no longer the leader. Thread-safe; no
+ * method blocks.
  *
- * <p>Renewals that arrive while earlier ones are in flight are sent together to {@code POST
- * /leases/batch}. A leader without that endpoint (etcd, or an earlier Quorate) gets one {@code POST
- * /leases} per renewal, on several connections.
+ * <p>Renewals that arrive while earlier ones are in flight are sent together. A leader that does
+ * not support that (etcd, or an earlier Quorate) gets one request per renewal, many at a time.
  *
  * <p>A future fails with an {@link IOException} if the request may be retried: the leader is
  * unreachable, is no longer the leader, or cannot decide yet.
@@ -37,39 +35,21 @@ final class LeaderSession {
      */
     private static final int MAX_QUEUED_RENEWALS = 1 << 17;
 
-    /** The body of the 404 response for an unknown lease, as opposed to an unknown path. */
-    private static final String LEASE_NOT_FOUND_BODY = "lease not found";
-
     private final Member leader;
-    private final PeerHttpClient renewalClient;
-    private final PeerHttpClient queryClient;
-    private final Executor executor;
+    private final PeerClient client;
 
     // Guarded by this. Futures are completed without holding the lock.
     private final Queue<Renewal> queue = new ArrayDeque<>();
-    private final Set<Thread> blockedThreads = new HashSet<>();
+    private final Set<CompletableFuture<?>> requests = new LinkedHashSet<>();
     private boolean batchingSupported = true;
-    private int activeSenders;
+    private int renewalRequestsInFlight;
     private boolean closed;
 
     private record Renewal(long leaseId, CompletableFuture<Long> ttlFuture) {}
 
-    /**
-     * Creates a session.
-     *
-     * @param renewalClient a connection pool that other requests cannot exhaust
-     * @param queryClient the client for time-to-live requests
-     * @param executor runs each task on its own thread, which may be interrupted
-     */
-    LeaderSession(
-            Member leader,
-            PeerHttpClient renewalClient,
-            PeerHttpClient queryClient,
-            Executor executor) {
+    LeaderSession(Member leader, PeerClient client) {
         this.leader = leader;
-        this.renewalClient = renewalClient;
-        this.queryClient = queryClient;
-        this.executor = executor;
+        this.client = client;
     }
 
     /** Returns whether this session reaches the given member at its current peer URLs. */
@@ -85,31 +65,14 @@ final class LeaderSession {
                 return CompletableFuture.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
             }
             queue.add(renewal);
-            startSenderIfBelowLimit();
         }
+        sendQueued();
         return renewal.ttlFuture;
     }
 
     /** Queries the remaining time of a lease; the result is empty if it does not exist. */
     CompletableFuture<Optional<LeaseTimeToLive>> timeToLive(long leaseId) {
-        var result = new CompletableFuture<Optional<LeaseTimeToLive>>();
-        executor.execute(() -> {
-            try {
-                Optional<byte[]> body =
-                        postForLease(
-                                queryClient,
-                                "/leases/internal",
-                                LeaseMessageCodec.encodeTimeToLiveRequest(leaseId));
-                result.complete(
-                        body.isPresent()
-                                ? Optional.of(
-                                        LeaseMessageCodec.decodeTimeToLiveResponse(body.get()))
-                                : Optional.empty());
-            } catch (IOException | RuntimeException e) {
-                result.completeExceptionally(e);
-            }
-        });
-        return result;
+        return track(client.timeToLive(leader, leaseId));
     }
 
     /**
@@ -117,17 +80,13 @@ final class LeaderSession {
      * close its connections, so leases would otherwise expire while their renewals waited for the
      * request timeout.
      */
-    synchronized void close() {
-        closed = true;
-        blockedThreads.forEach(Thread::interrupt);
-    }
-
-    private synchronized void startSenderIfBelowLimit() {
-        if (activeSenders
-                < (batchingSupported ? MAX_BATCHES_IN_FLIGHT : PeerHttpClient.MAX_CONNECTIONS)) {
-            activeSenders++;
-            executor.execute(this::sendQueued);
+    void close() {
+        List<CompletableFuture<?>> abortedRequests;
+        synchronized (this) {
+            closed = true;
+            abortedRequests = List.copyOf(requests);
         }
+        abortedRequests.forEach(request -> request.cancel(true));
     }
 
     private void sendQueued() {
@@ -135,22 +94,26 @@ final class LeaderSession {
             boolean useBatch;
             List<Renewal> renewals;
             synchronized (this) {
-                if (queue.isEmpty()) {
-                    activeSenders--;
-                    return;
-                }
                 useBatch = batchingSupported;
-                renewals = drain(useBatch ? LeaseMessageCodec.MAX_BATCH_SIZE : 1);
-                if (!queue.isEmpty()) startSenderIfBelowLimit();
+                int limit = useBatch ? MAX_BATCHES_IN_FLIGHT : PeerClient.MAX_CONCURRENT_RENEWALS;
+                if (queue.isEmpty() || renewalRequestsInFlight >= limit) return;
+                renewalRequestsInFlight++;
+                renewals = drain(useBatch ? PeerClient.MAX_BATCH_SIZE : 1);
             }
-            try {
-                if (useBatch) sendBatch(renewals);
-                else sendOne(renewals.getFirst());
-            } catch (IOException | RuntimeException e) {
-                // The queued renewals would fail in the same way, each after its own timeout.
-                renewals.addAll(drain(Integer.MAX_VALUE));
-                renewals.forEach(renewal -> renewal.ttlFuture.completeExceptionally(e));
-            }
+            long[] ids = renewals.stream().mapToLong(Renewal::leaseId).toArray();
+            CompletableFuture<long[]> response =
+                    useBatch
+                            ? track(client.renewAll(leader, ids))
+                            : track(client.renew(leader, ids[0]))
+                                    .thenApply(ttl -> new long[] {ttl});
+            response.whenComplete((ttls, thrown) -> {
+                if (thrown == null) complete(renewals, ttls);
+                else onFailure(renewals, useBatch, thrown);
+                synchronized (this) {
+                    renewalRequestsInFlight--;
+                }
+                sendQueued();
+            });
         }
     }
 
@@ -160,77 +123,49 @@ final class LeaderSession {
         return renewals;
     }
 
-    private void sendBatch(List<Renewal> batch) throws IOException {
-        byte[] request =
-                LeaseMessageCodec.encodeBatch(batch.stream().mapToLong(Renewal::leaseId).toArray());
-        byte[] response;
-        try {
-            response = post(renewalClient, "/leases/batch", "application/octet-stream", request);
-        } catch (PeerHttpClient.HttpStatusException e) {
-            // Fall back to single renewals. 404 means that the leader has no batch endpoint; 403
-            // and 405 come from a reverse proxy that passes only etcd's paths.
-            if (e.status() < 403 || e.status() > 405) throw e;
+    private static void complete(List<Renewal> renewals, long[] ttls) {
+        IOException deferral = null;
+        for (int i = 0; i < ttls.length; i++) {
+            if (ttls[i] >= 0) {
+                renewals.get(i).ttlFuture.complete(ttls[i]);
+            } else {
+                if (deferral == null) deferral = new IOException("the leader deferred the renewal");
+                renewals.get(i).ttlFuture.completeExceptionally(deferral);
+            }
+        }
+    }
+
+    private void onFailure(List<Renewal> renewals, boolean wasBatch, Throwable thrown) {
+        if (wasBatch && thrown instanceof UnsupportedRequestException) {
             synchronized (this) {
                 batchingSupported = false;
-                queue.addAll(batch);
+                queue.addAll(renewals);
             }
             return;
         }
-        long[] ttls = LeaseMessageCodec.decodeBatchResponse(response, batch.size());
-        IOException deferredError = null;
-        for (int i = 0; i < ttls.length; i++) {
-            if (ttls[i] >= 0) {
-                batch.get(i).ttlFuture.complete(ttls[i]);
-            } else {
-                if (deferredError == null) {
-                    deferredError = new IOException("the leader deferred the renewal");
-                }
-                batch.get(i).ttlFuture.completeExceptionally(deferredError);
-            }
-        }
+        // The queued renewals would fail in the same way, each after its own timeout.
+        renewals.addAll(drain(Integer.MAX_VALUE));
+        renewals.forEach(renewal -> renewal.ttlFuture.completeExceptionally(thrown));
     }
 
-    private void sendOne(Renewal renewal) throws IOException {
-        Optional<byte[]> body =
-                postForLease(
-                        renewalClient,
-                        "/leases",
-                        LeaseMessageCodec.encodeRenewRequest(renewal.leaseId));
-        renewal.ttlFuture.complete(
-                body.isPresent() ? LeaseMessageCodec.decodeRenewResponse(body.get()) : 0);
-    }
-
-    /**
-     * Sends a request for one lease and returns the response body, or empty if the lease does not
-     * exist.
-     */
-    private Optional<byte[]> postForLease(PeerHttpClient client, String path, byte[] body)
-            throws IOException {
-        try {
-            return Optional.of(post(client, path, "application/protobuf", body));
-        } catch (PeerHttpClient.HttpStatusException e) {
-            if (e.body().equals(LEASE_NOT_FOUND_BODY)) return Optional.empty();
-            throw e;
-        }
-    }
-
-    /** Sends a request that {@link #close} can abort. */
-    private byte[] post(PeerHttpClient client, String path, String contentType, byte[] body)
-            throws IOException {
-        Request request = client.request("POST", path).withBody(contentType, body).asIdempotent();
+    /** Lets {@link #close} abort a request, and returns its outcome. */
+    private <T> CompletableFuture<T> track(CompletableFuture<T> request) {
+        boolean isClosed;
         synchronized (this) {
-            if (closed) throw new InterruptedIOException("the leader has changed");
-            blockedThreads.add(Thread.currentThread());
+            isClosed = closed;
+            requests.add(request);
         }
-        try {
-            return client.send(leader, request);
-        } finally {
+        if (isClosed) request.cancel(true);
+        var outcome = new CompletableFuture<T>();
+        request.whenComplete((response, thrown) -> {
             synchronized (this) {
-                blockedThreads.remove(Thread.currentThread());
-                // Clear the interrupt: dependent stages may run the Raft loop, where an interrupt
-                // would close files.
-                if (closed) Thread.interrupted();
+                requests.remove(request);
             }
-        }
+            if (thrown == null) outcome.complete(response);
+            else if (request.isCancelled())
+                outcome.completeExceptionally(new IOException("the leader has changed"));
+            else outcome.completeExceptionally(request.exceptionNow());
+        });
+        return outcome;
     }
 }

@@ -1,7 +1,7 @@
 package io.quorate.engine.node.lease;
 
-import io.quorate.engine.node.peer.PeerHttpClient;
-import io.quorate.engine.node.runtime.Workers;
+import io.quorate.engine.node.peer.LeaseTimeToLive;
+import io.quorate.engine.node.peer.PeerClient;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Member;
@@ -21,15 +21,13 @@ import java.util.function.Supplier;
 
 /**
  * Routes lease requests to the current leader: to the local {@link Lessor} if this member leads,
- * and otherwise to the leader's peer URLs. If there is no leader or it changes, a request is
- * retried at each tick until it times out. Thread-safe.
+ * and otherwise to another member. If there is no leader or it changes, a request is retried at
+ * each tick until it times out. Thread-safe.
  */
 public final class LeaseForwarder {
     private final Lessor lessor;
     private final Leadership leadership;
-    private final PeerHttpClient renewalClient;
-    private final PeerHttpClient queryClient;
-    private final Workers workers;
+    private final PeerClient client;
     private final LongSupplier nanoTime;
     private final long requestTimeoutNanos;
     private final long electionTimeoutNanos;
@@ -42,8 +40,6 @@ public final class LeaseForwarder {
     /**
      * Creates a forwarder.
      *
-     * @param renewalClient the client that is reserved for renewals
-     * @param queryClient the client for time-to-live requests
      * @param requestTimeoutNanos the overall timeout of a request
      * @param electionTimeoutNanos how long to wait for the local lessor before looking up the
      *     leader again
@@ -51,17 +47,13 @@ public final class LeaseForwarder {
     public LeaseForwarder(
             Lessor lessor,
             Leadership leadership,
-            PeerHttpClient renewalClient,
-            PeerHttpClient queryClient,
-            Workers workers,
+            PeerClient client,
             LongSupplier nanoTime,
             long requestTimeoutNanos,
             long electionTimeoutNanos) {
         this.lessor = lessor;
         this.leadership = leadership;
-        this.renewalClient = renewalClient;
-        this.queryClient = queryClient;
-        this.workers = workers;
+        this.client = client;
         this.nanoTime = nanoTime;
         this.requestTimeoutNanos = requestTimeoutNanos;
         this.electionTimeoutNanos = electionTimeoutNanos;
@@ -81,7 +73,7 @@ public final class LeaseForwarder {
             Supplier<CompletableFuture<Void>> readBarrier) {}
 
     /** Renews a lease on the current leader; see {@link Lessor#renew}. */
-    CompletableFuture<Long> renew(long id) {
+    public CompletableFuture<Long> renew(long id) {
         return submit(
                 deadline -> lessor.renew(id, deadline), leaderSession -> leaderSession.renew(id));
     }
@@ -90,7 +82,7 @@ public final class LeaseForwarder {
      * Queries a lease on the current leader; see {@link Lessor#timeToLive}. When the future
      * completes, the local state is at least as recent as the response.
      */
-    CompletableFuture<Optional<LeaseTimeToLive>> timeToLive(long id) {
+    public CompletableFuture<Optional<LeaseTimeToLive>> timeToLive(long id) {
         return submit(
                 deadline -> lessor.timeToLive(id, deadline),
                 leaderSession ->
@@ -117,7 +109,7 @@ public final class LeaseForwarder {
     }
 
     /** Retries the queued requests. Called at each Raft tick. */
-    void tick() {
+    public void tick() {
         closeStaleSession();
         for (int remaining = retryQueue.size(); remaining > 0; remaining--) {
             PendingRequest<?> request = retryQueue.poll();
@@ -129,7 +121,7 @@ public final class LeaseForwarder {
     }
 
     /** Fails the requests that are waiting for a leader with STOPPED. */
-    void stop() {
+    public void stop() {
         closed = true;
         tick();
     }
@@ -157,25 +149,31 @@ public final class LeaseForwarder {
         }
     }
 
-    private synchronized LeaderSession sessionFor(Member leader) {
-        if (session != null && session.isSessionWith(leader)) return session;
-        if (session != null) session.close();
-        session =
-                new LeaderSession(
-                        leader,
-                        renewalClient,
-                        queryClient,
-                        task -> workers.execute("forward-to-leader", task));
-        return session;
+    private LeaderSession sessionFor(Member leader) {
+        LeaderSession staleSession;
+        LeaderSession newSession;
+        synchronized (this) {
+            if (session != null && session.isSessionWith(leader)) return session;
+            staleSession = session;
+            newSession = new LeaderSession(leader, client);
+            session = newSession;
+        }
+        if (staleSession != null) staleSession.close();
+        return newSession;
     }
 
     /** Aborts the requests to a member that is no longer the leader; they are then retried. */
-    private synchronized void closeStaleSession() {
-        if (session == null) return;
-        if (closed || leadership.leader.get().filter(session::isSessionWith).isEmpty()) {
-            session.close();
+    private void closeStaleSession() {
+        LeaderSession staleSession;
+        synchronized (this) {
+            if (session == null) return;
+            if (!closed && leadership.leader.get().filter(session::isSessionWith).isPresent())
+                return;
+            staleSession = session;
             session = null;
         }
+        // Outside the lock, because this completes futures.
+        staleSession.close();
     }
 
     private <T> void onResponse(PendingRequest<T> request, T response, Throwable thrown) {

@@ -1,7 +1,8 @@
 package io.quorate.engine.node.lease;
 
 import io.quorate.engine.node.config.NodeConfig;
-import io.quorate.engine.state.StateReader;
+import io.quorate.engine.node.peer.LeaseTimeToLive;
+import io.quorate.engine.node.peer.PeerClient;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Caller;
@@ -21,7 +22,8 @@ import java.util.function.LongSupplier;
  * the remaining TTL. Requests from clients are routed to the current leader; requests from peers
  * are served only while this member is the leader. Thread-safe.
  *
- * <p>The methods of {@code Leases} delegate here and document the possible errors.
+ * <p>The methods of {@code Leases} and {@code PeerService} delegate here and document the possible
+ * errors.
  */
 public final class LeaseManager {
     /** In the response to a batch: the follower should retry this renewal. */
@@ -30,11 +32,10 @@ public final class LeaseManager {
     /**
      * The limit for renewals in pending batches. Each takes about 25 times its size on the wire.
      */
-    private static final int MAX_BATCHED_RENEWALS = 8 * LeaseMessageCodec.MAX_BATCH_SIZE;
+    private static final int MAX_BATCHED_RENEWALS = 8 * PeerClient.MAX_BATCH_SIZE;
 
     private final Semaphore batchedRenewals = new Semaphore(MAX_BATCHED_RENEWALS);
     private final NodeConfig config;
-    private final StateReader state;
     private final LongSupplier idGenerator;
     private final BiFunction<Command, Caller, CompletableFuture<Result>> proposer;
     private final Lessor lessor;
@@ -52,7 +53,6 @@ public final class LeaseManager {
      */
     public LeaseManager(
             NodeConfig config,
-            StateReader state,
             LongSupplier idGenerator,
             BiFunction<Command, Caller, CompletableFuture<Result>> proposer,
             Lessor lessor,
@@ -60,7 +60,6 @@ public final class LeaseManager {
             BooleanSupplier isLeader,
             LongSupplier nanoTime) {
         this.config = config;
-        this.state = state;
         this.idGenerator = idGenerator;
         this.proposer = proposer;
         this.lessor = lessor;
@@ -103,22 +102,13 @@ public final class LeaseManager {
         return lessor.leaseIds();
     }
 
-    /** Handles a renewal that a follower forwarded. */
-    public CompletableFuture<byte[]> handleRenewal(byte[] request) {
-        long id = LeaseMessageCodec.decodeRenewRequest(request);
-        return requireLeader()
-                .thenCompose(ignored -> lessor.renew(id, forwardedRequestDeadline()))
-                .thenApply(ttl -> {
-                    if (ttl == 0) {
-                        throw EtcdError.LEASE_NOT_FOUND.exception();
-                    }
-                    return LeaseMessageCodec.encodeRenewResponse(id, ttl);
-                });
+    /** Serves a renewal that a follower has forwarded. */
+    public CompletableFuture<Long> renewAsLeader(long id) {
+        return requireLeader().thenCompose(ignored -> lessor.renew(id, forwardedRequestDeadline()));
     }
 
-    /** Handles a batch of renewals that a follower forwarded. */
-    public CompletableFuture<byte[]> handleRenewalBatch(byte[] request) {
-        long[] leaseIds = LeaseMessageCodec.decodeBatchRequest(request);
+    /** Serves a batch of renewals that a follower has forwarded. */
+    public CompletableFuture<long[]> renewAllAsLeader(long[] leaseIds) {
         if (!batchedRenewals.tryAcquire(leaseIds.length)) {
             return CompletableFuture.failedFuture(EtcdError.OVERLOADED.exception());
         }
@@ -133,8 +123,7 @@ public final class LeaseManager {
                             .thenApply(all ->
                                     ttls.stream().mapToLong(CompletableFuture::join).toArray());
                 })
-                .whenComplete((ttls, thrown) -> batchedRenewals.release(leaseIds.length))
-                .thenApply(LeaseMessageCodec::encodeBatch);
+                .whenComplete((ttls, thrown) -> batchedRenewals.release(leaseIds.length));
     }
 
     /**
@@ -147,16 +136,10 @@ public final class LeaseManager {
                 : lessor.renew(id, deadline).exceptionally(failure -> RETRY);
     }
 
-    /** Handles a time-to-live query that a follower forwarded. */
-    public CompletableFuture<byte[]> handleTimeToLive(byte[] request) {
-        LeaseMessageCodec.TimeToLiveRequest query =
-                LeaseMessageCodec.decodeTimeToLiveRequest(request);
+    /** Serves a time-to-live query that a follower has forwarded. */
+    public CompletableFuture<Optional<LeaseTimeToLive>> timeToLiveAsLeader(long id) {
         return requireLeader()
-                .thenCompose(ignored -> lessor.timeToLive(query.id(), forwardedRequestDeadline()))
-                .thenApply(timeToLive ->
-                        LeaseMessageCodec.encodeTimeToLiveResponse(
-                                timeToLive.orElseThrow(EtcdError.LEASE_NOT_FOUND::exception),
-                                query.includeKeys() ? state.leases().keys(query.id()) : List.of()));
+                .thenCompose(ignored -> lessor.timeToLive(id, forwardedRequestDeadline()));
     }
 
     private CompletableFuture<Void> requireLeader() {

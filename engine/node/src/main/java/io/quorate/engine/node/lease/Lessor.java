@@ -5,6 +5,7 @@ import static java.lang.System.Logger.Level.WARNING;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.proto.LeaseCheckpoint;
 import io.quorate.engine.node.codec.CommandCodec;
+import io.quorate.engine.node.peer.LeaseTimeToLive;
 import io.quorate.engine.node.runtime.EventLoop;
 import io.quorate.engine.node.runtime.Mailbox;
 import io.quorate.engine.raft.protocol.Entry;

@@ -11,9 +11,6 @@ import java.util.List;
  * @param members all members, including the joining one
  */
 public record ExistingCluster(long clusterId, List<Member> members) {
-    /** The header of a response to {@code GET /members} that gives the cluster protocol version. */
-    public static final String PROTOCOL_HEADER = "X-Quorate-Protocol-Version";
-
     public ExistingCluster {
         members = List.copyOf(members);
     }

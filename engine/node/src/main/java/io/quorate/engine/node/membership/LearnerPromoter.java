@@ -4,8 +4,8 @@ import static java.lang.System.Logger.Level.WARNING;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.api.common.LogFields;
-import io.quorate.api.http.client.Request;
-import io.quorate.engine.node.peer.PeerHttpClient;
+import io.quorate.engine.node.peer.PeerClient;
+import io.quorate.engine.node.peer.UnsupportedRequestException;
 import io.quorate.engine.raft.RaftStatus;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.Command;
@@ -14,40 +14,24 @@ import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Member;
 
-import java.io.IOException;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * Promotes learners to voters. Only the leader knows a learner's progress, so it validates and
- * proposes the change. Other members forward the request on a virtual thread, and respond once they
- * have applied the change themselves. Thread-safe.
+ * proposes the change. Other members forward the request, and respond once they have applied the
+ * change themselves. Thread-safe.
  */
 public final class LearnerPromoter {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
-    /**
-     * Maps the leader's HTTP error bodies to errors. They do not always equal the messages that
-     * clients get.
-     */
-    private static final Map<String, EtcdError> ERRORS_BY_MESSAGE =
-            Map.of(
-                    "membership: ID not found",
-                    EtcdError.MEMBER_NOT_FOUND,
-                    "membership: can only promote a learner member",
-                    EtcdError.MEMBER_NOT_LEARNER,
-                    EtcdError.LEARNER_NOT_READY.message(),
-                    EtcdError.LEARNER_NOT_READY,
-                    EtcdError.NOT_ENOUGH_STARTED.message(),
-                    EtcdError.NOT_ENOUGH_STARTED);
-
     private final long memberId;
     private final Host host;
     private final ReconfigValidator validator;
-    private final PeerHttpClient client;
+    private final PeerClient client;
     private final StateReader state;
     private final Consumer<String> onFailure;
 
@@ -61,7 +45,7 @@ public final class LearnerPromoter {
             long memberId,
             Host host,
             ReconfigValidator validator,
-            PeerHttpClient client,
+            PeerClient client,
             StateReader state,
             Consumer<String> onFailure) {
         this.memberId = memberId;
@@ -111,11 +95,11 @@ public final class LearnerPromoter {
                 // The leader cannot verify a caller that has authenticated by certificate. This
                 // member has already verified the caller, so it proposes the change itself, as it
                 // does for MemberAdd.
-                return forwardToLeader("/members/promotable/", change.id(), token)
+                return forward(leader -> client.checkPromotion(leader, change.id()))
                         .thenCompose(checked -> host.propose(change));
             }
             // Wait for the local apply, so that the caller sees the change on this member.
-            return forwardToLeader("/members/promote/", change.id(), token)
+            return forward(leader -> client.promote(leader, change.id(), token))
                     .thenCompose(done -> host.readBarrier().thenApply(ignored -> done));
         }
         return checkPromotable(change)
@@ -135,53 +119,29 @@ public final class LearnerPromoter {
         return validator.validate(change, host::raftStatus);
     }
 
-    private CompletableFuture<Result> forwardToLeader(String path, long learnerId, String token) {
+    private CompletableFuture<Result> forward(Function<Member, CompletableFuture<Void>> request) {
         Optional<Member> leader = validator.member(host.leader());
-        CompletableFuture<Result> future = new CompletableFuture<>();
-        Thread.ofVirtual()
-                .name("forward-to-leader")
-                .start(() -> {
-                    try {
-                        post(
-                                leader.orElseThrow(EtcdError.NO_LEADER::exception),
-                                path + Long.toUnsignedString(learnerId),
-                                token);
-                        future.complete(new Result.Done(state.revision()));
-                    } catch (EtcdException rejection) {
-                        future.completeExceptionally(rejection);
-                    } catch (IOException e) {
-                        LOG.log(
-                                WARNING,
-                                "failed to forward learner promotion to the leader",
-                                LogFields.of(
-                                        "local-member-id",
-                                        Long.toHexString(memberId),
-                                        "error",
-                                        String.valueOf(e.getMessage())));
-                        future.completeExceptionally(EtcdError.TIMEOUT.exception());
-                    }
+        if (leader.isEmpty())
+            return CompletableFuture.failedFuture(EtcdError.NO_LEADER.exception());
+        return request.apply(leader.get())
+                .handle((_, thrown) -> {
+                    if (thrown != null) throw toClientError(thrown);
+                    return new Result.Done(state.revision());
                 });
-        return future;
     }
 
-    /**
-     * Sends the request to the leader's peer URLs.
-     *
-     * @param token the caller's auth token, which the leader verifies; empty for none
-     * @throws EtcdException if the leader rejected the request
-     * @throws IOException if the outcome is unknown
-     */
-    private void post(Member leader, String path, String token) throws IOException {
-        Request request = client.request("POST", path);
-        try {
-            client.send(
-                    leader, token.isEmpty() ? request : request.withHeader("Authorization", token));
-        } catch (PeerHttpClient.HttpStatusException e) {
-            EtcdError error = ERRORS_BY_MESSAGE.get(e.body());
-            if (error != null) throw error.exception();
-            // etcd has no /members/promotable endpoint, so an etcd leader responds with 404.
-            if (e.status() == 404) throw EtcdError.NOT_LEADER.exception();
-            throw e;
-        }
+    private EtcdException toClientError(Throwable thrown) {
+        if (thrown instanceof EtcdException rejection) return rejection;
+        // An etcd leader cannot check a promotion for another member.
+        if (thrown instanceof UnsupportedRequestException) return EtcdError.NOT_LEADER.exception();
+        LOG.log(
+                WARNING,
+                "failed to forward learner promotion to the leader",
+                LogFields.of(
+                        "local-member-id",
+                        Long.toHexString(memberId),
+                        "error",
+                        String.valueOf(thrown.getMessage())));
+        return EtcdError.TIMEOUT.exception();
     }
 }

@@ -1,14 +1,15 @@
 package io.quorate.engine.node.peer;
 
+import com.google.protobuf.ByteString;
+
 import io.quorate.engine.node.snapshot.SnapshotFormat;
 import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.Transport;
 
-import java.util.Optional;
+import java.time.Duration;
+import java.util.function.Supplier;
 
-import javax.net.ssl.SSLSocketFactory;
-
-/** Opens the peer transport of a member once its ID is known. */
+/** Opens the peer transport and the peer client of a member once its ID is known. */
 public interface TransportFactory {
     /**
      * Opens the transport. Called once, on the thread that starts the node. The node closes the
@@ -34,10 +35,16 @@ public interface TransportFactory {
     }
 
     /**
-     * Returns the socket factory for requests to {@code https} peer URLs, or empty for the JVM's
-     * default.
+     * Opens the client for requests to peers. Called once, before {@link #open}. The node closes
+     * the client.
+     *
+     * @param clusterId the cluster ID, unsigned
+     * @param clusterIdentity supplies the encoded identity (ADR 41), by which a peer that has lost
+     *     its data directory recognizes that its hashes are not comparable
+     * @param timeout the limit for a request to one peer URL
      */
-    default Optional<SSLSocketFactory> sslSocketFactory() {
-        return Optional.empty();
+    default PeerClient openClient(
+            long clusterId, Supplier<ByteString> clusterIdentity, Duration timeout) {
+        return new StandalonePeerClient();
     }
 }

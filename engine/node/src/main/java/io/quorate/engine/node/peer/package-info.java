@@ -1,5 +1,5 @@
 /**
- * Interfaces to the peer transport ({@link TransportFactory}, {@link PeerHandler}) and the HTTP
- * client for the endpoints on peer URLs ({@link PeerHttpClient}).
+ * What a member needs to talk to its peers: the transport for Raft messages ({@link
+ * TransportFactory}, {@link PeerHandler}), and the {@link PeerClient} for all other requests.
  */
 package io.quorate.engine.node.peer;

@@ -237,7 +237,9 @@ class AdmissionGateTest {
                 new AdmissionGate(
                         node.state(),
                         new EtcdMemberDetector(
-                                node.cluster().memberId(), node.state(), _ -> false, Runnable::run),
+                                node.cluster().memberId(),
+                                node.state(),
+                                _ -> CompletableFuture.completedFuture(false)),
                         () -> {
                             catchUp.complete(null);
                             return CompletableFuture.allOf(caughtUp);

@@ -45,7 +45,7 @@ class EtcdMemberDetectorTest {
     private final AdmissionGate gate =
             new AdmissionGate(
                     state,
-                    new EtcdMemberDetector(1, state, this::probe, Runnable::run),
+                    new EtcdMemberDetector(1, state, this::probe),
                     CompletableFuture::allOf,
                     (_, _, _) -> CompletableFuture.failedFuture(PROPOSED.exception()));
     private final AdmissionChain chain =
@@ -106,9 +106,10 @@ class EtcdMemberDetectorTest {
         assertEquals(PROPOSED, write());
     }
 
-    private boolean probe(Member peer) throws IOException {
-        if (!runsEtcd.containsKey(peer.id())) throw new IOException("connection refused");
-        return runsEtcd.get(peer.id());
+    private CompletableFuture<Boolean> probe(Member peer) {
+        return runsEtcd.containsKey(peer.id())
+                ? CompletableFuture.completedFuture(runsEtcd.get(peer.id()))
+                : CompletableFuture.failedFuture(new IOException("connection refused"));
     }
 
     private EtcdError writeAfterProbe() {

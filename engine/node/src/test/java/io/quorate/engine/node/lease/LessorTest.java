@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.backend.memory.MemoryStorageProvider;
+import io.quorate.engine.node.peer.LeaseTimeToLive;
 import io.quorate.engine.node.runtime.Workers;
 import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;

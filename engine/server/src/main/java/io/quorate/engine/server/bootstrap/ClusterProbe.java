@@ -14,6 +14,7 @@ import io.quorate.api.http.client.TlsLayer;
 import io.quorate.api.tls.TlsContexts;
 import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.node.membership.ExistingCluster;
+import io.quorate.engine.service.peer.PeerHeaders;
 import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.compat.EtcdReleaseLine;
 import io.quorate.engine.state.membership.MemberJson;
@@ -112,7 +113,7 @@ final class ClusterProbe {
         }
         // etcd does not send the header.
         int protocolVersion =
-                members.header(ExistingCluster.PROTOCOL_HEADER)
+                members.header(PeerHeaders.PROTOCOL_VERSION)
                         .map(Integer::parseInt)
                         .orElse(ClusterProtocol.ETCD);
         if (!ClusterProtocol.isSupported(protocolVersion)) {

@@ -6,6 +6,8 @@ import static io.quorate.engine.node.settings.MemberSettings.SOCKET_REUSE_PORT;
 import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
 import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT_SETTING;
 
+import com.google.protobuf.ByteString;
+
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.memory.MemoryBudget;
@@ -13,6 +15,7 @@ import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.tls.TlsContexts;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.config.ServerVersion;
+import io.quorate.engine.node.peer.PeerClient;
 import io.quorate.engine.node.peer.PeerHandler;
 import io.quorate.engine.node.peer.TransportFactory;
 import io.quorate.engine.node.snapshot.SnapshotFormat;
@@ -21,6 +24,7 @@ import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginCalls;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.storage.DataDirectory;
+import io.quorate.engine.service.peer.HttpPeerClient;
 import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.transport.HttpFallback;
 import io.quorate.spi.transport.Peer;
@@ -35,6 +39,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -168,6 +173,12 @@ public final class PeerNetwork implements TransportFactory {
     }
 
     @Override
+    public PeerClient openClient(
+            long clusterId, Supplier<ByteString> clusterIdentity, Duration timeout) {
+        return new HttpPeerClient(clusterId, clusterIdentity, timeout, sslSocketFactory());
+    }
+
+    /** Returns the socket factory for {@code https} peer URLs, or empty for the JVM's default. */
     public Optional<SSLSocketFactory> sslSocketFactory() {
         return serverTls.peer().map(TlsContexts::clientSocketFactory);
     }

@@ -155,6 +155,14 @@ enum InjectedBug {
             "node/src/main/java/io/quorate/engine/node/lease/LeaseTimer.java",
             "deadline = now + ttl * NANOS_PER_SECOND;",
             "deadline = now + 3 * ttl * NANOS_PER_SECOND;"),
+    DEFERRED_RENEWAL_REPORTED_AS_EXPIRED(
+            "node/src/main/java/io/quorate/engine/node/lease/LeaderSession.java",
+            "renewals.get(i).ttlFuture.completeExceptionally(deferral);",
+            "renewals.get(i).ttlFuture.complete(0L);"),
+    SESSION_OUTLIVES_ITS_LEADER(
+            "node/src/main/java/io/quorate/engine/node/lease/LeaseForwarder.java",
+            "        closeStaleSession();\n",
+            ""),
     STALLED_LEADER_STAYS(
             "node/src/main/java/io/quorate/engine/node/raft/RaftLoop.java",
             "stallDetector.tick(raft, now, !snapshotApplier.isIdle());",

@@ -13,11 +13,12 @@ import io.quorate.api.http.server.filter.HostAllowlistFilter;
 import io.quorate.api.http.server.filter.PlainResponses;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.node.NodeApi;
+import io.quorate.engine.service.peer.PeerEndpoints;
+import io.quorate.engine.service.peer.VersionEndpoint;
 import io.quorate.engine.service.pipeline.Pipeline;
 import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.engine.service.tracing.Tracer;
 
-import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -33,9 +34,7 @@ public final class HttpRoutes {
     private final HttpService versionEndpoint;
     private final HttpService healthEndpoints;
     private final HttpService metricsEndpoint;
-    private final HttpService membersEndpoints;
-    private final HttpService leaseEndpoints;
-    private final HttpService peerProbeEndpoints;
+    private final HttpService peerEndpoints;
     private final HttpService debugVarsEndpoint;
     private final HostAllowlistFilter hostAllowlistFilter;
     private final CorsFilter corsFilter;
@@ -80,15 +79,7 @@ public final class HttpRoutes {
         this.versionEndpoint = new VersionEndpoint(node.cluster());
         this.healthEndpoints =
                 new HealthEndpoints(node.kv(), node.cluster(), node.maintenance(), metrics, tracer);
-        this.membersEndpoints = new MembersEndpoints(node.cluster(), pipeline);
-        this.leaseEndpoints = new LeaseEndpoints(node.leases());
-        this.peerProbeEndpoints =
-                new PeerStatusEndpoints(
-                        node.kv(),
-                        node.cluster(),
-                        node.maintenance(),
-                        Clock.systemDefaultZone(),
-                        backend);
+        this.peerEndpoints = new PeerEndpoints(node, pipeline, backend);
         this.metricsEndpoint = new MetricsEndpoint(metrics);
         this.debugVarsEndpoint = new DebugVarsEndpoint(node.maintenance(), commandLine);
         this.hostAllowlistFilter = new HostAllowlistFilter(hostAllowlistFilter);
@@ -136,10 +127,7 @@ public final class HttpRoutes {
     public void addPeerRoutes(HttpRouting.Builder routing) {
         routing.addFilter(new ConnectionCloseFilter())
                 .addFilter(HttpRoutes::rejectBrowserRequests)
-                .register(versionEndpoint)
-                .register(membersEndpoints)
-                .register(leaseEndpoints)
-                .register(peerProbeEndpoints);
+                .register(peerEndpoints);
         routing.any(PlainResponses::notFound);
     }
 }

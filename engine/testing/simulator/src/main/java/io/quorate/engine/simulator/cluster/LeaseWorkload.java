@@ -1,8 +1,7 @@
 package io.quorate.engine.simulator.cluster;
 
-import com.google.protobuf.UnknownFieldSet;
-
 import io.quorate.engine.node.Node;
+import io.quorate.engine.node.PeerService;
 import io.quorate.engine.simulator.trace.InvariantViolationError;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.command.Command;
@@ -12,17 +11,17 @@ import io.quorate.engine.state.model.EtcdException;
 
 import org.jspecify.annotations.Nullable;
 
-import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /**
- * Clients that grant leases, attach a key to each, renew some for a while and revoke some. One more
- * client keeps a lease alive. The invariants are:
+ * Clients that grant leases, attach a key to each, renew some for a while and revoke some, each
+ * time through a random member. One more client keeps a lease alive. The invariants are:
  *
  * <ul>
  *   <li>No lease expires within its TTL of an acknowledged grant or renewal, allowing for clock
@@ -174,33 +173,50 @@ final class LeaseWorkload {
             var revocation = member.node().kv().propose(new Command.LeaseRevoke(lease.id));
             onSuccess(member, revocation, _ -> onEnded(lease));
         } else if (roll < 8) {
-            // A member that regards itself as the leader may have been deposed.
-            Machine leader = cluster.leader();
-            renew(
-                    leader == null || isLeader(member) ? member : leader.incarnation(),
-                    lease,
-                    () -> scheduleRenewOrRevoke(lease));
+            renew(member, lease, () -> scheduleRenewOrRevoke(lease));
+        } else if (roll < 9) {
+            queryTimeToLive(member, lease);
         }
     }
 
-    /** Sends a renewal as a follower would, because forwarding over HTTP is not simulated. */
     private void renew(NodeIncarnation member, TrackedLease lease, Runnable onRenewed) {
+        renew(member, lease, () -> member.node().leases().renew(lease.id), onRenewed);
+    }
+
+    /** Renews a lease with a request whose result is a TTL, or negative if it was deferred. */
+    private void renew(
+            NodeIncarnation member,
+            TrackedLease lease,
+            Supplier<CompletableFuture<Long>> request,
+            Runnable onRenewed) {
         long requestTime = now();
         long clockJumps = cluster.totalClockJumpNanos();
         boolean hadEnded = lease.ended;
         lease.lastActivityTime = requestTime;
-        byte[] request = ByteBuffer.allocate(Long.BYTES).putLong(lease.id).array();
+        // A forwarded renewal can take effect although it fails.
+        CompletableFuture<Long> response = request.get();
+        response.whenComplete((_, _) -> lease.lastActivityTime = now());
         onSuccess(
                 member,
-                member.node().leases().handleRenewalBatch(request),
-                response -> {
-                    lease.lastActivityTime = now();
-                    long ttlSeconds = ByteBuffer.wrap(response).getLong();
+                response,
+                ttlSeconds -> {
                     if (ttlSeconds == 0) onEnded(lease);
                     if (ttlSeconds <= 0) return;
                     if (hadEnded) reportRevival(lease, member, "renewed");
                     recordRenewal(lease, requestTime, clockJumps);
                     onRenewed.run();
+                });
+    }
+
+    private void queryTimeToLive(NodeIncarnation member, TrackedLease lease) {
+        boolean hadEnded = lease.ended;
+        onSuccess(
+                member,
+                member.node().leases().timeToLive(lease.id),
+                timeToLive -> {
+                    if (timeToLive.isEmpty()) onEnded(lease);
+                    else if (hadEnded) reportRevival(lease, member, "reported as alive");
+                    else scheduleRenewOrRevoke(lease);
                 });
     }
 
@@ -236,30 +252,17 @@ final class LeaseWorkload {
         schedule(0, "use ended lease " + lease.id, () -> useEndedLease(lease));
     }
 
-    /** Asks each member that regards itself as the leader about a lease that has ended. */
+    /**
+     * Asks about a lease that has ended: each member that regards itself as the leader, because it
+     * may have been deposed, and some of the others.
+     */
     private void useEndedLease(TrackedLease lease) {
         for (Machine machine : cluster.runningMachines()) {
             NodeIncarnation member = machine.incarnation();
-            if (!isLeader(member)) continue;
+            if (!isLeader(member) && random.nextInt(4) > 0) continue;
             renew(member, lease, () -> {});
-            onSuccess(
-                    member,
-                    member.node().leases().handleTimeToLive(timeToLiveRequest(lease.id)),
-                    _ -> reportRevival(lease, member, "reported as alive"));
+            queryTimeToLive(member, lease);
         }
-    }
-
-    /** Encodes etcd's LeaseInternalRequest, in which the ID is field 1 of field 1. */
-    private static byte[] timeToLiveRequest(long id) {
-        return UnknownFieldSet.newBuilder()
-                .mergeLengthDelimitedField(
-                        1,
-                        UnknownFieldSet.newBuilder()
-                                .mergeVarintField(1, Math.toIntExact(id))
-                                .build()
-                                .toByteString())
-                .build()
-                .toByteArray();
     }
 
     /** A clock jump can cut short the delay that protects against a deposed leader. */
@@ -302,8 +305,18 @@ final class LeaseWorkload {
                         .propose(new Command.LeaseRevoke(-1), auth.root())
                         .handle((_, thrown) -> errorOf(thrown) == EtcdError.LEASE_NOT_FOUND);
         member.scheduleReadyLoops();
-        if (heldLease != null) renew(member, heldLease, () -> {});
+        if (heldLease != null) renewAtLeader(member, heldLease);
         else if (!stopped) grant(member, 0, lease -> heldLease = stopped ? null : lease);
+    }
+
+    /** Delivers a batch without the network, whose losses could end even a renewed lease. */
+    private void renewAtLeader(NodeIncarnation leader, TrackedLease lease) {
+        PeerService service = leader.node().api().peerService();
+        renew(
+                leader,
+                lease,
+                () -> service.renewAll(new long[] {lease.id}).thenApply(ttls -> ttls[0]),
+                () -> {});
     }
 
     private void checkNotOverdue(Lease stored) {

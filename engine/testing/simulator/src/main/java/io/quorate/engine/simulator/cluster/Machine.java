@@ -11,6 +11,8 @@ import static io.quorate.engine.node.settings.MemberSettings.SNAPSHOT_COUNT;
 
 import static java.util.Objects.requireNonNull;
 
+import com.google.protobuf.ByteString;
+
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.NodeListener;
@@ -18,6 +20,7 @@ import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.membership.ClusterEnvironment;
 import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.node.membership.FirstStartValidator;
+import io.quorate.engine.node.peer.PeerClient;
 import io.quorate.engine.node.peer.PeerHandler;
 import io.quorate.engine.node.peer.TransportFactory;
 import io.quorate.engine.node.runtime.NodeRuntime;
@@ -32,10 +35,12 @@ import io.quorate.spi.transport.Transport;
 
 import org.jspecify.annotations.Nullable;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 
 /** The host of one member: its name, its disk and its running incarnation, if any. */
 sealed class Machine permits ManagedMachine {
@@ -50,6 +55,7 @@ sealed class Machine permits ManagedMachine {
     private @Nullable VirtualDisk lostDisk;
     private int startCount;
     private @Nullable NodeIncarnation incarnation;
+    private @Nullable SimulatedPeerClient peerClient;
     private boolean retired;
 
     /** The last revision that the machine's watch has delivered. Revision 1 has no events. */
@@ -117,6 +123,11 @@ sealed class Machine permits ManagedMachine {
     /** Returns the running incarnation. The machine must be {@linkplain #isUp() up}. */
     NodeIncarnation incarnation() {
         return requireNonNull(incarnation);
+    }
+
+    /** Returns the peer client of the latest incarnation. */
+    SimulatedPeerClient peerClient() {
+        return requireNonNull(peerClient);
     }
 
     boolean isUp() {
@@ -202,6 +213,13 @@ sealed class Machine permits ManagedMachine {
         @Override
         public Transport open(long clusterId, Peer self, PeerHandler handler) {
             return cluster.network().open(clusterId, self, handler);
+        }
+
+        @Override
+        public PeerClient openClient(
+                long clusterId, Supplier<ByteString> clusterIdentity, Duration timeout) {
+            peerClient = new SimulatedPeerClient(cluster, Machine.this, timeout);
+            return peerClient;
         }
 
         @Override

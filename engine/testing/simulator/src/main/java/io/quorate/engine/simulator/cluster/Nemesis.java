@@ -172,7 +172,7 @@ public final class Nemesis {
             case TRANSFER -> leader.incarnation().node().cluster().moveLeader(victim.id());
             case ADD_MEMBER -> addMember(victim, false);
             case ADD_LEARNER -> addMember(victim, true);
-            case PROMOTE -> promoteLearner(leader);
+            case PROMOTE -> promoteLearner(random.nextBoolean() ? leader : victim);
             case REMOVE_MEMBER -> removeMember(victim);
             case CHANGE_MANY -> {
                 for (int i = random.nextInt(4); i >= 0; i--) {
@@ -184,7 +184,7 @@ public final class Nemesis {
                 }
             }
             case COMPACT -> compact(victim);
-            case CHANGE_PROTOCOL -> changeRequestedProtocol(victim, leader);
+            case CHANGE_PROTOCOL -> changeRequestedProtocol(victim);
             case LOSE_VOLUME -> loseVolume(victim);
             case REJECT_LEADER -> {
                 isolate(leader);
@@ -365,12 +365,11 @@ public final class Nemesis {
         }
     }
 
-    private void promoteLearner(Machine leader) {
-        Node node = leader.incarnation().node();
+    private void promoteLearner(Machine machine) {
+        Node node = machine.incarnation().node();
         List<Member> learners =
                 node.state().membership().members().stream().filter(Member::learner).toList();
-        // A follower would forward the request to the leader over HTTP, which is not simulated.
-        if (!learners.isEmpty() && node.cluster().leader() == node.cluster().memberId()) {
+        if (!learners.isEmpty()) {
             long learnerId = learners.get(random.nextInt(learners.size())).id();
             node.cluster().reconfigure(new Command.MemberPromote(learnerId));
         }
@@ -386,9 +385,7 @@ public final class Nemesis {
     }
 
     /** Restarts a member with another transport, so that the cluster enters or leaves version 0. */
-    private void changeRequestedProtocol(Machine victim, Machine leader) {
-        // At version 0, the first cluster version is negotiated over HTTP, which is not simulated.
-        if (leader.incarnation().node().state().membership().clusterVersion().isEmpty()) return;
+    private void changeRequestedProtocol(Machine victim) {
         Machine machine =
                 cluster.machines().stream()
                         .filter(other -> other.isUp() && other.requestsEtcdProtocol)

@@ -292,6 +292,12 @@ final class NodeIncarnation implements NodeListener, Workers {
         public void run() {
             if (!closed) {
                 tick.run();
+                if (!incarnation.hasCrashed()) {
+                    incarnation
+                            .machine()
+                            .peerClient()
+                            .afterTick(incarnation.node().cluster().leader());
+                }
                 scheduleNext();
             }
         }

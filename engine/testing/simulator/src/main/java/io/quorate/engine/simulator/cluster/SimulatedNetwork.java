@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /** A network that loses, delays, reorders and duplicates messages, and can be partitioned. */
@@ -128,6 +129,65 @@ final class SimulatedNetwork {
             for (SnapshotTransfer transfer : List.copyOf(endpoint.incomingTransfers)) {
                 transfer.fail("the receiver crashed");
             }
+        }
+    }
+
+    /**
+     * Sends a request other than a Raft message. If the receiver is down or cut off when it
+     * arrives, the sender learns of that or waits for its timeout.
+     */
+    void sendRequest(
+            long from,
+            long to,
+            String name,
+            Runnable onRefused,
+            Consumer<NodeIncarnation> onArrival) {
+        if (shouldInjectFault(cluster.settings().lossPercent())) return;
+        cluster.scheduler()
+                .schedule(
+                        randomLatency(),
+                        name + " request in flight",
+                        () -> {
+                            if (isReachable(from, to)) {
+                                NodeIncarnation receiver =
+                                        requireNonNull(endpoints.get(to)).incarnation();
+                                var arrival =
+                                        new PeerEvent(
+                                                from,
+                                                receiver,
+                                                name + " request",
+                                                () -> onArrival.accept(receiver));
+                                cluster.scheduler().schedule(0, receiver, arrival);
+                            } else if (cluster.random().nextBoolean()) {
+                                onRefused.run();
+                            }
+                        });
+    }
+
+    /** Sends the response to a request, unless it is lost or the link is cut meanwhile. */
+    void sendResponse(long from, NodeIncarnation receiver, String name, Runnable onArrival) {
+        if (shouldInjectFault(cluster.settings().lossPercent())) return;
+        var arrival = new PeerEvent(from, receiver, name + " response", onArrival);
+        cluster.scheduler()
+                .schedule(
+                        randomLatency(),
+                        name + " response in flight",
+                        () -> {
+                            if (isReachable(from, receiver.machine().id()))
+                                cluster.scheduler().schedule(0, receiver, arrival);
+                        });
+    }
+
+    private record PeerEvent(long sourceId, NodeIncarnation receiver, String name, Runnable task)
+            implements EventScheduler.Action {
+        @Override
+        public void run() {
+            task.run();
+        }
+
+        @Override
+        public String toString() {
+            return "%x -> %s: %s".formatted(sourceId, receiver, name);
         }
     }
 

@@ -1,7 +1,7 @@
 package io.quorate.engine.service.console.keys;
 
 import io.quorate.engine.node.Leases;
-import io.quorate.engine.node.lease.LeaseTimeToLive;
+import io.quorate.engine.node.peer.LeaseTimeToLive;
 import io.quorate.engine.service.console.query.QueryBudget;
 import io.quorate.engine.service.console.query.QueryContext;
 import io.quorate.engine.service.console.query.QueryHandler;

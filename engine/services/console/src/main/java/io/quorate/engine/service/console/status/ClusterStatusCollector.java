@@ -5,30 +5,28 @@ import io.quorate.engine.node.Kv;
 import io.quorate.engine.node.Maintenance;
 import io.quorate.engine.node.NodeStatus;
 import io.quorate.engine.node.config.ServerVersion;
-import io.quorate.engine.node.peer.PeerHttpClient.HttpStatusException;
-import io.quorate.engine.service.console.query.ConsoleException;
-import io.quorate.engine.service.console.query.QueryArguments;
+import io.quorate.engine.node.peer.PeerClient;
+import io.quorate.engine.node.peer.PeerProgress;
+import io.quorate.engine.node.peer.UnsupportedRequestException;
 import io.quorate.engine.service.extension.ServerInfo;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.Member;
 
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executors;
 
 /**
  * Collects the cluster status. Polls the other members on their peer URLs at most once per second,
  * regardless of the number of console users. Thread-safe.
  */
 public final class ClusterStatusCollector {
-    private static final Duration PEER_TIMEOUT = Duration.ofSeconds(2);
     private static final long CACHE_TTL_NANOS = Duration.ofSeconds(1).toNanos();
 
     private final Cluster cluster;
@@ -139,69 +137,51 @@ public final class ClusterStatusCollector {
     private synchronized Map<Long, PeerResponse> pollPeers() {
         if (System.nanoTime() - lastPollNanos < CACHE_TTL_NANOS) return peerResponses;
         Map<Long, PeerResponse> responses = new ConcurrentHashMap<>();
-        try (var executor = Executors.newVirtualThreadPerTaskExecutor()) {
-            for (Member member : cluster.membership().members()) {
-                if (member.id() == cluster.memberId()) continue;
-                executor.execute(() ->
-                        poll(member).ifPresent(response -> responses.put(member.id(), response)));
-            }
+        List<CompletableFuture<Void>> polls = new ArrayList<>();
+        for (Member member : cluster.membership().members()) {
+            if (member.id() == cluster.memberId()) continue;
+            // A member without a response is shown as unreachable.
+            polls.add(
+                    poll(member)
+                            .thenAccept(response -> responses.put(member.id(), response))
+                            .exceptionally(_ -> null));
         }
+        polls.forEach(CompletableFuture::join);
         lastPollNanos = System.nanoTime();
         peerResponses = responses;
         return responses;
     }
 
-    private Optional<PeerResponse> poll(Member member) {
-        for (String url : member.peerUrls()) {
-            try {
-                return Optional.of(poll(url));
-            } catch (IOException | IllegalArgumentException | ConsoleException e) {
-                // With any other status, such as that of another cluster's member, /version would
-                // succeed although the member is not there.
-                if (e instanceof HttpStatusException error && error.status() == 404) {
-                    Optional<PeerResponse> response = pollVersion(url);
-                    if (response.isPresent()) return response;
-                }
-            }
-        }
-        return Optional.empty();
-    }
-
-    /**
-     * Probes {@code /version}, because upstream etcd has no progress endpoint and must not be
-     * reported as unreachable.
-     */
-    private Optional<PeerResponse> pollVersion(String url) {
-        try {
-            String version = getJson(url, "/version").text("etcdserver");
-            return Optional.of(new PeerResponse(0, "etcd " + version, "", Optional.empty()));
-        } catch (IOException | IllegalArgumentException | ConsoleException e) {
-            return Optional.empty();
-        }
-    }
-
-    private QueryArguments getJson(String url, String path) throws IOException {
-        byte[] body = cluster.getFromPeer(url, path, PEER_TIMEOUT);
-        return QueryArguments.parse(new String(body, StandardCharsets.UTF_8));
-    }
-
-    /** Polls one peer. Lag and clock skew are lower bounds that exclude the round-trip time. */
-    private PeerResponse poll(String url) throws IOException {
+    /** Polls one peer. etcd reports no progress, but must not be shown as unreachable. */
+    private CompletableFuture<PeerResponse> poll(Member member) {
+        PeerClient client = cluster.peerClient();
         long committedIndex = cluster.committedIndex();
         long sentMillis = clock.millis();
-        QueryArguments response = getJson(url, "/members/progress");
+        return client.progress(member)
+                .thenApply(progress -> toResponse(progress, committedIndex, sentMillis))
+                .exceptionallyCompose(thrown ->
+                        thrown.getCause() instanceof UnsupportedRequestException
+                                ? client.version(member)
+                                        .thenApply(version ->
+                                                new PeerResponse(
+                                                        0, "etcd " + version, "", Optional.empty()))
+                                : CompletableFuture.failedFuture(thrown));
+    }
+
+    /** Lag and clock skew are lower bounds that exclude the round-trip time. */
+    private PeerResponse toResponse(PeerProgress peer, long committedIndex, long sentMillis) {
         long receivedMillis = Math.max(sentMillis, clock.millis());
-        long peerMillis = response.number("millis");
         var progress =
                 new ClusterStatus.Progress(
-                        response.number("term"),
-                        Math.max(0, committedIndex - response.number("applied")),
-                        response.number("bytes"),
-                        peerMillis - Math.clamp(peerMillis, sentMillis, receivedMillis));
+                        peer.term(),
+                        Math.max(0, committedIndex - peer.appliedIndex()),
+                        peer.dbBytes(),
+                        peer.clockMillis()
+                                - Math.clamp(peer.clockMillis(), sentMillis, receivedMillis));
         return new PeerResponse(
-                response.number("committed"),
-                quorateVersion(response.text("version")),
-                response.text("backend"),
+                peer.committedIndex(),
+                quorateVersion(peer.release()),
+                peer.backend(),
                 Optional.of(progress));
     }
 }

@@ -17,7 +17,7 @@ import io.quorate.api.proto.LeaseTimeToLiveRequest;
 import io.quorate.api.proto.LeaseTimeToLiveResponse;
 import io.quorate.engine.node.Kv;
 import io.quorate.engine.node.Leases;
-import io.quorate.engine.node.lease.LeaseTimeToLive;
+import io.quorate.engine.node.peer.LeaseTimeToLive;
 import io.quorate.engine.service.pipeline.Access;
 import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.engine.service.pipeline.ShutdownPhase;

@@ -1,4 +1,4 @@
-package io.quorate.engine.node.lease;
+package io.quorate.engine.node.peer;
 
 /**
  * The time to live of a lease, as tracked by the leader.

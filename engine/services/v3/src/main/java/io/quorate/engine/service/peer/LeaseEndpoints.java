@@ -1,4 +1,4 @@
-package io.quorate.engine.service.http;
+package io.quorate.engine.service.peer;
 
 import io.helidon.http.Header;
 import io.helidon.http.HeaderNames;
@@ -12,12 +12,14 @@ import io.helidon.webserver.http.ServerRequest;
 import io.helidon.webserver.http.ServerResponse;
 import io.quorate.api.http.server.filter.PlainResponses;
 import io.quorate.engine.node.Leases;
+import io.quorate.engine.node.PeerService;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Semaphore;
@@ -28,33 +30,64 @@ import java.util.function.Function;
  * Raft log, and only the leader tracks lease expiry.
  */
 final class LeaseEndpoints implements HttpService {
+    static final String RENEW_PATH = "/leases";
+    static final String RENEW_ALL_PATH = "/leases/batch";
+    static final String TIME_TO_LIVE_PATH = "/leases/internal";
+
+    /** The body of the 404 response for an unknown lease, as opposed to an unknown path. */
+    static final String NOT_FOUND_BODY = "lease not found";
+
     /**
      * The size limit of a request body, which is small because a request contains only lease IDs.
      */
     private static final int MAX_REQUEST_BYTES = 64 << 10;
 
-    private static final Header PROTOBUF_CONTENT_TYPE =
+    static final Header PROTOBUF_CONTENT_TYPE =
             HeaderValues.createCached(HeaderNames.CONTENT_TYPE, "application/protobuf");
-    private static final Header BINARY_CONTENT_TYPE =
+    static final Header BINARY_CONTENT_TYPE =
             HeaderValues.createCached(HeaderNames.CONTENT_TYPE, "application/octet-stream");
 
+    private final PeerService service;
     private final Leases leases;
 
     /** Admits one response that exceeds the request limit. Only a list of keys is that large. */
     private final Semaphore largeResponsePermit = new Semaphore(1);
 
-    LeaseEndpoints(Leases leases) {
+    LeaseEndpoints(PeerService service, Leases leases) {
+        this.service = service;
         this.leases = leases;
     }
 
     @Override
     public void routing(HttpRules rules) {
-        rules.any("/leases", postOnlyHandler(leases::handleRenewal, PROTOBUF_CONTENT_TYPE));
-        rules.any(
-                "/leases/batch", postOnlyHandler(leases::handleRenewalBatch, BINARY_CONTENT_TYPE));
-        rules.any(
-                "/leases/internal",
-                postOnlyHandler(leases::handleTimeToLive, PROTOBUF_CONTENT_TYPE));
+        rules.any(RENEW_PATH, postOnlyHandler(this::renew, PROTOBUF_CONTENT_TYPE));
+        rules.any(RENEW_ALL_PATH, postOnlyHandler(this::renewAll, BINARY_CONTENT_TYPE));
+        rules.any(TIME_TO_LIVE_PATH, postOnlyHandler(this::timeToLive, PROTOBUF_CONTENT_TYPE));
+    }
+
+    private CompletableFuture<byte[]> renew(byte[] request) {
+        long id = LeaseMessageCodec.decodeRenewRequest(request);
+        return service.renew(id)
+                .thenApply(ttl -> {
+                    if (ttl == 0) throw EtcdError.LEASE_NOT_FOUND.exception();
+                    return LeaseMessageCodec.encodeRenewResponse(id, ttl);
+                });
+    }
+
+    private CompletableFuture<byte[]> renewAll(byte[] request) {
+        return service.renewAll(LeaseMessageCodec.decodeBatchRequest(request))
+                .thenApply(LeaseMessageCodec::encodeBatch);
+    }
+
+    private CompletableFuture<byte[]> timeToLive(byte[] request) {
+        var query = LeaseMessageCodec.decodeTimeToLiveRequest(request);
+        return service.timeToLive(query.id())
+                .thenApply(timeToLive ->
+                        LeaseMessageCodec.encodeTimeToLiveResponse(
+                                timeToLive.orElseThrow(EtcdError.LEASE_NOT_FOUND::exception),
+                                query.includeKeys()
+                                        ? leases.reader().keys(query.id())
+                                        : List.of()));
     }
 
     private Handler postOnlyHandler(
@@ -111,7 +144,7 @@ final class LeaseEndpoints implements HttpService {
         switch (error) {
             case LEASE_NOT_FOUND ->
                     PlainResponses.sendError(
-                            request, response, Status.NOT_FOUND_404, "lease not found");
+                            request, response, Status.NOT_FOUND_404, NOT_FOUND_BODY);
             case TIMEOUT, TIMEOUT_WAIT_APPLIED ->
                     PlainResponses.sendError(
                             request,

@@ -1,4 +1,4 @@
-package io.quorate.engine.service.http;
+package io.quorate.engine.service.peer;
 
 import io.grpc.Attributes;
 import io.helidon.http.Header;
@@ -12,11 +12,10 @@ import io.helidon.webserver.http.ServerRequest;
 import io.helidon.webserver.http.ServerResponse;
 import io.quorate.api.http.server.filter.PlainResponses;
 import io.quorate.engine.node.Cluster;
-import io.quorate.engine.node.membership.ExistingCluster;
+import io.quorate.engine.node.PeerService;
 import io.quorate.engine.service.pipeline.Access;
 import io.quorate.engine.service.pipeline.Credentials;
 import io.quorate.engine.service.pipeline.Pipeline;
-import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.membership.MemberJson;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
@@ -32,29 +31,33 @@ import java.util.function.LongFunction;
  * client URLs, because peer URLs may be reachable by non-members.
  */
 final class MembersEndpoints implements HttpService {
-    private static final String PROMOTE_PATH = "/members/promote/";
+    static final String LIST_PATH = "/members";
+    static final String PROMOTE_PATH = "/members/promote/";
+    static final String CHECK_PROMOTION_PATH = "/members/promotable/";
+
     private static final String BEARER_PREFIX = "Bearer ";
     private static final Header ALLOW_POST = HeaderValues.createCached(HeaderNames.ALLOW, "POST");
 
     private final Cluster cluster;
+    private final PeerService service;
     private final Pipeline pipeline;
 
-    MembersEndpoints(Cluster cluster, Pipeline pipeline) {
+    MembersEndpoints(Cluster cluster, PeerService service, Pipeline pipeline) {
+        this.service = service;
         this.cluster = cluster;
         this.pipeline = pipeline;
     }
 
     @Override
     public void routing(HttpRules rules) {
-        rules.any("/members", PlainResponses.allowOnlyGet(this::listMembers));
+        rules.any(LIST_PATH, PlainResponses.allowOnlyGet(this::listMembers));
         rules.any(PROMOTE_PATH + "{id}", this::promote);
-        rules.post("/members/promotable/{id}", this::checkPromotion);
+        rules.post(CHECK_PROMOTION_PATH + "{id}", this::checkPromotion);
     }
 
     private void listMembers(ServerRequest request, ServerResponse response) {
-        response.header(ClusterIdHeader.of(cluster));
-        response.header(
-                ExistingCluster.PROTOCOL_HEADER, Integer.toString(cluster.protocolVersion()));
+        response.header(PeerHeaders.clusterId(cluster));
+        response.header(PeerHeaders.PROTOCOL_VERSION, Integer.toString(cluster.protocolVersion()));
         sendMembers(request, response);
     }
 
@@ -65,7 +68,7 @@ final class MembersEndpoints implements HttpService {
                     request, response, Status.METHOD_NOT_ALLOWED_405, "Method Not Allowed");
             return;
         }
-        response.header(ClusterIdHeader.of(cluster));
+        response.header(PeerHeaders.clusterId(cluster));
         try {
             requireRoot(request);
         } catch (EtcdException | CompletionException e) {
@@ -75,10 +78,7 @@ final class MembersEndpoints implements HttpService {
             PlainResponses.send(request, response, "{\"message\":\"Internal Server Error\"}");
             return;
         }
-        runAndSendMembers(
-                request,
-                response,
-                id -> cluster.reconfigure(new Command.MemberPromote(id), authToken(request)));
+        runAndSendMembers(request, response, id -> service.promote(id, authToken(request)));
     }
 
     /**
@@ -86,8 +86,8 @@ final class MembersEndpoints implements HttpService {
      * reveals only the learner's progress.
      */
     private void checkPromotion(ServerRequest request, ServerResponse response) {
-        response.header(ClusterIdHeader.of(cluster));
-        runAndSendMembers(request, response, cluster::checkPromotion);
+        response.header(PeerHeaders.clusterId(cluster));
+        runAndSendMembers(request, response, service::checkPromotion);
     }
 
     /** Runs an operation on the member named in the path, and responds with the member list. */
@@ -123,23 +123,22 @@ final class MembersEndpoints implements HttpService {
     }
 
     private static void sendError(ServerRequest request, ServerResponse response, EtcdError error) {
-        switch (error) {
-            case MEMBER_NOT_FOUND ->
-                    PlainResponses.sendError(
-                            request, response, Status.NOT_FOUND_404, "membership: ID not found");
-            case MEMBER_NOT_LEARNER ->
-                    PlainResponses.sendError(
-                            request,
-                            response,
-                            Status.PRECONDITION_FAILED_412,
-                            "membership: can only promote a learner member");
-            case LEARNER_NOT_READY ->
-                    PlainResponses.sendError(
-                            request, response, Status.PRECONDITION_FAILED_412, error.message());
-            default ->
-                    PlainResponses.sendError(
-                            request, response, Status.INTERNAL_SERVER_ERROR_500, error.message());
-        }
+        Status status =
+                switch (error) {
+                    case MEMBER_NOT_FOUND -> Status.NOT_FOUND_404;
+                    case MEMBER_NOT_LEARNER, LEARNER_NOT_READY -> Status.PRECONDITION_FAILED_412;
+                    default -> Status.INTERNAL_SERVER_ERROR_500;
+                };
+        PlainResponses.sendError(request, response, status, errorBody(error));
+    }
+
+    /** Returns etcd's response body for an error, which is not always what clients get. */
+    static String errorBody(EtcdError error) {
+        return switch (error) {
+            case MEMBER_NOT_FOUND -> "membership: ID not found";
+            case MEMBER_NOT_LEARNER -> "membership: can only promote a learner member";
+            default -> error.message();
+        };
     }
 
     private void sendMembers(ServerRequest request, ServerResponse response) {

@@ -1,7 +1,8 @@
-package io.quorate.engine.node.lease;
+package io.quorate.engine.service.peer;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 
+import io.quorate.engine.node.peer.LeaseTimeToLive;
 import io.quorate.fuzz.FuzzTarget;
 
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.quorate.engine.node.peer;
+package io.quorate.engine.service.peer;
 
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.MemberUrl;
@@ -6,6 +6,7 @@ import io.quorate.api.http.client.HttpClient;
 import io.quorate.api.http.client.Request;
 import io.quorate.api.http.client.Response;
 import io.quorate.api.http.client.TlsLayer;
+import io.quorate.engine.node.peer.PeerClient;
 import io.quorate.engine.state.model.Member;
 
 import org.jspecify.annotations.Nullable;
@@ -25,16 +26,12 @@ import javax.net.ssl.SSLSocketFactory;
  * Sends HTTP requests to the peer URLs of other members over pooled connections. All requests
  * block, and an interrupt aborts them. Thread-safe.
  */
-public final class PeerHttpClient implements AutoCloseable {
-    /** Maximum number of connections to one peer URL. */
-    public static final int MAX_CONNECTIONS = 32;
-
+final class PeerConnectionPool implements AutoCloseable {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
 
     /** Members never request key-value data from each other, so all responses are small. */
     private static final int MAX_RESPONSE_BYTES = 1 << 20;
 
-    private final Duration timeout;
     private final TlsLayer tls;
     private @Nullable HttpClient client;
     private boolean closed;
@@ -43,53 +40,36 @@ public final class PeerHttpClient implements AutoCloseable {
     private final Map<Long, String> preferredUrls = new ConcurrentHashMap<>();
 
     /**
-     * Creates a client.
+     * Creates a pool.
      *
-     * @param timeout the limit for a request to one URL, including the wait for a connection
      * @param sslSocketFactory the socket factory for TLS, or empty to use the system's trust store
      */
-    public PeerHttpClient(Duration timeout, Optional<SSLSocketFactory> sslSocketFactory) {
-        this.timeout = timeout;
+    PeerConnectionPool(Optional<SSLSocketFactory> sslSocketFactory) {
         this.tls = sslSocketFactory.map(TlsLayer::of).orElse(TlsLayer.DEFAULT);
     }
 
     /** A response with a status other than 200. */
-    public static final class HttpStatusException extends IOException {
+    static final class HttpStatusException extends IOException {
         private static final long serialVersionUID = 1;
 
         private final int status;
         private final String body;
 
         HttpStatusException(int status, String body) {
-            super("peer returned status " + status + ": " + body);
+            super(body.isEmpty() ? "peer returned status " + status : body);
             this.status = status;
             this.body = body;
         }
 
         /** Returns the status code. */
-        public int status() {
+        int status() {
             return status;
         }
 
         /** Returns the response body without leading and trailing whitespace. */
-        public String body() {
+        String body() {
             return body;
         }
-    }
-
-    /** Creates a request with the default timeout; the path begins with a slash. */
-    public Request request(String method, String path) {
-        return Request.of(method, path, timeout);
-    }
-
-    /**
-     * Sends a request to one peer URL and returns the response body.
-     *
-     * @throws HttpStatusException for any status but 200
-     * @throws IOException if there is no response, or the URL is invalid
-     */
-    public byte[] send(String url, Request request) throws IOException {
-        return exchange(url, request).body();
     }
 
     private Response exchange(String url, Request request) throws IOException {
@@ -113,12 +93,7 @@ public final class PeerHttpClient implements AutoCloseable {
      * @throws HttpStatusException for any status but 200
      * @throws IOException if no URL responds
      */
-    public byte[] send(Member member, Request request) throws IOException {
-        return exchange(member, request).body();
-    }
-
-    /** Sends a request like {@link #send(Member, Request)}, and returns the whole response. */
-    public Response exchange(Member member, Request request) throws IOException {
+    Response exchange(Member member, Request request) throws IOException {
         List<String> urls = new ArrayList<>(member.peerUrls());
         String preferredUrl = preferredUrls.get(member.id());
         if (urls.remove(preferredUrl)) urls.addFirst(preferredUrl);
@@ -142,7 +117,8 @@ public final class PeerHttpClient implements AutoCloseable {
      */
     private synchronized HttpClient client() throws IOException {
         if (closed) throw new IOException("this member is stopping");
-        if (client == null) client = new HttpClient(tls, CONNECT_TIMEOUT, MAX_CONNECTIONS);
+        if (client == null)
+            client = new HttpClient(tls, CONNECT_TIMEOUT, PeerClient.MAX_CONCURRENT_RENEWALS);
         return client;
     }
 

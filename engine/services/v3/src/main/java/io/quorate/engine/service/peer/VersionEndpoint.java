@@ -1,4 +1,4 @@
-package io.quorate.engine.service.http;
+package io.quorate.engine.service.peer;
 
 import io.helidon.webserver.http.HttpRules;
 import io.helidon.webserver.http.HttpService;
@@ -8,17 +8,20 @@ import io.quorate.api.http.server.filter.PlainResponses;
 import io.quorate.engine.node.Cluster;
 import io.quorate.engine.node.config.ServerVersion;
 
-/** Serves {@code GET /version}. */
-final class VersionEndpoint implements HttpService {
+/** Serves {@code GET /version}, to peers and to clients. Thread-safe. */
+public final class VersionEndpoint implements HttpService {
+    static final String PATH = "/version";
+
     private final Cluster cluster;
 
-    VersionEndpoint(Cluster cluster) {
+    /** Creates the endpoint of a member. */
+    public VersionEndpoint(Cluster cluster) {
         this.cluster = cluster;
     }
 
     @Override
     public void routing(HttpRules rules) {
-        rules.any("/version", PlainResponses.allowOnlyGet(this::handleVersion));
+        rules.any(PATH, PlainResponses.allowOnlyGet(this::handleVersion));
     }
 
     private void handleVersion(ServerRequest request, ServerResponse response) {

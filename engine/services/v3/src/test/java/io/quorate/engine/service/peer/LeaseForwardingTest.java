@@ -1,4 +1,4 @@
-package io.quorate.engine.node.lease;
+package io.quorate.engine.service.peer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -7,8 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.quorate.engine.node.peer.PeerHttpClient;
-import io.quorate.engine.node.runtime.Workers;
+import com.google.protobuf.ByteString;
+
+import io.quorate.engine.node.lease.LeaseForwarder;
+import io.quorate.engine.node.peer.LeaseTimeToLive;
+import io.quorate.engine.node.peer.PeerClient;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Member;
@@ -43,8 +46,8 @@ class LeaseForwardingTest {
     /** Longer than the test, so that no test passes because of a timeout. */
     private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
-    private final PeerHttpClient renewalClient = new PeerHttpClient(TIMEOUT, Optional.empty());
-    private final PeerHttpClient queryClient = new PeerHttpClient(TIMEOUT, Optional.empty());
+    private final PeerClient client =
+            new HttpPeerClient(1, ByteString::empty, TIMEOUT, Optional.empty());
     private final List<ServerSocket> listeners = new ArrayList<>();
     private final AtomicInteger connectionCount = new AtomicInteger();
     private final AtomicInteger requestCount = new AtomicInteger();
@@ -57,9 +60,7 @@ class LeaseForwardingTest {
                             () -> false,
                             () -> Optional.ofNullable(leader),
                             () -> CompletableFuture.completedFuture(null)),
-                    renewalClient,
-                    queryClient,
-                    Workers.threads(),
+                    client,
                     nowNanos::get,
                     TIMEOUT.toNanos(),
                     TIMEOUT.toNanos());
@@ -73,8 +74,7 @@ class LeaseForwardingTest {
     @AfterEach
     void close() throws IOException {
         forwarder.stop();
-        renewalClient.close();
-        queryClient.close();
+        client.close();
         for (ServerSocket listener : listeners) listener.close();
     }
 
@@ -97,7 +97,7 @@ class LeaseForwardingTest {
 
     @Test
     void leaderWithoutBatchEndpointGetsConcurrentSingleRenewals() throws IOException {
-        CountDownLatch concurrentRequests = new CountDownLatch(PeerHttpClient.MAX_CONNECTIONS);
+        CountDownLatch concurrentRequests = new CountDownLatch(PeerClient.MAX_CONCURRENT_RENEWALS);
         leader =
                 member(
                         1,
@@ -113,7 +113,7 @@ class LeaseForwardingTest {
         var ttls = LongStream.range(0, 500).mapToObj(forwarder::renew).toList();
         for (int id = 0; id < ttls.size(); id++) assertEquals(id, tickUntilDone(ttls.get(id)));
         assertTrue(requestCount.get() <= 502, requestCount + " requests");
-        assertEquals(PeerHttpClient.MAX_CONNECTIONS, connectionCount.get());
+        assertEquals(PeerClient.MAX_CONCURRENT_RENEWALS, connectionCount.get());
     }
 
     @Test

@@ -1,4 +1,4 @@
-package io.quorate.engine.node.lease;
+package io.quorate.engine.service.peer;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
@@ -10,6 +10,8 @@ import io.quorate.api.proto.LeaseTimeToLiveResponse;
 import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.lease.LeaseInternalRequest;
 import io.quorate.api.proto.lease.LeaseInternalResponse;
+import io.quorate.engine.node.peer.LeaseTimeToLive;
+import io.quorate.engine.node.peer.PeerClient;
 import io.quorate.engine.state.model.EtcdError;
 
 import java.io.IOException;
@@ -25,9 +27,6 @@ final class LeaseMessageCodec {
     private static final long MAX_KEYS_HEAP_BYTES = 8 << 20;
 
     private static final long KEY_OVERHEAD_BYTES = 48;
-
-    /** Maximum number of leases per batch, which makes a request of 32 KiB. */
-    static final int MAX_BATCH_SIZE = 4096;
 
     /** A request for one lease has 20 bytes. The limit bounds the parsed form of unknown fields. */
     private static final int MAX_REQUEST_BYTES = 1 << 10;
@@ -58,7 +57,8 @@ final class LeaseMessageCodec {
      * @throws IllegalArgumentException if it is malformed or too large
      */
     static long[] decodeBatchRequest(byte[] request) {
-        if (request.length % Long.BYTES != 0 || request.length > MAX_BATCH_SIZE * Long.BYTES) {
+        if (request.length % Long.BYTES != 0
+                || request.length > PeerClient.MAX_BATCH_SIZE * Long.BYTES) {
             throw new IllegalArgumentException("error unmarshalling request");
         }
         return decodeLongs(request);

@@ -1,4 +1,4 @@
-package io.quorate.engine.service.http;
+package io.quorate.engine.service.peer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

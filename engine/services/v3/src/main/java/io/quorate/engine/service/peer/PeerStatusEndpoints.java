@@ -1,7 +1,8 @@
-package io.quorate.engine.service.http;
+package io.quorate.engine.service.peer;
+
+import com.google.protobuf.ByteString;
 
 import io.helidon.http.Header;
-import io.helidon.http.HeaderName;
 import io.helidon.http.HeaderNames;
 import io.helidon.http.HeaderValues;
 import io.helidon.http.Status;
@@ -10,13 +11,13 @@ import io.helidon.webserver.http.HttpService;
 import io.helidon.webserver.http.ServerRequest;
 import io.helidon.webserver.http.ServerResponse;
 import io.quorate.api.common.JsonReader;
-import io.quorate.api.common.JsonWriter;
 import io.quorate.api.http.server.filter.PlainResponses;
 import io.quorate.engine.node.Cluster;
 import io.quorate.engine.node.Kv;
 import io.quorate.engine.node.Maintenance;
+import io.quorate.engine.node.PeerService;
 import io.quorate.engine.node.config.ServerVersion;
-import io.quorate.engine.node.maintenance.PeerHashClient;
+import io.quorate.engine.node.peer.PeerProgress;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.mvcc.KvHash;
 import io.quorate.engine.v2store.V2StoreHash;
@@ -29,6 +30,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeFormatter;
+import java.util.Base64;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -38,8 +40,10 @@ import java.util.concurrent.CompletionException;
  * The peer endpoints for liveness probes, replication progress, downgrade status and data hashes.
  */
 final class PeerStatusEndpoints implements HttpService {
-    private static final HeaderName IDENTITY_HEADER =
-            HeaderNames.create(PeerHashClient.IDENTITY_HEADER);
+    static final String PROGRESS_PATH = "/members/progress";
+    static final String HASH_KV_PATH = "/members/hashkv";
+    static final String HASH_V2_PATH = "/members/hashv2";
+
     private static final int MAX_BODY_BYTES = 64 << 10;
     private static final Header TEXT_CONTENT_TYPE =
             HeaderValues.createCached(HeaderNames.CONTENT_TYPE, "text/plain");
@@ -48,6 +52,7 @@ final class PeerStatusEndpoints implements HttpService {
     private final Kv kv;
     private final Cluster cluster;
     private final Maintenance maintenance;
+    private final PeerService service;
     private final Clock clock;
     private final String backend;
 
@@ -58,7 +63,13 @@ final class PeerStatusEndpoints implements HttpService {
      * @param backend the name of the storage backend
      */
     PeerStatusEndpoints(
-            Kv kv, Cluster cluster, Maintenance maintenance, Clock clock, String backend) {
+            Kv kv,
+            Cluster cluster,
+            Maintenance maintenance,
+            PeerService service,
+            Clock clock,
+            String backend) {
+        this.service = service;
         this.kv = kv;
         this.cluster = cluster;
         this.maintenance = maintenance;
@@ -70,9 +81,9 @@ final class PeerStatusEndpoints implements HttpService {
     public void routing(HttpRules rules) {
         rules.any("/raft/probing", this::handleProbe);
         rules.any("/downgrade/enabled", PlainResponses.allowOnlyGet(this::handleDowngradeEnabled));
-        rules.any("/members/progress", PlainResponses.allowOnlyGet(this::handleProgress));
-        rules.any("/members/hashkv", PlainResponses.allowOnlyGet(this::handleHashKv));
-        rules.any("/members/hashv2", PlainResponses.allowOnlyGet(this::handleHashV2));
+        rules.any(PROGRESS_PATH, PlainResponses.allowOnlyGet(this::handleProgress));
+        rules.any(HASH_KV_PATH, PlainResponses.allowOnlyGet(this::handleHashKv));
+        rules.any(HASH_V2_PATH, PlainResponses.allowOnlyGet(this::handleHashV2));
     }
 
     private void handleProbe(ServerRequest request, ServerResponse response) {
@@ -87,20 +98,21 @@ final class PeerStatusEndpoints implements HttpService {
      */
     private void handleProgress(ServerRequest request, ServerResponse response) {
         if (rejectIfOtherCluster(request, response)) return;
-        JsonWriter json = JsonWriter.plain().beginObject();
-        json.name("term").value(cluster.term());
-        json.name("committed").value(cluster.committedIndex());
-        json.name("applied").value(cluster.appliedIndex());
-        json.name("bytes").value(maintenance.storage().sizeOnDisk());
-        json.name("millis").value(clock.millis());
-        json.name("version").value(ServerVersion.release());
-        json.name("backend").value(backend);
+        var progress =
+                new PeerProgress(
+                        cluster.term(),
+                        cluster.committedIndex(),
+                        cluster.appliedIndex(),
+                        maintenance.storage().sizeOnDisk(),
+                        clock.millis(),
+                        ServerVersion.release(),
+                        backend);
         response.header(PlainResponses.APPLICATION_JSON);
-        PlainResponses.send(request, response, json.endObject().toString());
+        PlainResponses.send(request, response, StatusCodec.toJson(progress));
     }
 
     private void handleDowngradeEnabled(ServerRequest request, ServerResponse response) {
-        response.header(ClusterIdHeader.of(cluster));
+        response.header(PeerHeaders.clusterId(cluster));
         try {
             kv.readBarrier().join();
         } catch (CompletionException e) {
@@ -132,9 +144,9 @@ final class PeerStatusEndpoints implements HttpService {
         }
         try {
             KvHash hash = maintenance.hashKv(revision.get());
-            response.header(ClusterIdHeader.of(cluster));
+            response.header(PeerHeaders.clusterId(cluster));
             response.header(PlainResponses.APPLICATION_JSON);
-            PlainResponses.send(request, response, toJson(hash));
+            PlainResponses.send(request, response, StatusCodec.toJson(hash));
         } catch (EtcdException e) {
             String errorMessage = e.error().message();
             PlainResponses.sendError(
@@ -148,15 +160,24 @@ final class PeerStatusEndpoints implements HttpService {
     }
 
     private boolean rejectIfOtherCluster(ServerRequest request, ServerResponse response) {
-        String clusterId = request.headers().first(ClusterIdHeader.NAME).orElse("");
-        String identity = request.headers().first(IDENTITY_HEADER).orElse("");
-        if ((clusterId.isEmpty() || clusterId.equals(ClusterIdHeader.of(cluster).get()))
-                && !cluster.isOtherCluster(identity)) {
+        String clusterId = request.headers().first(PeerHeaders.CLUSTER_ID).orElse("");
+        String identity = request.headers().first(PeerHeaders.IDENTITY).orElse("");
+        if ((clusterId.isEmpty() || clusterId.equals(PeerHeaders.clusterId(cluster).get()))
+                && !isOtherCluster(identity)) {
             return false;
         }
         PlainResponses.sendError(
                 request, response, Status.PRECONDITION_FAILED_412, "cluster ID mismatch");
         return true;
+    }
+
+    private boolean isOtherCluster(String identity) {
+        try {
+            return service.isOtherCluster(
+                    ByteString.copyFrom(Base64.getDecoder().decode(identity)));
+        } catch (IllegalArgumentException malformed) {
+            return true;
+        }
     }
 
     /**
@@ -187,23 +208,9 @@ final class PeerStatusEndpoints implements HttpService {
             PlainResponses.sendError(request, response, Status.BAD_REQUEST_400, errorMessage);
             return;
         }
-        response.header(ClusterIdHeader.of(cluster));
+        response.header(PeerHeaders.clusterId(cluster));
         response.header(PlainResponses.APPLICATION_JSON);
-        PlainResponses.send(request, response, toJson(hash.get()));
-    }
-
-    private static String toJson(V2StoreHash hash) {
-        return "{\"index\":%s,\"hash\":%s}"
-                .formatted(Long.toUnsignedString(hash.index()), Long.toUnsignedString(hash.hash()));
-    }
-
-    private static String toJson(KvHash hash) {
-        return "{\"header\":{\"revision\":%d},\"hash\":%d,\"compact_revision\":%d,\"hash_revision\":%d}"
-                .formatted(
-                        hash.revision(),
-                        Integer.toUnsignedLong(hash.hash()),
-                        hash.compactRevision(),
-                        hash.hashRevision());
+        PlainResponses.send(request, response, StatusCodec.toJson(hash.get()));
     }
 
     /**

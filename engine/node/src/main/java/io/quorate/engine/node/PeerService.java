@@ -1,0 +1,66 @@
+package io.quorate.engine.node;
+
+import com.google.protobuf.ByteString;
+
+import io.quorate.engine.node.peer.LeaseTimeToLive;
+import io.quorate.engine.node.peer.PeerClient;
+import io.quorate.engine.state.command.Command;
+
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Serves the requests that other members forward to the leader through their {@link PeerClient},
+ * which documents the results. The requests that only read a member's status use {@link Cluster}
+ * and {@link Maintenance}. Thread-safe.
+ *
+ * <p>A lease request fails with NOT_LEADER if this member is not the leader or loses leadership,
+ * and with TIMEOUT after an election timeout, so that a follower does not wait for a deposed
+ * leader.
+ */
+public final class PeerService {
+    private final NodeComponents node;
+
+    PeerService(NodeComponents node) {
+        this.node = node;
+    }
+
+    /** Serves {@link PeerClient#renew}. */
+    public CompletableFuture<Long> renew(long leaseId) {
+        return node.leases.renewAsLeader(leaseId);
+    }
+
+    /** Serves {@link PeerClient#renewAll}. Fails with OVERLOADED if too many are pending. */
+    public CompletableFuture<long[]> renewAll(long[] leaseIds) {
+        return node.leases.renewAllAsLeader(leaseIds);
+    }
+
+    /** Serves {@link PeerClient#timeToLive}. */
+    public CompletableFuture<Optional<LeaseTimeToLive>> timeToLive(long leaseId) {
+        return node.leases.timeToLiveAsLeader(leaseId);
+    }
+
+    /**
+     * Serves {@link PeerClient#promote}. The caller must have verified the token, which is passed
+     * on if this member is not the leader.
+     */
+    public CompletableFuture<Void> promote(long learnerId, String token) {
+        return node.promoter
+                .promote(new Command.MemberPromote(learnerId), token)
+                .thenAccept(_ -> {});
+    }
+
+    /** Serves {@link PeerClient#checkPromotion}. Fails with NOT_LEADER on other members. */
+    public CompletableFuture<Void> checkPromotion(long learnerId) {
+        return node.promoter.checkPromotable(new Command.MemberPromote(learnerId));
+    }
+
+    /** Tests whether the encoded identity in a request is that of another cluster (ADR 41). */
+    public boolean isOtherCluster(ByteString clusterIdentity) {
+        try {
+            return node.identityGate.conflictsWith(clusterIdentity);
+        } catch (IllegalArgumentException malformed) {
+            return true;
+        }
+    }
+}
