@@ -240,6 +240,17 @@ public final class Node implements AutoCloseable {
         return components.inbox.status();
     }
 
+    /**
+     * Checks the invariants of the state machine and the lessor, for the simulator. No loop of this
+     * member may be running.
+     *
+     * @throws AssertionError if one is violated
+     */
+    public void checkInvariants() {
+        state().checkInvariants();
+        components.lessor.checkInvariants();
+    }
+
     /** Returns the APIs of this member, for the code that assembles the services. */
     public NodeApi api() {
         return api;

@@ -1,5 +1,6 @@
 package io.quorate.engine.state;
 
+import io.quorate.engine.state.index.KeyIndex;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.auth.CommandAuthorizer;
@@ -66,6 +67,17 @@ public class StateReader {
     /** Returns the watches on v3 keys. */
     public Watches watches() {
         return watches;
+    }
+
+    /**
+     * Checks the invariants of the key index and the watches, for tests. No other thread may use
+     * the state meanwhile.
+     *
+     * @throws AssertionError if one is violated
+     */
+    public void checkInvariants() {
+        KeyIndex.checkInvariants(state.snapshot.root());
+        state.watches.checkInvariants();
     }
 
     /** Returns the users and roles as of the last applied command. */

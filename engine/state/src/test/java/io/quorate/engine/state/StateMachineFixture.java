@@ -130,6 +130,7 @@ public final class StateMachineFixture implements AutoCloseable {
     @Override
     public void close() {
         assertEquals(0, store.openViews(), "a view was left open");
+        state.checkInvariants();
         state.close();
     }
 }

@@ -1,5 +1,8 @@
 package io.quorate.engine.node.lease;
 
+import io.quorate.api.common.Invariants;
+import java.util.Set;
+import java.util.HashSet;
 import io.quorate.api.proto.LeaseCheckpoint;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.lease.Lease;
@@ -144,6 +147,21 @@ final class LeaseExpiryQueue {
     /** Returns the number of queued deadlines, including those of revoked leases. */
     synchronized int queuedCount() {
         return expiries.size() + checkpoints.size();
+    }
+
+    /** See {@link Lessor#checkInvariants}. */
+    synchronized void checkInvariants() {
+        List<Lease> leases = state.leases().all();
+        Invariants.checkTotal("the number of lease timers", timers.size(), leases.size());
+        Set<LeaseTimer> queued = new HashSet<>();
+        for (ScheduledTimer scheduled : expiries) {
+            Invariants.check(queued.add(scheduled.timer), "a lease is queued at most once");
+        }
+        for (Lease lease : leases) {
+            LeaseTimer timer = timers.get(lease.id());
+            Invariants.check(timer != null && !timer.isRevoked() && timer.ttl() == lease.ttl(), "each lease has a timer with its TTL");
+            Invariants.check(timer != null && (queued.contains(timer) || timer.isExpired()), "a lease is queued until it has expired");
+        }
     }
 
     /** Returns the timer of a lease, or null. */

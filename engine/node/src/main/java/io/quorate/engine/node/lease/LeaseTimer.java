@@ -50,6 +50,10 @@ final class LeaseTimer {
         return deadline;
     }
 
+    synchronized boolean isExpired() {
+        return expired;
+    }
+
     synchronized boolean isDue(long now) {
         return expired || deadline - now <= 0;
     }

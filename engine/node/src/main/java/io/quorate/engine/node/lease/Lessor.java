@@ -1,5 +1,6 @@
 package io.quorate.engine.node.lease;
 
+import io.quorate.api.common.Invariants;
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.LogFields;
@@ -250,6 +251,20 @@ public final class Lessor implements EventLoop {
         demote();
         mailbox.post(Event.Signal.STOP);
         failWaiters(waiter -> true, EtcdError.STOPPED);
+    }
+
+    /**
+     * Checks that a serving leader tracks exactly the leases of the state machine, and that the
+     * revocations fit their window. Neither the lessor thread nor the apply thread may be running.
+     *
+     * @throws AssertionError if an invariant is violated
+     */
+    public synchronized void checkInvariants() {
+        Invariants.check(weightInFlight >= 0 && weightInFlight < WINDOW_WEIGHT + MAX_LEASE_WEIGHT, "the revocations in flight fit the window");
+        LeaseExpiryQueue queue = servingQueue;
+        if (queue == null) return;
+        Invariants.check(queue.equals(trackingQueue) && queue.term() == leaderTerm && !queue.isClosed(), "only the queue of the current term serves");
+        queue.checkInvariants();
     }
 
     // ---- requests

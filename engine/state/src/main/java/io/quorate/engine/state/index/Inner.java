@@ -1,5 +1,7 @@
 package io.quorate.engine.state.index;
 
+import io.quorate.api.common.Invariants;
+import org.jspecify.annotations.Nullable;
 import io.quorate.engine.state.index.KeyIndex.Node;
 
 import java.util.Arrays;
@@ -108,6 +110,24 @@ final class Inner extends Node {
         }
         for (byte[] separator : separators) heapBytes += HeapSize.ofArray(separator.length);
         garbageRevision = findGarbageRevision();
+    }
+
+    /** See {@link KeyIndex#checkSubtree}. */
+    int checkInvariants(byte @Nullable [] from, byte @Nullable [] to) {
+        Invariants.checkTotal("the number of separators", separators.length, children.length - 1);
+        Inner recounted = new Inner(epoch, children, separators);
+        Invariants.checkTotal("the size of a node", size, recounted.size);
+        Invariants.checkTotal("the live keys of a node", liveKeys, recounted.liveKeys);
+        Invariants.checkTotal("the heap size of a node", heapBytes, recounted.heapBytes);
+        Invariants.checkTotal("the garbage revision", garbageRevision, recounted.garbageRevision);
+        Invariants.check(revision >= recounted.revision, "a node knows its highest revision");
+        int height = 0;
+        for (int i = 0; i < size; i++) {
+            int childHeight = KeyIndex.checkSubtree(children[i], i == 0 ? from : separators[i - 1], i == size - 1 ? to : separators[i]);
+            Invariants.check(i == 0 || childHeight == height, "all leaves have the same depth");
+            height = childHeight;
+        }
+        return height + 1;
     }
 
     /** Returns the lowest garbage revision of the children. */

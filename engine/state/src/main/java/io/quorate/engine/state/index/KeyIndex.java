@@ -1,5 +1,8 @@
 package io.quorate.engine.state.index;
 
+import io.quorate.api.common.Invariants;
+import java.util.List;
+import java.util.ArrayList;
 import io.quorate.spi.storage.StorageException;
 
 import org.jspecify.annotations.Nullable;
@@ -320,6 +323,34 @@ public final class KeyIndex {
     public static long deletionBytes(Node root, long revision) {
         return (long) root.liveKeys
                 * VersionCodec.tombstoneBytes(revision + root.liveKeys, root.liveKeys);
+    }
+
+    /**
+     * Checks that the keys of a tree are ordered, that all leaves have the same depth, and that the
+     * totals of each node match its content. Takes linear time.
+     *
+     * @throws AssertionError if an invariant is violated
+     */
+    public static void checkInvariants(Node root) {
+        if (!(root instanceof Discarded)) checkSubtree(root, null, null);
+    }
+
+    /** Checks a subtree whose keys must be in [from, to), and returns its height. */
+    static int checkSubtree(Node node, byte @Nullable [] from, byte @Nullable [] to) {
+        if (node instanceof Inner inner) return inner.checkInvariants(from, to);
+        List<IndexEntry> entries = new ArrayList<>();
+        leaf(node).ascend(null, null, entries::add);
+        Invariants.checkTotal("the size of a leaf", node.size, entries.size());
+        Invariants.checkTotal("the live keys of a leaf", node.liveKeys, entries.stream().mapToInt(IndexEntry::liveCount).sum());
+        byte[] lowest = from;
+        for (IndexEntry entry : entries) {
+            byte[] key = entry.key;
+            Invariants.check(lowest == null || Arrays.compareUnsigned(lowest, key) <= 0, "keys are ordered");
+            Invariants.check(to == null || Arrays.compareUnsigned(key, to) < 0, "keys precede the next separator");
+            Invariants.check(entry.mainRevision <= node.revision, "a leaf knows its highest revision");
+            lowest = Arrays.copyOf(key, key.length + 1);
+        }
+        return 1;
     }
 
     static Leaf leaf(Node node) {

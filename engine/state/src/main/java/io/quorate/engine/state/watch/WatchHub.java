@@ -1,5 +1,6 @@
 package io.quorate.engine.state.watch;
 
+import io.quorate.api.common.Invariants;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.api.common.memory.MemoryBudget;
@@ -207,6 +208,28 @@ public final class WatchHub implements AutoCloseable {
     /** Returns the total number of delivered events, counted once per watcher. */
     public long deliveredEventCount() {
         return memory.deliveredEventCount();
+    }
+
+    /**
+     * Checks that each watcher is in exactly the collections for its state, and that the counters
+     * and the charged memory match the watchers and their queues. No consumer may be running.
+     *
+     * @throws AssertionError if an invariant is violated
+     */
+    public void checkInvariants() {
+        lock.lock();
+        try {
+            List<Watcher> watchers = groups.stream().flatMap(group -> group.watchers.values().stream()).toList();
+            long unsynced = groups.stream().mapToLong(WatcherGroup::checkInvariants).sum();
+            Invariants.checkTotal("the stream count", streamCount, groups.size());
+            Invariants.checkTotal("the watcher count", watcherCount, watchers.size());
+            Invariants.checkTotal("the unsynced watcher count", unsyncedWatcherCount, unsynced);
+            Invariants.checkTotal("the synced watcher count", syncedWatchers.size(), watchers.size() - unsynced);
+            Invariants.check((lastDispatched == null) == watchers.isEmpty(), "history is retained exactly while there are watchers");
+            memory.checkInvariants(watchers, groups.stream().mapToLong(group -> group.queue.checkInvariants()).sum());
+        } finally {
+            lock.unlock();
+        }
     }
 
     // ---- called by the apply thread ----

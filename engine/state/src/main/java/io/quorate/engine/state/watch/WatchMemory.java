@@ -1,5 +1,6 @@
 package io.quorate.engine.state.watch;
 
+import io.quorate.api.common.Invariants;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.common.memory.MemoryPool;
 
@@ -136,6 +137,14 @@ final class WatchMemory {
         long bytes = WATCHER_BYTES + query.keyBytes();
         watcherBytes -= bytes;
         connections.release(bytes);
+    }
+
+    /** See {@link WatchHub#checkInvariants}. The caller must hold the hub's lock. */
+    void checkInvariants(List<Watcher> watchers, long queuedEventCount) {
+        long bytes = watchers.stream().mapToLong(w -> WATCHER_BYTES + w.query.keyBytes()).sum();
+        Invariants.checkTotal("the memory of the watchers", watcherBytes, bytes);
+        Invariants.checkTotal("the queued event count", queuedEvents.sum(), queuedEventCount);
+        Invariants.check(eventBytes.get() >= 0, "no event is released twice");
     }
 
     void addControl(long bytes) {

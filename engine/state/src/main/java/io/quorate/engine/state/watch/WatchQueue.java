@@ -1,5 +1,6 @@
 package io.quorate.engine.state.watch;
 
+import io.quorate.api.common.Invariants;
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
@@ -80,6 +81,24 @@ final class WatchQueue {
             parked = next == null;
             return next;
         }
+    }
+
+    /** See {@link WatchHub#checkInvariants}. Returns the number of queued events. */
+    long checkInvariants() {
+        long eventCount = 0;
+        long eventSum = 0;
+        long controlSum = 0;
+        synchronized (queueLock) {
+            for (Queued message : queue) {
+                if (message instanceof PendingEvents events) {
+                    eventCount += events.count;
+                    eventSum += events.queuedBytes;
+                } else if (message instanceof Control control) controlSum += control.bytes();
+            }
+            Invariants.checkTotal("the size of the queued events", queuedBytes, eventSum);
+            Invariants.checkTotal("the size of the control messages", controlBytes, controlSum);
+        }
+        return eventCount;
     }
 
     /** See {@link WatchStream#isBacklogged}. */

@@ -1,5 +1,6 @@
 package io.quorate.engine.state.watch;
 
+import io.quorate.api.common.Invariants;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -28,6 +29,19 @@ final class WatcherGroup {
     long nextFreeId() {
         while (watchers.containsKey(nextId)) nextId++;
         return nextId++;
+    }
+
+    /** See {@link WatchHub#checkInvariants}. Returns the number of unsynced watchers. */
+    long checkInvariants() {
+        long unsynced = 0;
+        for (Watcher watcher : watchers.values()) {
+            Invariants.check(watcher.state != Watcher.State.ENDED, "ended watchers are removed");
+            if (watcher.state == Watcher.State.SYNCED) continue;
+            Invariants.check(watcher.equals(unsyncedWatchers.get(watcher.unsyncedOrder)), "an unsynced watcher waits for its turn");
+            unsynced++;
+        }
+        Invariants.checkTotal("the unsynced watchers of a stream", unsyncedWatchers.size(), unsynced);
+        return unsynced;
     }
 
     /** Tells the consumer of a change to {@link #unsyncedWatchers}. */

@@ -103,11 +103,13 @@ class KeyIndexTest {
                     subRevision = 0;
                 }
                 if (random.nextInt(5) == 0) index.freeze();
+                if (i % 200 == 0) KeyIndex.checkInvariants(index.root());
             }
             frozenTrees.add(freeze());
             assertMatchesModel(frozenTrees.getLast(), random);
             assertFindsGarbage(index.root(), random);
             KeyIndex.Node decoded = encodeAndDecode(index.root());
+            KeyIndex.checkInvariants(decoded);
             assertFindsGarbage(decoded, random);
             if (phase % 4 == 1) assertMatchesModel(new FrozenTree(decoded, model), random);
         }

@@ -153,6 +153,7 @@ class WatchCompactionTest {
             fixture.commit();
             if (random.nextInt(4) == 0) dispatch();
             readers.get(random.nextInt(readers.size())).read();
+            state.checkInvariants();
             assertTrue(budget.responses().usedBytes() <= budget.responses().capacityBytes() * 3);
         }
         dispatch();

@@ -163,6 +163,14 @@ enum InjectedBug {
             "node/src/main/java/io/quorate/engine/node/lease/LeaseForwarder.java",
             "        closeStaleSession();\n",
             ""),
+    REVOKED_LEASE_KEEPS_ITS_TIMER(
+            "node/src/main/java/io/quorate/engine/node/lease/LeaseExpiryQueue.java",
+            "timer = timers.remove(id);",
+            "timer = timers.get(id);"),
+    CONTROL_MESSAGES_NOT_RELEASED(
+            "node/src/main/java/io/quorate/engine/node/raft/InboundThrottle.java",
+            "        controlMessages.release(step.controlBytes());\n",
+            ""),
     STALLED_LEADER_STAYS(
             "node/src/main/java/io/quorate/engine/node/raft/RaftLoop.java",
             "stallDetector.tick(raft, now, !snapshotApplier.isIdle());",

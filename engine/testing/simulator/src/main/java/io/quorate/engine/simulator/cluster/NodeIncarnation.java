@@ -293,6 +293,7 @@ final class NodeIncarnation implements NodeListener, Workers {
             if (!closed) {
                 tick.run();
                 if (!incarnation.hasCrashed()) {
+                    incarnation.node().checkInvariants();
                     incarnation
                             .machine()
                             .peerClient()

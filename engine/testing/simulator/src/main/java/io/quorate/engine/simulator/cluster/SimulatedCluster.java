@@ -1,5 +1,7 @@
 package io.quorate.engine.simulator.cluster;
 
+import io.quorate.api.common.memory.MemoryPool;
+import io.quorate.engine.node.NodeApi;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.engine.node.Node;
@@ -301,7 +303,25 @@ public final class SimulatedCluster {
             }
             step();
         }
+        for (Machine machine : runningMachines()) {
+            // The lease workload keeps writing, but not all the time.
+            MemoryPool pool = machine.incarnation().node().api().memory().raft();
+            runUntil(RECOVERY_TIMEOUT_NANOS, () -> pool.usedBytes() == 0 || !machine.isUp());
+            if (machine.isUp()) checkReleased(machine, pool);
+        }
         new LivenessChecker(this).checkAfterRecovery(deadline - RECOVERY_TIMEOUT_NANOS);
+        for (Machine machine : runningMachines()) {
+            NodeApi node = machine.incarnation().node().api();
+            node.watches().close();
+            checkReleased(machine, node.memory().connections());
+            checkReleased(machine, node.memory().responses());
+        }
+    }
+
+    private static void checkReleased(Machine machine, MemoryPool pool) {
+        if (pool.usedBytes() != 0) {
+            throw new InvariantViolationError("memory leak: the pool \"%s\" of %s ends with %d bytes".formatted(pool.name(), machine, pool.usedBytes()));
+        }
     }
 
     /** Runs the next event. */
