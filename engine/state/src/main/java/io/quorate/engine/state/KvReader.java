@@ -56,13 +56,13 @@ public final class KvReader {
     /**
      * Like {@link #range(RangeQuery)}, but cancelable.
      *
-     * @param isCanceled whether the request was canceled; polled on the calling thread before each
+     * @param isCancelled whether the request was canceled; polled on the calling thread before each
      *     record
      * @throws EtcdException CANCELED if the request was canceled
      */
-    public RangeResult range(RangeQuery query, BooleanSupplier isCanceled) {
+    public RangeResult range(RangeQuery query, BooleanSupplier isCancelled) {
         return retryIfPinLost(
-                () -> range(query, Long.MAX_VALUE, isCanceled), result -> load(result, isCanceled));
+                () -> range(query, Long.MAX_VALUE, isCancelled), result -> load(result, isCancelled));
     }
 
     /**
@@ -70,24 +70,24 @@ public final class KvReader {
      *
      * @param inlineBytes the memory for the key-values in the result; the others are deferred
      */
-    public RangeResult range(RangeQuery query, long inlineBytes, BooleanSupplier isCanceled) {
+    public RangeResult range(RangeQuery query, long inlineBytes, BooleanSupplier isCancelled) {
         return read(
                 (index, records) ->
                         new ReadTxn(index, records).range(query, new InlineBudget(inlineBytes)),
-                isCanceled);
+                isCancelled);
     }
 
     /**
      * Pins a revision, in order to read deferred ranges. The caller must close the reader.
      *
-     * @param isCanceled whether the request was canceled
+     * @param isCancelled whether the request was canceled
      * @throws EtcdException COMPACTED if physical compaction has passed the revision
      */
-    public PinnedReader openReader(long revision, BooleanSupplier isCanceled) {
+    public PinnedReader openReader(long revision, BooleanSupplier isCancelled) {
         RevisionPins.Pin pin = state.pins.pin(revision);
         // A snapshot install that is in progress has missed this pin, so wait until it has ended.
         state.seqLock.read(() -> pin);
-        return new PinnedReader(pin, state.store, () -> state.snapshot, isCanceled);
+        return new PinnedReader(pin, state.store, () -> state.snapshot, isCancelled);
     }
 
     /**
@@ -112,9 +112,9 @@ public final class KvReader {
     }
 
     /** Like {@link #load(Result)}, for a range. */
-    public RangeResult load(RangeResult result, BooleanSupplier isCanceled) {
+    public RangeResult load(RangeResult result, BooleanSupplier isCancelled) {
         if (result.deferred() == null) return result;
-        try (PinnedReader reader = openReader(result.deferredRevision(), isCanceled)) {
+        try (PinnedReader reader = openReader(result.deferredRevision(), isCancelled)) {
             return reader.load(result);
         }
     }
@@ -272,20 +272,20 @@ public final class KvReader {
         return read(function, NEVER_CANCELED);
     }
 
-    private <T> T read(ReadFunction<T> function, BooleanSupplier isCanceled) {
+    private <T> T read(ReadFunction<T> function, BooleanSupplier isCancelled) {
         while (true) {
             try {
-                return state.seqLock.read(() -> readOnce(function, isCanceled));
+                return state.seqLock.read(() -> readOnce(function, isCancelled));
             } catch (RecordReader.CompactedDuringReadException e) {
                 // Retry on the new snapshot. This happens at most once per compaction.
             }
         }
     }
 
-    private <T> T readOnce(ReadFunction<T> function, BooleanSupplier isCanceled) {
+    private <T> T readOnce(ReadFunction<T> function, BooleanSupplier isCancelled) {
         // The reader checks the latest compact revision, not that of its own snapshot.
         try (RecordReader records =
-                new RecordReader(state.store, () -> state.snapshot.compactRevision(), isCanceled)) {
+                new RecordReader(state.store, () -> state.snapshot.compactRevision(), isCancelled)) {
             return function.apply(state.snapshot, records);
         }
     }

@@ -103,7 +103,7 @@ class TopicNetworkTest {
         Socket writer = connect();
         acceptedSockets.take();
         CompletableFuture<Void> aborted = new CompletableFuture<>();
-        Thread.ofPlatform()
+        Thread thread = Thread.ofPlatform()
                 .start(() -> {
                     try {
                         while (true) writer.getOutputStream().write(new byte[1 << 20]);
@@ -111,6 +111,11 @@ class TopicNetworkTest {
                         aborted.complete(null);
                     }
                 });
+        // The writer waits for credit, because nobody reads.
+        while (Stream.of(thread.getStackTrace()).noneMatch(frame -> frame.getMethodName().equals("awaitStateChange"))) {
+            assertTrue(thread.isAlive(), "the write failed before it blocked");
+            Thread.yield();
+        }
         writer.close();
         aborted.join();
     }

@@ -25,23 +25,23 @@ public final class PinnedReader implements AutoCloseable {
     private final RevisionPins.Pin pin;
     private final StateStore store;
     private final Supplier<IndexSnapshot> snapshot;
-    private final BooleanSupplier isCanceled;
+    private final BooleanSupplier isCancelled;
 
     /** Creates a reader that owns the pin. */
     public PinnedReader(
             RevisionPins.Pin pin,
             StateStore store,
             Supplier<IndexSnapshot> snapshot,
-            BooleanSupplier isCanceled) {
+            BooleanSupplier isCancelled) {
         this.pin = pin;
         this.store = store;
         this.snapshot = snapshot;
-        this.isCanceled = isCanceled;
+        this.isCancelled = isCancelled;
     }
 
     /** Throws if reading can no longer succeed. Otherwise marks the pin as being in use. */
     public void check() {
-        if (isCanceled.getAsBoolean()) throw EtcdError.CANCELED.exception();
+        if (isCancelled.getAsBoolean()) throw EtcdError.CANCELED.exception();
         if (!pin.isValid()) throw EtcdError.COMPACTED.exception();
     }
 

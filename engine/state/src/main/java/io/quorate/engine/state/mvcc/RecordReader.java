@@ -27,20 +27,20 @@ import java.util.function.LongSupplier;
 public final class RecordReader implements AutoCloseable {
     private final StateStore store;
     private final LongSupplier compactRevision;
-    private final BooleanSupplier isCanceled;
+    private final BooleanSupplier isCancelled;
     private @Nullable ReadView view;
 
     /**
      * Creates a reader.
      *
      * @param compactRevision supplies the latest compact revision, not that of the read's snapshot
-     * @param isCanceled whether the request was canceled; polled before each record
+     * @param isCancelled whether the request was canceled; polled before each record
      */
     public RecordReader(
-            StateStore store, LongSupplier compactRevision, BooleanSupplier isCanceled) {
+            StateStore store, LongSupplier compactRevision, BooleanSupplier isCancelled) {
         this.store = store;
         this.compactRevision = compactRevision;
-        this.isCanceled = isCanceled;
+        this.isCancelled = isCancelled;
     }
 
     /**
@@ -51,7 +51,7 @@ public final class RecordReader implements AutoCloseable {
      * @throws EtcdException CANCELED if the request was canceled
      */
     byte[] read(IndexEntry entry, long revision) {
-        if (isCanceled.getAsBoolean()) throw EtcdError.CANCELED.exception();
+        if (isCancelled.getAsBoolean()) throw EtcdError.CANCELED.exception();
         byte[] record = entry.record();
         if (record != null) return record;
         byte[] key = RevisionKey.of(entry);

@@ -35,7 +35,7 @@ import java.util.function.Supplier;
  * caller must close them. Thread-safe.
  *
  * <p>Methods throw {@link EtcdException}: COMPACTED if the revision of a range is no longer
- * available, and CANCELED once {@code isCanceled} is true.
+ * available, and CANCELED once {@code isCancelled} is true.
  */
 public final class ResponseStreamer {
     /** The memory that the key-values of a read may occupy before they are deferred. */
@@ -67,8 +67,8 @@ public final class ResponseStreamer {
      * Runs a read and streams its result. Repeats the read if a compaction or a snapshot install
      * comes before its revision is pinned.
      */
-    public StreamedResponse read(Supplier<Result.OpResult> read, BooleanSupplier isCanceled) {
-        return KvReader.retryIfPinLost(read, result -> result(result, false, isCanceled));
+    public StreamedResponse read(Supplier<Result.OpResult> read, BooleanSupplier isCancelled) {
+        return KvReader.retryIfPinLost(read, result -> result(result, false, isCancelled));
     }
 
     /**
@@ -78,11 +78,11 @@ public final class ResponseStreamer {
      * @param returnsKeys whether the result may contain key-values
      */
     public StreamedResponse write(
-            boolean returnsKeys, Supplier<Result.OpResult> write, BooleanSupplier isCanceled) {
+            boolean returnsKeys, Supplier<Result.OpResult> write, BooleanSupplier isCancelled) {
         try (var _ = returnsKeys ? kv.reader().pinReadableRevisions() : null) {
             Result.OpResult result = write.get();
             try {
-                return result(result, true, isCanceled);
+                return result(result, true, isCancelled);
             } catch (EtcdException e) {
                 throw StreamedResponse.unlessRevisionLost(e);
             }
@@ -90,20 +90,20 @@ public final class ResponseStreamer {
     }
 
     private StreamedResponse result(
-            Result.OpResult result, boolean applied, BooleanSupplier isCanceled) {
+            Result.OpResult result, boolean applied, BooleanSupplier isCancelled) {
         return stream(
                 result.revision(),
-                encoder(result.deferredRevision(), applied, isCanceled),
+                encoder(result.deferredRevision(), applied, isCancelled),
                 encoder -> encoder.result(result, responses.header(result.revision())));
     }
 
     /** Streams a {@code RangeStreamResponse}. */
-    public StreamedResponse chunk(RangeStream.Chunk chunk, BooleanSupplier isCanceled) {
+    public StreamedResponse chunk(RangeStream.Chunk chunk, BooleanSupplier isCancelled) {
         RangeResult result = chunk.result();
         ResponseHeader header = chunk.last() ? responses.header(result.revision()) : null;
         return stream(
                 result.revision(),
-                encoder(result.deferredRevision(), false, isCanceled),
+                encoder(result.deferredRevision(), false, isCancelled),
                 encoder ->
                         new Encoding()
                                 .addMessage(
@@ -122,10 +122,10 @@ public final class ResponseStreamer {
             int fieldNumber,
             DeferredRange range,
             Consumer<RangeScan> check,
-            BooleanSupplier isCanceled) {
+            BooleanSupplier isCancelled) {
         return stream(
                 range.revision(),
-                encoder(range.revision(), false, isCanceled),
+                encoder(range.revision(), false, isCancelled),
                 encoder -> {
                     RangeScan scan = requireNonNull(encoder.scan(range));
                     check.accept(scan);
@@ -188,11 +188,11 @@ public final class ResponseStreamer {
     }
 
     private ResponseEncoder encoder(
-            long deferredRevision, boolean applied, BooleanSupplier isCanceled) {
+            long deferredRevision, boolean applied, BooleanSupplier isCancelled) {
         return new ResponseEncoder(
                 deferredRevision == DeferredRange.NONE
                         ? null
-                        : kv.reader().openReader(deferredRevision, isCanceled),
+                        : kv.reader().openReader(deferredRevision, isCancelled),
                 pager,
                 applied);
     }
