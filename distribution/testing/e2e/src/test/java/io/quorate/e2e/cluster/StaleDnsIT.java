@@ -39,7 +39,7 @@ final class StaleDnsIT {
         List<Member> followers = all.stream().filter(member -> member != leader).toList();
         Member restarted = followers.getFirst();
         Member other = followers.getLast();
-        String otherId = cluster.memberId(other);
+        String otherId = cluster.etcdctlAt(other, "endpoint", "status").stdout().split(", ")[1];
 
         // Neither follower can dial the other.
         restarted.stop();
