@@ -63,8 +63,11 @@ record DesiredState(int size, Optional<Restore> restore) {
 
     private static Instant parseTime(String text) {
         try {
-            return Instant.parse(text);
-        } catch (DateTimeParseException e) {
+            Instant time = Instant.parse(text);
+            // Backups count milliseconds in 64 bits.
+            var _ = time.toEpochMilli();
+            return time;
+        } catch (DateTimeParseException | ArithmeticException e) {
             throw new IllegalArgumentException(
                     "restore-time \"%s\" is not a time such as 2026-12-01T08:30:00Z"
                             .formatted(text),

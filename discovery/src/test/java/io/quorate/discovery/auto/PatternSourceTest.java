@@ -154,6 +154,9 @@ class PatternSourceTest extends MembershipSourceContract {
                 "size=3;restore-revision=5 | a restore needs a positive restore-id",
                 "size=3;restore-history=ab | a restore needs a positive restore-id",
                 "size=3;restore-id=1;restore-revison=5 | did you mean \"restore-revision\"?",
+                "size=3;restore-id=1;restore-time=2026-12-01T08:30:00 | is not a time such as",
+                "size=3;restore-id=1;restore-time=2026-02-30T08:30:00Z | is not a time such as",
+                "size=3;restore-id=1;restore-time=+999999999-01-01T00:00:00Z | is not a time such as",
                 "size=3;restore-id=1;restore-time=noon | is not a time such as",
                 "size=3;restore-id=1;restore-revision=5;restore-time=2026-01-01T00:00:00Z | not both"
             })

@@ -5,6 +5,9 @@ import com.google.protobuf.ByteString;
 import io.quorate.api.http.client.Request;
 import io.quorate.engine.node.maintenance.PeerHashClient;
 import io.quorate.engine.node.metrics.AppendStatistics;
+import io.quorate.engine.node.raft.RaftEvent;
+import io.quorate.engine.raft.ElectionFloor;
+import io.quorate.engine.raft.protocol.EntryId;
 import io.quorate.engine.state.MembershipReader;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
@@ -189,5 +192,29 @@ public final class Cluster {
     /** Returns the statistics of sent and received append messages. */
     public AppendStatistics appendStatistics() {
         return node.appendStatistics;
+    }
+
+    /** Returns the last entry of this member's log. */
+    public EntryId lastEntry() {
+        return node.replica.lastEntry();
+    }
+
+    /**
+     * Lets a member with automatic membership take part in Raft. Returns before that takes effect.
+     *
+     * @param floor what it may have forgotten; replaces that of an earlier call
+     */
+    public void participate(Optional<ElectionFloor> floor) {
+        node.inbox.post(new RaftEvent.Participate(floor));
+    }
+
+    /** Returns whether the transport is connected to a member. */
+    public boolean isConnectedTo(long memberId) {
+        return node.peers.filter(peers -> peers.isConnected(memberId)).isPresent();
+    }
+
+    /** Dials a member at the URL where it has been found, while the membership lists others. */
+    public void locate(long memberId, String peerUrl) {
+        node.peers.ifPresent(peers -> peers.locate(memberId, peerUrl));
     }
 }

@@ -227,9 +227,13 @@ final class NodeComponents {
         Duration timeout = config.requestTimeout();
 
         // Shutdown handling and the inputs of the Raft loop.
-        this.shutdown = new ShutdownCoordinator(memberId, config.tick(), listener, halt);
+        this.shutdown =
+                new ShutdownCoordinator(
+                        memberId, cluster.automatic(), config.tick(), listener, halt);
         this.replica =
                 new ReplicaState(memberId, bootstrap.conf(), state.applied(), metrics, nanoTime);
+        replica.setLastEntry(log.term(log.lastIndex()), log.lastIndex());
+        replica.setSuspended(cluster.automatic());
         this.inbox = new RaftInbox(config, nanoTime, shutdown::isStopping);
         var requestIds = new RequestIdGenerator(memberId, runtime.wallClock().millis());
         this.quota =

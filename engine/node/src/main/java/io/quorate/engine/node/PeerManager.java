@@ -111,6 +111,8 @@ final class PeerManager implements PeerSender, AutoCloseable {
     private final Map<Long, Peer> announcedPeers = new LinkedHashMap<>();
     // Guarded by this: the attempts that have found another member since a peer was last connected.
     private final Map<Long, Integer> mismatchCounts = new HashMap<>();
+    // Guarded by this: the peers that automatic membership has found at a URL that is not recorded.
+    private final Map<Long, Peer> movedPeers = new HashMap<>();
     private int ticks;
 
     /** Admits one thread at a time to decoding that needs much more memory than its input. */
@@ -161,14 +163,18 @@ final class PeerManager implements PeerSender, AutoCloseable {
                 // would be cut off, and the update that corrects its URL might not reach a quorum.
                 warnOnce(
                         member.id(),
-                        "member has no valid peer URL; correct it with \"etcdctl member update\""
-                                + " or remove it with \"etcdctl member remove\"");
+                        "member has no valid peer URL; correct it with \"etcdctl member update\"");
             } else if (member.id() != localId) {
                 desiredPeers.put(member.id(), new Peer(member.id(), member.peerUrls()));
             }
         }
         recordedPeers.clear();
         recordedPeers.putAll(desiredPeers);
+        movedPeers
+                .values()
+                .removeIf(moved ->
+                        !recordedPeers.containsKey(moved.memberId())
+                                || moved.equals(recordedPeers.get(moved.memberId())));
         // An unknown peer that has connected is kept until it is known to be removed.
         registeredPeers.forEach((id, peer) -> {
             if (!state.membership().isRemoved(id)) {
@@ -179,7 +185,21 @@ final class PeerManager implements PeerSender, AutoCloseable {
                 .filter(id -> !desiredPeers.containsKey(id))
                 .toList()
                 .forEach(this::removePeer);
+        desiredPeers.putAll(movedPeers);
         desiredPeers.values().forEach(this::putPeer);
+    }
+
+    /** Dials a recorded peer at a URL, until that is recorded or the peer is located elsewhere. */
+    synchronized void locate(long id, String url) {
+        Peer recorded = recordedPeers.get(id);
+        if (recorded == null) return;
+        if (!recorded.urls().contains(url)) {
+            var moved = new Peer(id, List.of(url));
+            movedPeers.put(id, moved);
+            putPeer(moved);
+        } else if (movedPeers.remove(id) != null) {
+            putPeer(recorded);
+        }
     }
 
     /** Called at each Raft tick. */
@@ -217,6 +237,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
     private synchronized void addAnnouncedUrls(long id) {
         Peer peer = announcedPeers.get(id);
         if (peer == null
+                || movedPeers.containsKey(id)
                 || requireNonNull(registeredPeers.get(id)).urls().containsAll(peer.urls())) {
             return;
         }

@@ -1,6 +1,7 @@
 package io.quorate.engine.node;
 
 import static java.lang.System.Logger.Level.ERROR;
+import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.LogFields;
@@ -32,6 +33,7 @@ final class ShutdownCoordinator implements FailureHandler {
     private static final Duration REMOVAL_DELAY = Duration.ofSeconds(1);
 
     private final String memberIdHex;
+    private final boolean automatic;
     private final Duration tickInterval;
     private final NodeListener listener;
     private final Runnable halt;
@@ -45,12 +47,18 @@ final class ShutdownCoordinator implements FailureHandler {
     /**
      * Creates a coordinator.
      *
+     * @param automatic whether the membership is automatic, so that a removal needs no action
      * @param tickInterval the interval between calls of {@link #tick()}
      * @param halt stops the components after a failure, without waiting for them
      */
     ShutdownCoordinator(
-            long memberId, Duration tickInterval, NodeListener listener, Runnable halt) {
+            long memberId,
+            boolean automatic,
+            Duration tickInterval,
+            NodeListener listener,
+            Runnable halt) {
         this.memberIdHex = Long.toHexString(memberId);
+        this.automatic = automatic;
         this.tickInterval = tickInterval;
         this.listener = listener;
         this.halt = halt;
@@ -107,8 +115,7 @@ final class ShutdownCoordinator implements FailureHandler {
                             + " other members do; the data is intact; see \"When a member stops\" in"
                             + " docs/operations/migrate-from-etcd.md";
             case StorageException.CorruptionException e ->
-                    "data corruption detected; restore this member from a backup, or"
-                            + " remove it from the cluster and add it again";
+                    "data corruption detected; replace this member, or restore the cluster from a backup";
             case StorageException e ->
                     "storage failure; check the disk of the data directory, then restart this"
                             + " member";
@@ -121,6 +128,18 @@ final class ShutdownCoordinator implements FailureHandler {
         if (!removed.compareAndSet(false, true)) {
             return;
         }
+        if (automatic) {
+            LOG.log(
+                    INFO,
+                    "the member has been removed from the cluster",
+                    LogFields.of("local-member-id", memberIdHex));
+        } else {
+            logManualRemoval();
+        }
+        ticksUntilRemovalNotice.set(Math.max(1, REMOVAL_DELAY.dividedBy(tickInterval)));
+    }
+
+    private void logManualRemoval() {
         LOG.log(
                 WARNING,
                 "server error",
@@ -137,7 +156,6 @@ final class ShutdownCoordinator implements FailureHandler {
                         "to rejoin, run \"etcdctl member remove\" for any member that has this"
                                 + " member's peer URL, then \"etcdctl member add\", and start this"
                                 + " member with an empty data directory and the printed settings"));
-        ticksUntilRemovalNotice.set(Math.max(1, REMOVAL_DELAY.dividedBy(tickInterval)));
     }
 
     /** Advances the removal delay by one tick. */

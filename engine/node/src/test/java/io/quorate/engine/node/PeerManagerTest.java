@@ -53,7 +53,7 @@ import java.util.stream.LongStream;
 final class PeerManagerTest {
     private final List<RaftEvent> events = new ArrayList<>();
     private final ShutdownCoordinator shutdown =
-            new ShutdownCoordinator(1, TestMember.CONFIG.tick(), failure -> {}, () -> {});
+            new ShutdownCoordinator(1, false, TestMember.CONFIG.tick(), failure -> {}, () -> {});
 
     /**
      * Members that start together can connect to each other before the constructor has returned.

@@ -22,6 +22,9 @@ final class Follower implements RoleHandler {
     /** Whether a tick has passed since the last heartbeat. */
     private boolean tickedSinceHeartbeat;
 
+    /** The commit index of a heartbeat that may refer to entries which a rollback has undone. */
+    private long unverifiedCommit;
+
     Follower(Raft raft) {
         this.raft = raft;
     }
@@ -43,6 +46,7 @@ final class Follower implements RoleHandler {
             case PROP -> forwardProposal(m);
             case APP -> {
                 recordLeaderContact(m);
+                requireAcknowledgedEntry(m);
                 handleAppend(raft, m);
             }
             case HEARTBEAT -> handleHeartbeat(m);
@@ -77,6 +81,26 @@ final class Follower implements RoleHandler {
                     STORAGE_APPEND_RESP,
                     STORAGE_APPLY,
                     STORAGE_APPLY_RESP -> {}
+        }
+    }
+
+    /** A rollback can bring back entries of an earlier term that the leader has overwritten. */
+    private boolean isUnverified(Message heartbeat) {
+        return raft.floor != null
+                && heartbeat.commit() > raft.log.committed()
+                && heartbeat.commit() <= raft.log.lastIndex()
+                && !raft.log.matches(new EntryId(heartbeat.term(), heartbeat.commit()));
+    }
+
+    /**
+     * A heartbeat commits only what this node has acknowledged, so the logs must match up to it.
+     */
+    private void requireAcknowledgedEntry(Message append) {
+        if (append.index() > raft.log.committed()
+                && append.index() <= unverifiedCommit
+                && !raft.log.matches(new EntryId(append.logTerm(), append.index()))) {
+            throw new LostEntriesException(
+                    "Entry %d differs from the leader's.".formatted(append.index()));
         }
     }
 
@@ -140,7 +164,8 @@ final class Follower implements RoleHandler {
             if (isNewTick || invalidHeartbeatTicks == 0) invalidHeartbeatTicks++;
             return;
         }
-        raft.log.commitTo(m.commit());
+        if (isUnverified(m)) unverifiedCommit = Math.max(unverifiedCommit, m.commit());
+        else raft.log.commitTo(m.commit());
         long applied = raft.config.reduceMessages() ? raft.log.applied() : 0;
         raft.send(
                 MessageFactory.heartbeatResponse(

@@ -5,6 +5,6 @@ public final class LostEntriesException extends IllegalStateException {
     private static final long serialVersionUID = 1;
 
     LostEntriesException(String message) {
-        super(message);
+        super(message + " This member lacks entries that it had acknowledged; replace it.");
     }
 }

@@ -101,6 +101,9 @@ final class Raft {
     /** Null unless the leader was recently reported to be down. */
     @Nullable EarlyElection earlyElection;
 
+    /** Set while the storage may have been rolled back. */
+    @Nullable ElectionFloor floor;
+
     /** Messages to other members that may be sent immediately. */
     List<Message> messages = new ArrayList<>();
 
@@ -440,7 +443,15 @@ final class Raft {
         var selfProgress = tracker.get(id);
         return selfProgress != null
                 && !selfProgress.isLearner()
-                && log.unstable().snapshot() == null;
+                && log.unstable().snapshot() == null
+                && (floor == null || log.lastEntryId().isAtLeast(floor.lastEntry()));
+    }
+
+    private boolean floorAllows(Message request) {
+        return floor == null
+                || ((request.term() > floor.term() || vote == request.from())
+                        && new EntryId(request.logTerm(), request.index())
+                                .isAtLeast(floor.lastEntry()));
     }
 
     /**
@@ -506,7 +517,7 @@ final class Raft {
                         || (preVote && m.term() > term);
         // Learners vote too, because one may have been promoted without knowing it and be needed
         // for the quorum.
-        if (canVote && log.isUpToDate(new EntryId(m.logTerm(), m.index()))) {
+        if (canVote && floorAllows(m) && log.isUpToDate(new EntryId(m.logTerm(), m.index()))) {
             logger.info(
                     "%x [logterm: %d, index: %d, vote: %x] cast %s for %x"
                             + " [logterm: %d, index: %d] at term %d",

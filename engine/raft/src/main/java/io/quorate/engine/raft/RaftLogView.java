@@ -138,9 +138,7 @@ final class RaftLogView {
      * log (Raft §5.4.1).
      */
     boolean isUpToDate(EntryId otherLast) {
-        var localLast = lastEntryId();
-        return otherLast.term() > localLast.term()
-                || otherLast.term() == localLast.term() && otherLast.index() >= localLast.index();
+        return otherLast.isAtLeast(lastEntryId());
     }
 
     /**
@@ -210,9 +208,7 @@ final class RaftLogView {
             throw new LostEntriesException(
                     "tocommit(%d) is out of range [lastIndex(%d)]. Was the raft log corrupted,"
                                     .formatted(index, lastIndex())
-                            + " truncated, or lost? This member lacks entries that it had"
-                            + " acknowledged: remove it from the cluster, delete its data"
-                            + " directory, and add it again as a new member.");
+                            + " truncated, or lost?");
         }
         committed = index;
     }

@@ -119,6 +119,16 @@ public final class RawNode {
     }
 
     /**
+     * Moves to the term of a floor, and from then on neither votes nor campaigns below it.
+     *
+     * @param floor null to lift the restriction
+     */
+    public void setElectionFloor(@Nullable ElectionFloor floor) {
+        raft.floor = floor;
+        if (floor != null && floor.term() > raft.term) raft.becomeFollower(floor.term(), Raft.NONE);
+    }
+
+    /**
      * Proposes an entry.
      *
      * @throws ProposalDroppedException if there is no leader or too many bytes are uncommitted

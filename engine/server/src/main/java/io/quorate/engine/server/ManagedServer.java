@@ -6,6 +6,7 @@ import static io.quorate.engine.node.settings.PluginSettings.PLUGINS_DIR;
 import static io.quorate.engine.server.StartException.wrapConfigErrors;
 
 import io.helidon.webserver.http.HttpService;
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.engine.node.Cluster;
@@ -15,6 +16,7 @@ import io.quorate.engine.node.automation.Activity.Progress;
 import io.quorate.engine.node.automation.LocalMember;
 import io.quorate.engine.node.automation.MembershipController;
 import io.quorate.engine.node.automation.Origin;
+import io.quorate.engine.node.automation.PeerStatus;
 import io.quorate.engine.raft.LostEntriesException;
 import io.quorate.engine.server.automation.AutomationConfig;
 import io.quorate.engine.server.automation.FileVolume;
@@ -37,6 +39,8 @@ import org.jspecify.annotations.Nullable;
 
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -88,7 +92,11 @@ public final class ManagedServer implements Server {
         this.source = source;
         this.beforeServing = beforeServing;
         this.volume = new FileVolume(MemberLayout.of(config));
-        this.exchange = new StatusExchange(tls.peer(), AutomationConfig.readSecret(config));
+        this.exchange =
+                new StatusExchange(
+                        tls.peer(),
+                        AutomationConfig.readSecret(config),
+                        AutomationConfig.clusterFlags(config));
         this.standby = new StandbyListeners(config, tls, progress);
         standby.openProbes();
     }
@@ -162,6 +170,11 @@ public final class ManagedServer implements Server {
         return !closing.get() && !terminated.isDone();
     }
 
+    private static StoredBackups.Serving servingState(EtcdServer server) {
+        return new StoredBackups.Serving(
+                server.node().cluster().clusterId(), server.node().state().revision());
+    }
+
     private void fail(Throwable cause) {
         ready.completeExceptionally(cause);
         terminated.completeExceptionally(cause);
@@ -204,17 +217,26 @@ public final class ManagedServer implements Server {
         private final ServerConfig config;
         private final MembershipController controller;
         private final HttpService endpoint;
+        private final String peerUrl;
 
         Rounds(ServerConfig config, MemberUrl peerUrl) {
+            this.peerUrl = peerUrl.text();
             this.config = config;
             this.controller =
                     new MembershipController(
                             config.get(NAME),
                             peerUrl.text(),
                             volume,
-                            new StoredBackups(config, plugins, volume),
+                            new StoredBackups(
+                                    config,
+                                    plugins,
+                                    volume,
+                                    () ->
+                                            Optional.ofNullable(current)
+                                                    .map(ManagedServer::servingState)),
                             this,
                             new SecureRandom(),
+                            System::nanoTime,
                             progress::report);
             this.endpoint = exchange.endpoint(controller::status);
             // The port also keeps a second process with this configuration away from the data.
@@ -226,17 +248,45 @@ public final class ManagedServer implements Server {
             try {
                 desired = source.desired();
             } catch (DiscoveryException e) {
-                controller.stepWithoutConfiguration();
+                var statuses = askPeers(Optional.empty());
+                if (!closing.get()) controller.stepWithoutConfiguration(statuses);
                 reportUnknownConfiguration(e);
                 return;
             }
             progress.setDesiredSize(desired.size());
-            var statuses =
-                    exchange.ask(
-                            controller.peersToAsk(desired),
-                            desired.desiredUrls(),
-                            controller.memberId());
+            if (!desired.peerUrls().contains(peerUrl)) requireSamePeerUrl();
+            var statuses = askPeers(Optional.of(desired));
             if (!closing.get()) controller.step(desired, statuses);
+        }
+
+        private Map<String, PeerStatus> askPeers(Optional<DesiredMembership> desired) {
+            List<String> expected =
+                    desired.stream()
+                            .flatMap(known -> known.desiredUrls().stream())
+                            .filter(url -> !url.equals(peerUrl))
+                            .toList();
+            var statuses =
+                    exchange.ask(controller.peersToAsk(desired), expected, controller.memberId());
+            boolean isCandidate = controller.status(0).orElse(null) instanceof PeerStatus.Waiting;
+            if (isCandidate || !volume.recordsPlugins())
+                AutomationConfig.checkClusterFlags(config, exchange::peerValues);
+            return statuses;
+        }
+
+        /**
+         * Ends the process if its host has a new address, because its URLs are fixed at its start.
+         */
+        private void requireSamePeerUrl() {
+            String now;
+            try {
+                now = source.localPeerUrl();
+            } catch (DiscoveryException notDesired) {
+                return;
+            }
+            if (now.equals(peerUrl)) return;
+            throw new ConfigException(
+                    "the peer URL of this host has changed from %s to %s; restart the member"
+                            .formatted(peerUrl, now));
         }
 
         @Override
@@ -304,6 +354,8 @@ public final class ManagedServer implements Server {
 
         @Override
         public void stop() {
+            // Its cluster is being replaced, or does not count on it any more.
+            server.node().skipLeadershipTransfer();
             server.close();
             // A removed member closes itself, on another thread.
             server.terminated().join();

@@ -1,5 +1,6 @@
 package io.quorate.engine.server;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
 
 import io.helidon.webserver.http.HttpService;
@@ -34,14 +35,39 @@ record ManagedStart(
         implements StartMode {
     @Override
     public InitialMembership discover(PluginRegistry plugins, boolean isFirstStart) {
-        if (isFirstStart && origin.isEmpty()) {
-            throw new StorageException.CorruptionException(
-                    config.memberDir() + " holds neither a member's data nor its origin", null);
-        }
-        return origin.orElse(null) instanceof Origin.Founded(Formation formation)
-                ? InitialMembership.of(
-                        Formation.initialCluster(formation.founders()), config.get(NAME))
-                : InitialMembership.alone(config);
+        if (!isFirstStart) return InitialMembership.alone(config);
+        String name = config.get(NAME);
+        String url = config.get(INITIAL_ADVERTISE_PEER_URLS).getFirst().text();
+        return switch (origin.orElse(null)) {
+            case Origin.Founded(Formation formation) -> {
+                requireUnmoved(
+                        formation.founders().stream()
+                                .anyMatch(founder ->
+                                        founder.name().equals(name)
+                                                && founder.peerUrl().equals(url)));
+                yield InitialMembership.of(Formation.initialCluster(formation.founders()), name);
+            }
+            case Origin.Joined joined -> {
+                requireUnmoved(
+                        joined.cluster().members().stream()
+                                .anyMatch(member ->
+                                        member.learner() && member.peerUrls().contains(url)));
+                yield InitialMembership.alone(config);
+            }
+            case null, default ->
+                    throw new StorageException.CorruptionException(
+                            config.memberDir() + " holds neither a member's data nor its origin",
+                            null);
+        };
+    }
+
+    /** Before its first start, only its name and its URL tell which member a directory is. */
+    private void requireUnmoved(boolean matchesOrigin) {
+        if (matchesOrigin) return;
+        throw new StorageException.CorruptionException(
+                config.memberDir()
+                        + " was created for another name or peer URL, and has no data yet",
+                null);
     }
 
     @Override

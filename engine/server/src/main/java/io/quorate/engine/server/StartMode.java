@@ -30,4 +30,9 @@ sealed interface StartMode permits ManualStart, ManagedStart {
 
     /** Returns what frees the metrics URLs, if this process listens on them already. */
     Optional<Runnable> metricsUrlsRelease();
+
+    /** Returns whether the membership is automatic. */
+    default boolean isAutomatic() {
+        return this instanceof ManagedStart;
+    }
 }

@@ -165,7 +165,16 @@ final class Startup {
         var extensionListeners = resources.add(new ExtensionListeners(config, plugins));
         runWrappingConfigErrors(extensionListeners::openPlugins);
         var peerHttp = resources.add(new PeerHttpServer(memory));
-        var network = new PeerNetwork(config, memory, plugins, directory, tls, metrics, peerHttp);
+        var network =
+                new PeerNetwork(
+                        config,
+                        memory,
+                        plugins,
+                        directory,
+                        tls,
+                        metrics,
+                        peerHttp,
+                        mode.isAutomatic());
 
         resources.defer(() -> logPeerAddresses("stopped serving peer traffic", network));
 
@@ -331,9 +340,8 @@ final class Startup {
                     new ClusterEnvironment(
                             Optional.of(network),
                             cluster.existing,
-                            isDurable()
-                                    ? new IdentityFile(config.memberDir())
-                                    : IdentityStore.NONE);
+                            isDurable() ? new IdentityFile(config.memberDir()) : IdentityStore.NONE,
+                            mode.isAutomatic());
             return Node.start(
                     nodeConfig(cluster),
                     environment,

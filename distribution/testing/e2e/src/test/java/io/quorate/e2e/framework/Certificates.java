@@ -34,6 +34,7 @@ import java.security.spec.ECGenParameterSpec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
@@ -134,6 +135,15 @@ public final class Certificates {
     public void issueForDnsNames(String name, String... hosts) throws Exception {
         GeneralName[] names =
                 Stream.of(hosts).map(Certificates::dnsName).toArray(GeneralName[]::new);
+        writeCertificateAndKey(name, "CN=" + name, Instant.now(), names);
+    }
+
+    /** Issues a certificate for these IP addresses. */
+    public void issueForAddresses(String name, List<String> addresses) throws Exception {
+        GeneralName[] names =
+                addresses.stream()
+                        .map(address -> new GeneralName(GeneralName.iPAddress, address))
+                        .toArray(GeneralName[]::new);
         writeCertificateAndKey(name, "CN=" + name, Instant.now(), names);
     }
 

@@ -13,7 +13,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -38,12 +40,12 @@ final class RunbookMessagesTest {
                     "member/snap/.touch: is a directory");
 
     /** The string literals of each source file. */
-    private static List<String> literalsByFile;
+    private static Map<String, String> literalsByFile;
 
     @BeforeAll
     static void readSources() throws IOException {
         String pom = Files.readString(REPOSITORY.resolve("pom.xml"));
-        Stream.Builder<String> literals = Stream.builder();
+        literalsByFile = new TreeMap<>();
         for (MatchResult module : MODULE.matcher(pom).results().toList()) {
             Path sources = REPOSITORY.resolve(module.group(1)).resolve("src/main/java");
             if (module.group(1).contains("testing") || !Files.isDirectory(sources)) continue;
@@ -51,11 +53,12 @@ final class RunbookMessagesTest {
                 for (Path file : files.filter(Files::isRegularFile).toList()) {
                     String source = CONCATENATION.matcher(Files.readString(file)).replaceAll("");
                     var matches = LITERAL.matcher(source).results().map(MatchResult::group);
-                    literals.add(String.join("\n", matches.toList()).replace("\\\"", "\""));
+                    literalsByFile.put(
+                            REPOSITORY.relativize(file).toString(),
+                            String.join("\n", matches.toList()).replace("\\\"", "\""));
                 }
             }
         }
-        literalsByFile = literals.build().toList();
     }
 
     @ParameterizedTest
@@ -75,6 +78,36 @@ final class RunbookMessagesTest {
         assertEquals(List.of(), quotes.stream().filter(quote -> !exists(quote)).toList());
     }
 
+    /** A new message with such advice must depend on the mode, or say "replace this member". */
+    @Test
+    void onlyManualMembershipRecommendsWhatAutomaticMembershipForbids() {
+        Pattern forbidden =
+                Pattern.compile(
+                        "(?i)member (add|remove|promote)\\b(?! request)|(add|remove) (it|this member) (again|from|and)|remove this member|initial-cluster-state=|delete (this file|\\S*identity)");
+        List<String> files =
+                literalsByFile.entrySet().stream()
+                        .filter(file ->
+                                file.getKey()
+                                        .matches("(engine|backends|transports|discovery|spi)/.*"))
+                        .filter(file -> forbidden.matcher(file.getValue()).find())
+                        .map(file -> file.getKey().replaceAll(".*/|\\.java$", ""))
+                        .sorted()
+                        .toList();
+        assertEquals(
+                Stream.of(
+                                // Only a member with manual membership gets to these messages.
+                                "Bootstrap",
+                                "DiscoverySession",
+                                // These depend on the mode. AutomaticMembershipIT and
+                                // HealthWarningTest cover them.
+                                "HealthWarning",
+                                "IdentityGate",
+                                "ShutdownCoordinator")
+                        .sorted()
+                        .toList(),
+                files);
+    }
+
     @Test
     void rewordedMessageIsNotFound() {
         assertTrue(exists("member … has already been bootstrapped"));
@@ -84,6 +117,7 @@ final class RunbookMessagesTest {
     /** Returns whether one source file has all constant parts of a message. */
     private static boolean exists(String message) {
         List<String> parts = Stream.of(message.split("…")).map(String::strip).toList();
-        return literalsByFile.stream().anyMatch(file -> parts.stream().allMatch(file::contains));
+        return literalsByFile.values().stream()
+                .anyMatch(file -> parts.stream().allMatch(file::contains));
     }
 }

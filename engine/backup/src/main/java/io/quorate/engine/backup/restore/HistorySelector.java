@@ -51,11 +51,7 @@ public final class HistorySelector {
         return choice.orElseThrow(() ->
                 new RestoreException(
                         "cannot tell which history to restore to %s; choose one with --history:%s"
-                                .formatted(
-                                        target,
-                                        histories.stream()
-                                                .map(HistorySelector::describe)
-                                                .collect(Collectors.joining()))));
+                                .formatted(target, describe(histories))));
     }
 
     private static Optional<HistoryIndex> choose(
@@ -165,6 +161,11 @@ public final class HistorySelector {
                         .filter(index -> target.value() <= index.highestValue(target))
                         .toList();
         return matches.size() == 1 ? Optional.of(matches.getFirst()) : Optional.empty();
+    }
+
+    /** Describes histories for the operator, each after a line break. */
+    public static String describe(List<HistoryIndex> histories) {
+        return histories.stream().map(HistorySelector::describe).collect(Collectors.joining());
     }
 
     private static String describe(HistoryIndex index) {

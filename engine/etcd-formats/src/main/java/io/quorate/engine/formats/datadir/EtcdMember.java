@@ -25,7 +25,7 @@ import java.util.function.Consumer;
  */
 public final class EtcdMember implements AutoCloseable {
     private static final String ADVICE =
-            "remove this member and add it again with an empty data directory, or restore the"
+            "replace this member, starting with an empty data directory, or restore the"
                     + " cluster from a snapshot";
 
     private final Path snapDir;

@@ -20,12 +20,14 @@ public enum Activity {
     WAITING_FOR_QUORUM,
     /** The process is not among the desired members. */
     NOT_DESIRED,
-    /** The process is restoring the backup. */
+    /** The process is restoring the backup, or waits for its peers to accept the request. */
     RESTORING,
     /** The leader is adding a learner, waiting for it to catch up, or promoting it. */
     ADDING_MEMBER,
     /** The leader is removing a member that has lost its data or is not desired. */
-    REMOVING_MEMBER;
+    REMOVING_MEMBER,
+    /** The leader is registering the new peer URL of a member. */
+    MOVING_MEMBER;
 
     /** Returns the name in logs and metrics, such as {@code waiting_for_peers}. */
     public String label() {

@@ -9,6 +9,7 @@ import static io.quorate.engine.node.automation.Activity.WAITING_FOR_PEERS;
 
 import io.quorate.engine.node.automation.Activity.Progress;
 import io.quorate.engine.node.automation.Formation.RestorePoint;
+import io.quorate.engine.node.automation.PeerStatus.RestorePlan;
 import io.quorate.engine.node.automation.PeerStatus.Running;
 import io.quorate.engine.node.automation.PeerStatus.Waiting;
 import io.quorate.engine.node.automation.Volume.Ticket;
@@ -18,6 +19,7 @@ import io.quorate.spi.discovery.DesiredMembership.Restore;
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,11 +45,26 @@ import java.util.random.RandomGenerator;
  * <p>Any thread may call {@link #status}.
  */
 final class Candidacy {
+    /** About 100 seconds, so that a restore that keeps failing does not run in a loop. */
+    private static final int MAX_BACKOFF_ROUNDS = 512;
+
+    private static final Comparator<Formation> RESTORE_ORDER =
+            Comparator.comparing(
+                    formation -> formation.restorePoint().orElseThrow(),
+                    Comparator.comparingLong(RestorePoint::index)
+                            .thenComparingLong(RestorePoint::revisionBump));
+
     private final Volume volume;
     private final Backups backups;
     private final RandomGenerator random;
     private final Consumer<Progress> listener;
-    private final Backoff backupBackoff = new Backoff();
+    private final RestoreCheck restoreCheck;
+    private final Backoff backupBackoff = new Backoff(MAX_BACKOFF_ROUNDS);
+
+    /** The request to which the backoff applies, and the failure that has started it. */
+    private Optional<Restore> lastRequest = Optional.empty();
+
+    private Progress lastFailure = WAITING_FOR_BACKUP.because("");
 
     private Ticket ticket;
     private volatile Waiting status;
@@ -63,10 +80,12 @@ final class Candidacy {
             DesiredMembership desired,
             Volume volume,
             Backups backups,
+            RestoreCheck restoreCheck,
             RandomGenerator random,
             Consumer<Progress> listener) {
         this.volume = volume;
         this.backups = backups;
+        this.restoreCheck = restoreCheck;
         this.random = random;
         this.listener = listener;
         this.ticket = volume.ticket().orElseGet(() -> new Ticket(random.nextLong(), List.of()));
@@ -81,6 +100,8 @@ final class Candidacy {
     /** Takes a step, and returns the origin of the new member once there is one. */
     Optional<Origin> step(DesiredMembership desired, Map<String, PeerStatus> statuses) {
         Peers peers = Peers.of(statuses, status);
+        if (!desired.restore().equals(lastRequest)) backupBackoff.reset();
+        lastRequest = desired.restore();
         if (peers.running().anyMatch(Running::askerRemoved)) {
             // It was added and removed before it could join, and an ID is admitted only once.
             saveTicket(random.nextLong(), List.of());
@@ -92,7 +113,8 @@ final class Candidacy {
             return origin.isPresent() ? origin : formCluster(desired, peers);
         } catch (IOException e) {
             backupBackoff.start();
-            listener.accept(WAITING_FOR_BACKUP.because(String.valueOf(e.getMessage())));
+            lastFailure = WAITING_FOR_BACKUP.because(String.valueOf(e.getMessage()));
+            listener.accept(lastFailure);
             return withdraw(desired);
         }
     }
@@ -115,7 +137,7 @@ final class Candidacy {
             String name, String peerUrl, DesiredMembership desired, Optional<Formation> proposal) {
         boolean empty = !volume.hasData() || volume.restoreId() < desired.restoreId();
         var self = new Candidate(name, peerUrl, ticket.nonce());
-        return new Waiting(self, empty, desired.restoreId(), proposal);
+        return new Waiting(self, empty, desired.restoreId(), proposal, restoreCheck.plan());
     }
 
     /** Looks for a running cluster that has a place for this candidate. */
@@ -142,9 +164,15 @@ final class Candidacy {
         if (point.isEmpty() || (prepared != null && prepared.formation.equals(formation))) {
             return true;
         }
-        if (backupBackoff.skip()) return false;
+        if (isBackingOff()) return false;
         beginRestore(point.get().restoreId());
         backups.stage(formation.founders(), point.get());
+        return true;
+    }
+
+    private boolean isBackingOff() {
+        if (!backupBackoff.skip()) return false;
+        listener.accept(lastFailure);
         return true;
     }
 
@@ -171,10 +199,20 @@ final class Candidacy {
         // These include this candidate's own status from before the round.
         List<Waiting> members = peers.waitingAt(urls);
         List<Candidate> founders = members.stream().map(Waiting::candidate).toList();
-        if (prepared == null || !isCurrent(prepared, founders, desired, peers)) {
+        Optional<Formation> furthest = findFurthestRestore(members, founders);
+        if (prepared == null
+                || !isCurrent(prepared, founders, desired)
+                || (furthest.isPresent()
+                        && RESTORE_ORDER.compare(furthest.get(), prepared.formation) > 0)) {
             withdraw(desired);
-            if (backupBackoff.skip()) return Optional.empty();
-            var formation = new Formation(founders, prepareData(founders, desired.restore()));
+            if (isBackingOff()) return Optional.empty();
+            var formation =
+                    new Formation(
+                            founders,
+                            prepareData(
+                                    founders,
+                                    desired.restore(),
+                                    furthest.flatMap(Formation::restorePoint)));
             prepared = new Prepared(formation, desired.restore());
         } else if (allPropose(members, prepared.formation)) {
             return Optional.of(new Origin.Founded(prepared.formation));
@@ -197,9 +235,19 @@ final class Candidacy {
                             "%s is not among the %d desired members; stop it, or raise the size"
                                     .formatted(status.peerUrl(), urls.size())));
         }
+        boolean restored =
+                peers.running().anyMatch(peer -> peer.restoreId() >= desired.restoreId())
+                        || peers.waiting()
+                                .anyMatch(peer ->
+                                        !peer.empty() && peer.restoreId() == desired.restoreId());
+        if (desired.restore().isPresent() && !restored) {
+            Optional<Progress> obstacle =
+                    restoreCheck.findObstacle(desired, status.peerUrl(), peers);
+            if (obstacle.isPresent()) return obstacle;
+        }
         if (peers.running().anyMatch(peer -> peer.restoreId() < desired.restoreId())) {
             return Optional.of(
-                    WAITING_FOR_PEERS.because("waiting for all members to stop for the restore"));
+                    RESTORING.because("waiting for all members to stop for the restore"));
         }
         if (peers.running().anyMatch(Running::leader)) {
             return Optional.of(
@@ -243,36 +291,51 @@ final class Candidacy {
                         .isPresent();
     }
 
+    /** Tests whether a prepared formation still matches the founders and the request. */
+    private boolean isCurrent(
+            Prepared candidate, List<Candidate> founders, DesiredMembership desired) {
+        return candidate.formation.founders().equals(founders)
+                && candidate.request.equals(desired.restore())
+                && candidate
+                        .formation
+                        .restorePoint()
+                        .map(RestorePoint::history)
+                        .equals(restoreCheck.plan().map(RestorePlan::history));
+    }
+
     /**
-     * Tests whether a prepared formation can still be agreed on. Founders restore different states
-     * if a late upload has extended the backup in between, and then both start over.
+     * Returns the proposed restore that reaches furthest. Founders restore different states if a
+     * late upload has extended the backup in between, and all adopt this one.
      */
-    private static boolean isCurrent(
-            Prepared prepared, List<Candidate> founders, DesiredMembership desired, Peers peers) {
-        return prepared.formation.founders().equals(founders)
-                && prepared.request.equals(desired.restore())
-                && peers.waiting()
-                        .flatMap(peer -> peer.proposal().stream())
-                        .filter(proposal -> proposal.founders().equals(founders))
-                        .allMatch(prepared.formation::equals);
+    private Optional<Formation> findFurthestRestore(
+            List<Waiting> members, List<Candidate> founders) {
+        return members.stream()
+                .filter(peer -> peer.restorePlan().equals(restoreCheck.plan()))
+                .flatMap(peer -> peer.proposal().stream())
+                .filter(proposal ->
+                        proposal.founders().equals(founders) && proposal.restorePoint().isPresent())
+                .max(RESTORE_ORDER);
     }
 
     /** Checks that the backup allows the new cluster, and stages its data if it has any. */
-    private Optional<RestorePoint> prepareData(List<Candidate> founders, Optional<Restore> request)
+    private Optional<RestorePoint> prepareData(
+            List<Candidate> founders, Optional<Restore> request, Optional<RestorePoint> proposed)
             throws IOException {
         if (request.isEmpty() && !backups.holdsHistory()) return Optional.empty();
-        long lastId = backups.lastRestoreId();
+
         if (request.isEmpty()) {
             throw new IOException(
                     "all members are empty, but the backup holds a history; to restore it, set restore-id=%d; to start empty, use another --backup-url"
-                            .formatted(lastId + 1));
+                            .formatted(backups.lastRestoreId() + 1));
         }
-        if (request.get().id() <= lastId) {
-            throw new IOException(
-                    "restore-id %d has been used; to restore again, set restore-id=%d"
-                            .formatted(request.get().id(), lastId + 1));
-        }
+        restoreCheck.requireUnused(request.get());
         beginRestore(request.get().id());
-        return Optional.of(backups.stage(founders, request.get()));
+        if (proposed.isPresent()) {
+            backups.stage(founders, proposed.get());
+            return proposed;
+        }
+        return Optional.of(
+                backups.stage(
+                        founders, request.get(), restoreCheck.plan().orElseThrow().history()));
     }
 }

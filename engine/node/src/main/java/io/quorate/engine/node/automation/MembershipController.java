@@ -1,12 +1,17 @@
 package io.quorate.engine.node.automation;
 
+import static io.quorate.engine.node.automation.Activity.NOT_DESIRED;
+import static io.quorate.engine.node.automation.Activity.RESTORING;
 import static io.quorate.engine.node.automation.Activity.STARTING;
+import static io.quorate.engine.node.automation.Activity.WAITING_FOR_PEERS;
 
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.node.Cluster;
 import io.quorate.engine.node.automation.Activity.Progress;
+import io.quorate.engine.node.automation.PeerStatus.LogState;
 import io.quorate.engine.node.automation.PeerStatus.Running;
 import io.quorate.engine.node.automation.PeerStatus.Waiting;
+import io.quorate.engine.node.automation.Volume.Location;
 import io.quorate.engine.node.automation.Volume.Obsolescence;
 import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.spi.discovery.DesiredMembership;
@@ -17,7 +22,9 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
@@ -25,14 +32,16 @@ import java.util.stream.Stream;
  * Starts, stops and replaces the member of one process.
  *
  * <pre>
- * state      event                                                  next state
- * ---------  -----------------------------------------------------  ----------
- * stopped    there is usable data                                   running
- * stopped    there is none, it is corrupt, or a restore is pending  candidate
- * running    the member is removed, another cluster has taken its   candidate
- *            place, or a restore is requested
- * candidate  a cluster is formed with it, or has admitted it        running
- * candidate  the request for a restore is withdrawn                 stopped
+ * state      event                                                   next state
+ * ---------  ------------------------------------------------------  ----------
+ * stopped    there is usable data, and its member runs nowhere else  running
+ * stopped    there is none, it is corrupt or a copy of a running     candidate
+ *            member, or it has stopped for a pending restore
+ * running    the member is removed, another cluster has taken its    candidate
+ *            place, or all members have accepted a restore
+ * running    the member also runs at its registered URL              stopped
+ * candidate  a cluster is formed with it, or has admitted it         running
+ * candidate  the request for a restore is withdrawn                  stopped
  * </pre>
  *
  * <p>Unusable data is set aside only when a new member takes its place. Until then it keeps the
@@ -50,6 +59,8 @@ public final class MembershipController {
     private final Backups backups;
     private final LocalMember.Starter starter;
     private final RandomGenerator random;
+    private final LongSupplier nanoTime;
+    private final RestoreCheck restoreCheck;
     private final Consumer<Progress> listener;
     private final Backoff recordBackoff = new Backoff();
 
@@ -64,12 +75,21 @@ public final class MembershipController {
 
     private boolean restoreRecorded;
 
+    /** Set until the running member has caught up. */
+    private @Nullable RollbackGuard guard;
+
+    /** The URLs that the peers list, among which the guard may need witnesses. */
+    private List<String> reportedUrls = List.of();
+
+    private volatile boolean unconfirmedCopy;
+
     private record Started(LocalMember member, Optional<Origin> origin, Reconciler reconciler) {}
 
     /**
      * Creates a controller in the stopped state.
      *
      * @param random the source of nonces
+     * @param nanoTime a monotonic clock
      * @param listener receives the outcome of each round, and is told before each long operation
      */
     public MembershipController(
@@ -79,6 +99,7 @@ public final class MembershipController {
             Backups backups,
             LocalMember.Starter starter,
             RandomGenerator random,
+            LongSupplier nanoTime,
             Consumer<Progress> listener) {
         this.name = name;
         this.peerUrl = peerUrl;
@@ -86,6 +107,8 @@ public final class MembershipController {
         this.backups = backups;
         this.starter = starter;
         this.random = random;
+        this.nanoTime = nanoTime;
+        this.restoreCheck = new RestoreCheck(backups);
         this.listener = listener;
     }
 
@@ -110,33 +133,57 @@ public final class MembershipController {
                 running.member.isReady() ? cluster.appliedIndex() : 0,
                 desiredSize,
                 running.origin,
-                cluster.membership().isRemoved(askerId));
+                cluster.membership().isRemoved(askerId),
+                cluster.isConnectedTo(askerId),
+                new LogState(cluster.term(), cluster.lastEntry(), unconfirmedCopy),
+                restoreCheck.plan());
     }
 
-    /** Returns the ID of the running member, the ID under which a candidate would join, or 0. */
+    /**
+     * Returns the ID of the running member, that under which a candidate would join, or that of the
+     * data; else 0.
+     */
     public long memberId() {
         return switch (status(0).orElse(null)) {
             case Running running -> running.memberId();
             case Waiting waiting -> waiting.candidate().joiningId();
-            case null -> 0;
+            case null -> volume.location().map(Location::memberId).orElse(0L);
         };
     }
 
-    /** Returns the URLs of the peers whose status the next {@link #step} needs. */
-    public List<String> peersToAsk(DesiredMembership desired) {
+    /**
+     * Returns the URLs of the peers whose status the next step needs.
+     *
+     * @param desired empty if it is unknown
+     */
+    public List<String> peersToAsk(Optional<DesiredMembership> desired) {
         Started running = started;
-        Stream<String> urls = candidacy == null ? Stream.of() : desired.peerUrls().stream();
-        if (running != null) {
-            Stream<String> current =
-                    running.member.cluster().membership().members().stream()
-                            .flatMap(member -> member.peerUrls().stream());
-            urls = Stream.concat(desired.desiredUrls().stream(), current);
+        Stream<String> desiredUrls =
+                desired.stream().flatMap(known -> known.desiredUrls().stream());
+        if (running == null && candidacy == null) {
+            // Another process may run the same member, even at this URL.
+            return volume.location()
+                    .map(last ->
+                            Stream.concat(desiredUrls, Stream.of(peerUrl, last.peerUrl()))
+                                    .distinct()
+                                    .toList())
+                    .orElseGet(() -> desiredUrls.filter(url -> !url.equals(peerUrl)).toList());
         }
-        return urls.filter(url -> !url.equals(peerUrl)).distinct().toList();
+        Stream<String> urls =
+                running == null
+                        ? desired.stream().flatMap(known -> known.peerUrls().stream())
+                        : Stream.concat(
+                                desiredUrls,
+                                running.member.cluster().membership().members().stream()
+                                        .flatMap(member -> member.peerUrls().stream()));
+        return Stream.concat(urls, reportedUrls.stream())
+                .filter(url -> !url.equals(peerUrl))
+                .distinct()
+                .toList();
     }
 
     /**
-     * Takes the next step. Blocks while it starts or stops the member, or restores the backup.
+     * Takes the next step. Blocks while it starts or stops the member, or reads the backup.
      *
      * @param statuses the responses by peer URL, to requests that were sent after the previous step
      */
@@ -145,8 +192,9 @@ public final class MembershipController {
         Started running = started;
         if (running != null) {
             supervise(running, desired, statuses);
-        } else if (isStartable() && desired.restoreId() <= volume.restoreId()) {
-            start();
+        } else if (isStartable()
+                && !(hasStoppedForRestore() && desired.restoreId() > volume.restoreId())) {
+            startIfUnique(desired.desiredUrls(), statuses);
         } else {
             standBy(desired, statuses);
         }
@@ -154,43 +202,201 @@ public final class MembershipController {
 
     /**
      * Takes a step while the desired membership is unknown: only starts existing data, unless a
-     * ticket shows that it may be waiting for a restore.
+     * ticket shows that it may be waiting for a restore, and lets the member take part in Raft.
      */
-    public void stepWithoutConfiguration() {
+    public void stepWithoutConfiguration(Map<String, PeerStatus> statuses) {
         desiredSize = 0;
-        if (started == null && isStartable() && volume.ticket().isEmpty()) start();
+        restoreCheck.setRequest(Optional.empty());
+        Started running = started;
+        if (running != null) {
+            Running own = statusOf(running, 0);
+            var _ = connect(running, List.of(), own, Peers.of(statuses, own));
+        } else if (isStartable() && !hasStoppedForRestore()) {
+            startIfUnique(List.of(), statuses);
+        }
     }
 
     private boolean isStartable() {
         return obsolescence.isEmpty() && volume.hasData();
     }
 
+    private boolean hasStoppedForRestore() {
+        return volume.ticket().isPresent() && volume.origin().isPresent();
+    }
+
+    private void startIfUnique(List<String> desiredUrls, Map<String, PeerStatus> statuses) {
+        if (candidacy != null) {
+            // The peers were asked on behalf of the candidate.
+            candidacy = null;
+            return;
+        }
+        var peers = new Peers(new TreeMap<>(statuses));
+        volume.location()
+                .flatMap(last -> findRival(last, desiredUrls, peers))
+                .ifPresentOrElse(listener, this::start);
+    }
+
+    /** Returns why starting the data could take the identity of another process, if it could. */
+    private Optional<Progress> findRival(Location last, List<String> desiredUrls, Peers peers) {
+        long id = last.memberId();
+        Optional<String> twinUrl =
+                peers.running()
+                        .filter(peer -> peer.memberId() == id)
+                        .map(Running::peerUrl)
+                        .findFirst();
+        if (twinUrl.isPresent()) {
+            // Unless it is a copy, this may be the very directory that the other process uses.
+            if (volume.isCopy() && !twinUrl.get().equals(peerUrl)) {
+                obsolescence = Optional.of(Obsolescence.SUPERSEDED);
+                return Optional.of(
+                        STARTING.because(
+                                "the data is a copy of member %x, which runs at %s; joining as a new member"
+                                        .formatted(id, twinUrl.get())));
+            }
+            return Optional.of(
+                    WAITING_FOR_PEERS.because(
+                            "member %x of this data directory runs at %s; stop one of the two processes"
+                                    .formatted(id, twinUrl.get())));
+        }
+        boolean moved =
+                !last.peerUrl().equals(peerUrl)
+                        || peers.running()
+                                .anyMatch(peer ->
+                                        peer.isReady()
+                                                && peer.lists(id)
+                                                && !peer.listsAt(id, peerUrl));
+        if ((moved || volume.isCopy()) && peers.running().anyMatch(Running::askerConnected)) {
+            return Optional.of(
+                    WAITING_FOR_PEERS.because(
+                            "the cluster is still connected to member %x of this data directory; stop one of the two processes"
+                                    .formatted(id)));
+        }
+        if (moved && !desiredUrls.contains(peerUrl)) {
+            return Optional.of(
+                    NOT_DESIRED.because(
+                            "member %x has another peer URL, and %s is not desired; stop this process, or correct the desired members"
+                                    .formatted(id, peerUrl)));
+        }
+        return Optional.empty();
+    }
+
     private void start() {
         candidacy = null;
+        restoreCheck.setRequest(Optional.empty());
         listener.accept(STARTING.because("opening the data directory"));
         volume.deleteTicket();
         Optional<Origin> origin = volume.origin();
-        started =
-                starter.start(origin)
-                        .map(member ->
-                                new Started(member, origin, new Reconciler(member.cluster())))
-                        .orElse(null);
-        obsolescence = started == null ? Optional.of(Obsolescence.CORRUPT) : Optional.empty();
+        unconfirmedCopy = volume.isCopy();
+        Optional<LocalMember> member = starter.start(origin);
+        if (member.isEmpty()) {
+            obsolescence = Optional.of(Obsolescence.CORRUPT);
+            return;
+        }
+        Cluster cluster = member.get().cluster();
+        obsolescence = Optional.empty();
+        guard = new RollbackGuard(cluster, nanoTime);
+        // The peers of a cluster that is being converted may not report a status yet.
+        if (origin.isEmpty()) endGuard(cluster);
+        if (volume.location().isEmpty())
+            volume.saveLocation(new Location(cluster.memberId(), peerUrl));
+        started = new Started(member.get(), origin, new Reconciler(cluster));
+    }
+
+    private void endGuard(Cluster cluster) {
+        guard = null;
+        reportedUrls = List.of();
+        cluster.participate(Optional.empty());
+        volume.acceptCopy();
+        unconfirmedCopy = false;
+        volume.saveLocation(new Location(cluster.memberId(), peerUrl));
+    }
+
+    /** Lets the member reach its peers and take part in Raft, and returns what that waits for. */
+    private Optional<Progress> connect(
+            Started running, List<String> desiredUrls, Running own, Peers peers) {
+        Cluster cluster = running.member.cluster();
+        own.cluster()
+                .members()
+                .forEach(member ->
+                        peers.statusOf(member, own.clusterId())
+                                .ifPresent(peer -> cluster.locate(member.id(), peer.peerUrl())));
+        if (guard == null) return Optional.empty();
+        if (own.isReady()) {
+            endGuard(cluster);
+            return Optional.empty();
+        }
+        unconfirmedCopy = volume.isCopy();
+        reportedUrls =
+                peers.running()
+                        .flatMap(peer -> peer.cluster().members().stream())
+                        .flatMap(member -> member.peerUrls().stream())
+                        .distinct()
+                        .toList();
+        return guard.step(desiredUrls, own, peers);
     }
 
     private void supervise(
             Started running, DesiredMembership desired, Map<String, PeerStatus> statuses) {
+        if (running.origin.isEmpty()) {
+            adopt(running, desired.restoreId());
+            return;
+        }
         Running own = statusOf(running, 0);
         Peers peers = Peers.of(statuses, own);
         obsolescence = findObsolescence(running.member, own, desired, peers);
-        if (obsolescence.isPresent() || desired.restoreId() > own.restoreId()) {
-            started = null;
-            running.member.stop();
+        boolean restorePending = desired.restoreId() > own.restoreId();
+        restoreCheck.setRequest(desired.restore().filter(_ -> restorePending));
+        Optional<Progress> restoreObstacle =
+                restorePending && obsolescence.isEmpty()
+                        ? restoreCheck.findObstacle(desired, peerUrl, peers)
+                        : Optional.empty();
+        if (obsolescence.isPresent() || (restorePending && restoreObstacle.isEmpty())) {
+            if (obsolescence.isEmpty())
+                listener.accept(
+                        RESTORING.because(
+                                "stopping for restore-id %d".formatted(desired.restoreId())));
+            stop(running);
             standBy(desired, Map.of());
             return;
         }
-        listener.accept(running.reconciler.step(desired, own, peers));
+        if (isDisplaced(own, peers)) {
+            stop(running);
+            return;
+        }
+        Progress progress =
+                connect(running, desired.desiredUrls(), own, peers)
+                        .orElseGet(() -> running.reconciler.step(desired, own, peers));
+        listener.accept(restoreObstacle.orElse(progress));
         if (own.restoreId() > 0 && own.isReady()) recordRestore(own);
+    }
+
+    private void adopt(Started running, long restoreId) {
+        var origin = new Origin.Adopted(restoreId);
+        volume.adopt(origin);
+        started = new Started(running.member, Optional.of(origin), running.reconciler);
+        if (restoreId == 0) return;
+        listener.accept(
+                STARTING.because(
+                        "ignoring restore-id %d, which was set before this data first ran with automatic membership; raise it to restore the backup"
+                                .formatted(restoreId)));
+    }
+
+    private void stop(Started running) {
+        started = null;
+        reportedUrls = List.of();
+        running.member.stop();
+    }
+
+    /** Tests whether this member also runs at another URL, which the cluster has registered. */
+    private static boolean isDisplaced(Running own, Peers peers) {
+        long id = own.memberId();
+        List<Running> members =
+                peers.running().filter(peer -> peer.clusterId() == own.clusterId()).toList();
+        Running latest = Peers.latest(own, members);
+        return !latest.listsAt(id, own.peerUrl())
+                && members.stream()
+                        .anyMatch(peer ->
+                                peer.memberId() == id && latest.listsAt(id, peer.peerUrl()));
     }
 
     private Optional<Obsolescence> findObsolescence(
@@ -203,6 +409,7 @@ public final class MembershipController {
         }
         // Once a restored cluster has worked, it is too late to withdraw the request.
         if (peers.running()
+                .filter(peer -> peer.clusterId() != clusterId)
                 .anyMatch(peer -> peer.isReady() && peer.restoreId() > own.restoreId())) {
             return Optional.of(Obsolescence.SUPERSEDED);
         }
@@ -226,7 +433,8 @@ public final class MembershipController {
     private void recordRestore(Running own) {
         if (restoreRecorded || recordBackoff.skip()) return;
         try {
-            backups.recordRestore(own.restoreId(), own.clusterId());
+            boolean isFounder = own.origin().orElse(null) instanceof Origin.Founded;
+            backups.recordRestore(own.restoreId(), isFounder ? own.clusterId() : 0);
             restoreRecorded = true;
         } catch (IOException e) {
             recordBackoff.start();
@@ -238,10 +446,20 @@ public final class MembershipController {
     }
 
     private void standBy(DesiredMembership desired, Map<String, PeerStatus> statuses) {
+        restoreCheck.setRequest(desired.restore());
         Candidacy current = candidacy;
         if (current == null) {
             // The peers have not been asked in this round.
-            candidacy = new Candidacy(name, peerUrl, desired, volume, backups, random, listener);
+            candidacy =
+                    new Candidacy(
+                            name,
+                            peerUrl,
+                            desired,
+                            volume,
+                            backups,
+                            restoreCheck,
+                            random,
+                            listener);
             return;
         }
         Optional<Origin> origin = current.step(desired, statuses);

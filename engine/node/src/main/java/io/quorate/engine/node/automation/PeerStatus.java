@@ -1,6 +1,7 @@
 package io.quorate.engine.node.automation;
 
 import io.quorate.engine.node.membership.ExistingCluster;
+import io.quorate.engine.raft.protocol.EntryId;
 import io.quorate.engine.state.model.Member;
 
 import java.util.List;
@@ -11,6 +12,24 @@ public sealed interface PeerStatus {
     /** Returns the peer URL of the process. */
     String peerUrl();
 
+    /** Returns the pending restore that the process has checked and accepts, if any. */
+    Optional<RestorePlan> restorePlan();
+
+    /**
+     * A restore request, as one process understands it.
+     *
+     * @param request its ID and target, in a form that is only compared
+     * @param history the ID of the backup history that it denotes
+     */
+    record RestorePlan(String request, String history) {}
+
+    /**
+     * The Raft state of a member, from which a restarted peer learns what it may have forgotten.
+     *
+     * @param unconfirmedCopy whether its volume is a copy that has not caught up yet
+     */
+    record LogState(long term, EntryId lastEntry, boolean unconfirmedCopy) {}
+
     /**
      * A process that runs no member.
      *
@@ -19,7 +38,12 @@ public sealed interface PeerStatus {
      * @param restoreId the ID of the restore in its desired membership, or 0
      * @param proposal the cluster that it agrees to found, if any
      */
-    record Waiting(Candidate candidate, boolean empty, long restoreId, Optional<Formation> proposal)
+    record Waiting(
+            Candidate candidate,
+            boolean empty,
+            long restoreId,
+            Optional<Formation> proposal,
+            Optional<RestorePlan> restorePlan)
             implements PeerStatus {
         @Override
         public String peerUrl() {
@@ -34,8 +58,9 @@ public sealed interface PeerStatus {
      * @param leader whether it is the leader
      * @param appliedIndex its applied index once it has caught up after its start, and 0 before
      * @param desiredSize the size that it has last read; 0 if that failed
-     * @param origin empty if its data predates automatic membership
+     * @param origin empty if its data has not been adopted yet
      * @param askerRemoved whether the ID with which the status was requested has been removed
+     * @param askerConnected whether its transport is connected to a member with that ID
      */
     record Running(
             String peerUrl,
@@ -45,7 +70,10 @@ public sealed interface PeerStatus {
             long appliedIndex,
             int desiredSize,
             Optional<Origin> origin,
-            boolean askerRemoved)
+            boolean askerRemoved,
+            boolean askerConnected,
+            LogState log,
+            Optional<RestorePlan> restorePlan)
             implements PeerStatus {
 
         long clusterId() {
@@ -70,6 +98,15 @@ public sealed interface PeerStatus {
 
         List<Long> memberIds() {
             return cluster.members().stream().map(Member::id).toList();
+        }
+
+        Optional<Member> member(long id) {
+            return cluster.members().stream().filter(member -> member.id() == id).findAny();
+        }
+
+        /** Returns whether its member list has a member at a URL. */
+        boolean listsAt(long id, String url) {
+            return member(id).filter(member -> member.peerUrls().contains(url)).isPresent();
         }
 
         boolean lists(long id) {

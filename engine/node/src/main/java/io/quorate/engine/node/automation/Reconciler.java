@@ -1,6 +1,7 @@
 package io.quorate.engine.node.automation;
 
 import static io.quorate.engine.node.automation.Activity.ADDING_MEMBER;
+import static io.quorate.engine.node.automation.Activity.MOVING_MEMBER;
 import static io.quorate.engine.node.automation.Activity.REMOVING_MEMBER;
 import static io.quorate.engine.node.automation.Activity.STABLE;
 import static io.quorate.engine.node.automation.Activity.WAITING_FOR_PEERS;
@@ -34,6 +35,7 @@ import java.util.stream.Stream;
  * <pre>
  * condition                                        change
  * -----------------------------------------------  --------------------------------------------
+ * a member runs only at another, desired URL       update its URL, once that is free
  * there is a learner                               remove it if it has been superseded or is
  *                                                  not desired; promote it when it is ready
  * a candidate responds at a voter's URL            remove the voter
@@ -54,6 +56,12 @@ final class Reconciler {
                     "waiting for a leader; if this lasts, start the members that are down, or, if"
                             + " most have lost their data, raise restore-id to restore the backup;"
                             + " see \"Quorum loss\" in docs/operations/automatic-membership.md");
+
+    private static final Progress UNREACHED =
+            WAITING_FOR_PEERS.because(
+                    "the cluster has a leader, which has not reached this member; if this lasts, check"
+                            + " the network, or, if the log says that peers know another data"
+                            + " directory, start this member with an empty volume");
 
     private final Cluster cluster;
     private final Backoff backoff = new Backoff();
@@ -82,7 +90,12 @@ final class Reconciler {
 
     /** Starts the next change if this member is the leader and none is in progress. */
     Progress step(DesiredMembership desired, Running own, Peers peers) {
-        if (cluster.leader() == 0) return NO_QUORUM;
+        if (cluster.leader() == 0) {
+            boolean hasLeader =
+                    peers.running()
+                            .anyMatch(peer -> peer.leader() && peer.clusterId() == own.clusterId());
+            return hasLeader ? UNREACHED : NO_QUORUM;
+        }
         if (!own.isReady()) return ADDING_MEMBER.because("catching up with the leader");
         Running before = previous == null ? own : previous;
         // A status says nothing about a member that was added after it was read.
@@ -127,15 +140,55 @@ final class Reconciler {
      */
     private record Round(DesiredMembership desired, Running own, Peers peers, long catchUpIndex) {
         Plan plan() {
-            return members()
-                    .filter(Member::learner)
-                    .findFirst()
-                    .map(this::planForLearner)
+            return followMove()
+                    .or(() ->
+                            members().filter(Member::learner).findFirst().map(this::planForLearner))
                     .or(this::removeSuperseded)
                     .or(() -> removeSurplus(false))
                     .or(this::addCandidate)
                     .or(() -> removeSurplus(true))
                     .orElseGet(this::awaitPeers);
+        }
+
+        /**
+         * Registers the URL at which a member runs. URLs must be unique, so of members that have
+         * swapped theirs, one gets a placeholder first. Its peers go on dialing it where they find
+         * it.
+         */
+        private Optional<Plan> followMove() {
+            List<Member> moved = members().filter(member -> newUrlOf(member).isPresent()).toList();
+            for (Member member : moved) {
+                String url = newUrlOf(member).orElseThrow();
+                if (members().noneMatch(other -> other.peerUrls().contains(url)))
+                    return Optional.of(move(member, url));
+            }
+            return moved.stream()
+                    .filter(member ->
+                            moved.stream()
+                                    .anyMatch(other ->
+                                            member.peerUrls()
+                                                    .contains(newUrlOf(other).orElseThrow())))
+                    .findFirst()
+                    .map(member ->
+                            move(
+                                    member,
+                                    "%s://moving-%x.invalid:2380"
+                                            .formatted(
+                                                    own.peerUrl().replaceFirst(":.*", ""),
+                                                    member.id())));
+        }
+
+        private Optional<String> newUrlOf(Member member) {
+            return statusOf(member)
+                    .map(Running::peerUrl)
+                    .filter(url -> isDesiredUrl(url) && !member.peerUrls().contains(url));
+        }
+
+        private static Plan move(Member member, String url) {
+            return Plan.propose(
+                    MOVING_MEMBER.because(
+                            "moving member %s to %s".formatted(describe(member), url)),
+                    new Command.MemberUpdate(member.id(), List.of(url)));
         }
 
         private Plan planForLearner(Member learner) {
@@ -163,6 +216,10 @@ final class Reconciler {
         private Optional<Plan> addCandidate() {
             return candidates()
                     .filter(candidate -> !own.lists(candidate.joiningId()))
+                    .filter(candidate ->
+                            members()
+                                    .noneMatch(member ->
+                                            member.peerUrls().contains(candidate.peerUrl())))
                     .findFirst()
                     .map(candidate ->
                             Plan.propose(
@@ -268,20 +325,28 @@ final class Reconciler {
         }
 
         private Optional<Running> statusOf(Member member) {
-            return clusterPeers().filter(peer -> peer.memberId() == member.id()).findAny();
+            return peers.statusOf(member, own.clusterId());
         }
 
         private boolean isSuperseded(Member member) {
-            return candidates()
-                    .anyMatch(candidate ->
-                            member.peerUrls().contains(candidate.peerUrl())
-                                    && member.id() != candidate.joiningId());
+            return statusOf(member).isEmpty()
+                    && candidates()
+                            .anyMatch(candidate ->
+                                    member.peerUrls().contains(candidate.peerUrl())
+                                            && member.id() != candidate.joiningId());
         }
 
-        /** A member that predates automatic membership may be listed with another spelling. */
+        /** A silent member is not desired any more if another member has moved to its URL. */
         private boolean isDesired(Member member) {
-            return member.peerUrls().stream().anyMatch(this::isDesiredUrl)
-                    || statusOf(member).filter(peer -> isDesiredUrl(peer.peerUrl())).isPresent();
+            Optional<Running> status = statusOf(member);
+            if (status.isPresent()) return isDesiredUrl(status.get().peerUrl());
+            return member.peerUrls().stream()
+                    .anyMatch(url ->
+                            isDesiredUrl(url)
+                                    && clusterPeers()
+                                            .noneMatch(peer ->
+                                                    peer.peerUrl().equals(url)
+                                                            && own.lists(peer.memberId())));
         }
 
         private boolean isDesiredUrl(String url) {

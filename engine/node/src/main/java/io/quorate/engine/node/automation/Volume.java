@@ -11,7 +11,7 @@ public interface Volume {
     /** Returns whether there is a member's data, usable or not. An origin counts as data. */
     boolean hasData();
 
-    /** Returns the origin of the data. Empty also if the data predates automatic membership. */
+    /** Returns the origin of the data. Empty also if it has not been adopted yet. */
     Optional<Origin> origin();
 
     /** Returns the ID of the restore that created the cluster of the data, or 0. */
@@ -37,6 +37,27 @@ public interface Volume {
      */
     void create(Origin origin);
 
+    /** Stores the origin of data that has none. */
+    void adopt(Origin.Adopted origin);
+
+    /** Returns where the data has last run, if that is known. */
+    Optional<Location> location();
+
+    /** Stores the location with the data. */
+    void saveLocation(Location location);
+
+    /**
+     * Returns whether the volume is known to be a copy, which may be older than its original. Not
+     * every copy can be recognized.
+     */
+    boolean isCopy();
+
+    /** Makes this volume the original, once its member has caught up. */
+    void acceptCopy();
+
+    /** The member that the data belongs to, and its peer URL. */
+    record Location(long memberId, String peerUrl) {}
+
     /**
      * The durable part of a candidate, which lets it take its place among the founders after a
      * crash.
@@ -57,7 +78,9 @@ public interface Volume {
         REMOVED,
         /** It is corrupt. */
         CORRUPT,
-        /** Another cluster has taken the place of its cluster, as after a restore. */
+        /**
+         * Another cluster has taken the place of its cluster, or it is a copy of a running member.
+         */
         SUPERSEDED
     }
 }

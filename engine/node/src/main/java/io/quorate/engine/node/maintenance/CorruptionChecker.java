@@ -83,8 +83,7 @@ public final class CorruptionChecker {
         if (mismatches > 0) {
             throw new StorageException.CorruptionException(
                     hex(memberId)
-                            + " found data inconsistency with peers; remove this member from the"
-                            + " cluster and add it again with an empty data directory",
+                            + " found data inconsistency with peers; replace this member, starting with an empty data directory",
                     null);
         }
         LOG.log(INFO, "initial corruption checking passed; no corruption", localMemberLogFields());

@@ -223,8 +223,8 @@ public record Bootstrap(
                 && !mayPrecedeOwnAddition(log, state, identity.memberId())) {
             throw corruptionError(
                     "the log belongs to %s, which is not a member in the state store at index %d;"
-                            + " use the log and state store of the same member, or remove this"
-                            + " member and add it again",
+                            + " use the log and state store of the same member, or replace this"
+                            + " member",
                     describe(identity), applied.index());
         }
         if (applied.index() > log.lastIndex() || isSupersededBySnapshot(log, applied)) {
@@ -298,7 +298,7 @@ public record Bootstrap(
             throw corruptionError(
                     "the state store is at index %d, but the log starts after index %d, so entries"
                             + " are missing; restore the log and state store from the same backup,"
-                            + " or remove this member from the cluster and add it again",
+                            + " or replace this member",
                     applied.index(), log.baseIndex());
         }
         long term = log.term(applied.index());

@@ -72,6 +72,7 @@ public final class IdentityGate {
             Pattern.compile("unix:.*|http://(localhost|127(\\.\\d+){3}|\\[::1]):\\d+");
 
     private final long memberId;
+    private final boolean automatic;
     private final NodeConfig config;
     private final IdentityStore store;
     private final StateReader state;
@@ -106,6 +107,7 @@ public final class IdentityGate {
             StateReader state,
             NodeRuntime runtime) {
         this.memberId = requireNonNull(log.identity()).memberId();
+        this.automatic = cluster.automatic();
         this.config = config;
         this.store = cluster.identityStore();
         this.state = state;
@@ -275,7 +277,13 @@ public final class IdentityGate {
                 lock.unlock();
             }
         }
-        if (refusedBy != 0) {
+        if (refusedBy != 0 && automatic) {
+            onFailure.accept(
+                    new StorageException.CorruptionException(
+                            "member %x has run with another data directory, which member %x knows; it is replaced after a restart"
+                                    .formatted(memberId, refusedBy),
+                            null));
+        } else if (refusedBy != 0) {
             String advice = replacementAdvice(memberId, config.get(NAME), config.peerUrls());
             onFailure.accept(
                     new IllegalStateException(

@@ -1,6 +1,7 @@
 package io.quorate.engine.node.raft;
 
 import io.quorate.engine.node.snapshot.ReceivedSnapshot;
+import io.quorate.engine.raft.ElectionFloor;
 import io.quorate.engine.raft.RaftStatus;
 import io.quorate.engine.raft.confchange.ConfChange;
 import io.quorate.engine.raft.protocol.Entry;
@@ -9,6 +10,7 @@ import io.quorate.engine.raft.protocol.MessageType;
 import io.quorate.spi.storage.LogPosition;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** An input of the Raft loop. Events are processed in the order in which they were posted. */
@@ -105,4 +107,7 @@ public sealed interface RaftEvent {
         PROPOSALS_DUE,
         STOP
     }
+
+    /** Ends the suspension of the member, and sets or lifts its election floor. */
+    record Participate(Optional<ElectionFloor> floor) implements RaftEvent {}
 }

@@ -234,6 +234,11 @@ public final class RaftLoop implements EventLoop {
             case RaftEvent.Signal.CAMPAIGN_EARLY -> raft.campaignEarly();
             case RaftEvent.TransferLeader(PendingLeaderTransfer transfer) ->
                     startLeaderTransfer(transfer);
+            case RaftEvent.Participate(var floor) -> {
+                raft.setElectionFloor(floor.orElse(null));
+                replica.setSuspended(false);
+                campaignIfSoleVoter();
+            }
             case RaftEvent.AdvanceTicks(int ticks) -> handleAdvanceTicks(ticks);
             case RaftEvent.GetStatus(var future) -> future.complete(raft.status());
             case RaftEvent.EntriesApplied appliedEvent -> onEntriesApplied(appliedEvent);
@@ -250,6 +255,7 @@ public final class RaftLoop implements EventLoop {
     }
 
     private void stepPeerMessage(Message message) {
+        if (replica.isSuspended()) return;
         if (replica.isLeader() || message.from() == replica.leader()) replica.onLeaderContact();
         if (writes.backlog() >= MAX_WRITE_BACKLOG && mayWaitForLog(message)) return;
         if (message.type() == MessageType.HEARTBEAT_RESP) {
@@ -283,9 +289,13 @@ public final class RaftLoop implements EventLoop {
         }
     }
 
+    private boolean isWaiting() {
+        return replica.isSuspended() || peers.awaitsFormerPeers();
+    }
+
     private void handleTick() {
         tickPosted.set(false);
-        if (!peers.awaitsFormerPeers()) raft.tick();
+        if (!isWaiting()) raft.tick();
         campaignIfSoleVoter();
         long now = nanoTime.getAsLong();
         proposals.tick(now, applied.term(), this::step);
@@ -303,7 +313,7 @@ public final class RaftLoop implements EventLoop {
      * measures the time since that leader's last message.
      */
     private void handleAdvanceTicks(int ticks) {
-        for (int i = 0; i < ticks && replica.leader() == 0 && !peers.awaitsFormerPeers(); i++) {
+        for (int i = 0; i < ticks && replica.leader() == 0 && !isWaiting(); i++) {
             raft.tick();
         }
     }
@@ -355,7 +365,7 @@ public final class RaftLoop implements EventLoop {
         if (mayCampaign
                 && replica.isSoleVoter()
                 && applied.index() >= initialCommit
-                && !peers.awaitsFormerPeers()) {
+                && !isWaiting()) {
             mayCampaign = false;
             raft.campaign();
         }
@@ -425,6 +435,10 @@ public final class RaftLoop implements EventLoop {
         }
         if (ready.hardState() != null) {
             replica.setHardState(ready.hardState());
+        }
+        if (!ready.entries().isEmpty()) {
+            Entry last = ready.entries().getLast();
+            replica.setLastEntry(last.term(), last.index());
         }
         if (replica.leader() != 0) proposals.onLeaderKnown();
         if (replica.isLeader()) callbacks.onLeaderAppend(ready.entries());

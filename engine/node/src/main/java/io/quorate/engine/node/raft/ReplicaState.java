@@ -2,6 +2,7 @@ package io.quorate.engine.node.raft;
 
 import io.quorate.engine.node.metrics.NodeMetrics;
 import io.quorate.engine.raft.protocol.ConfState;
+import io.quorate.engine.raft.protocol.EntryId;
 import io.quorate.engine.raft.protocol.HardState;
 import io.quorate.spi.storage.LogPosition;
 
@@ -22,6 +23,8 @@ public final class ReplicaState {
     private volatile LogPosition applied;
     private volatile OptionalLong leaderChangedAt = OptionalLong.empty();
     private volatile long leaderContactAt;
+    private volatile EntryId lastEntry = new EntryId(0, 0);
+    private volatile boolean suspended;
 
     /**
      * A consistent view of the Raft state.
@@ -129,5 +132,28 @@ public final class ReplicaState {
 
     void onLeaderContact() {
         leaderContactAt = nanoTime.getAsLong();
+    }
+
+    /** Returns the last entry of the log, which may not be durable yet. */
+    public EntryId lastEntry() {
+        LogPosition position = applied;
+        EntryId logged = lastEntry;
+        // An installed snapshot replaces the log.
+        var installed = new EntryId(position.term(), position.index());
+        return logged.isAtLeast(installed) ? logged : installed;
+    }
+
+    /** Records the last entry of the log. */
+    public void setLastEntry(long term, long index) {
+        lastEntry = new EntryId(term, index);
+    }
+
+    /** Sets whether the member ignores its peers' messages and the passing of time. */
+    public void setSuspended(boolean value) {
+        suspended = value;
+    }
+
+    boolean isSuspended() {
+        return suspended;
     }
 }

@@ -9,14 +9,18 @@ import io.quorate.engine.node.automation.Formation.RestorePoint;
 import io.quorate.engine.node.automation.PeerStatus.Running;
 import io.quorate.engine.node.automation.PeerStatus.Waiting;
 import io.quorate.engine.node.membership.ExistingCluster;
+import io.quorate.engine.raft.protocol.EntryId;
 import io.quorate.spi.discovery.DesiredMembership;
 import io.quorate.spi.discovery.DesiredMembership.Restore;
 
 import org.junit.jupiter.api.Test;
 
+import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.stream.Collectors;
 
@@ -58,6 +62,32 @@ class CandidacyTest {
         assertNotEquals(before, identity(first).joiningId());
     }
 
+    @Test
+    void differentHistoriesAreNotRestored() {
+        var own = new FixedBackups("a", 5);
+        assertEquals(List.of(), restore(own, new FixedBackups("b", 5), new FixedBackups("b", 5)));
+        assertEquals(0, own.restoreCount);
+        assertEquals(Activity.WAITING_FOR_BACKUP, own.activity);
+    }
+
+    @Test
+    void copyOfABackupThatEndsEarlyIsNotRestoredInALoop() {
+        var complete = new FixedBackups("h", 6);
+        var truncated = new FixedBackups("h", 5);
+        assertEquals(List.of(), restore(complete, truncated, new FixedBackups("h", 6)));
+        assertEquals(1, complete.restoreCount);
+        assertTrue(
+                truncated.restoreCount < 10, "restores in 1,000 rounds: " + truncated.restoreCount);
+        assertEquals(Activity.WAITING_FOR_BACKUP, truncated.activity);
+    }
+
+    @Test
+    void equalBackupsAreRestoredOnce() {
+        var own = new FixedBackups("h", 5);
+        assertEquals(3, restore(own, new FixedBackups("h", 5), new FixedBackups("h", 5)).size());
+        assertEquals(1, own.restoreCount);
+    }
+
     private void proposeAll() {
         Map<String, PeerStatus> initial = statuses();
         candidates.forEach(candidate -> candidate.step(size(3), initial));
@@ -77,7 +107,19 @@ class CandidacyTest {
         String url = URLS.getLast();
         var cluster = new ExistingCluster(1, List.of());
         return Map.of(
-                url, new Running(url, 1, cluster, true, 1, 3, Optional.empty(), askerRemoved));
+                url,
+                new Running(
+                        url,
+                        1,
+                        cluster,
+                        true,
+                        1,
+                        3,
+                        Optional.empty(),
+                        askerRemoved,
+                        false,
+                        new PeerStatus.LogState(1, new EntryId(1, 1), false),
+                        Optional.empty()));
     }
 
     private static Candidate identity(Candidacy candidate) {
@@ -89,8 +131,51 @@ class CandidacyTest {
     }
 
     private Candidacy newCandidate(String url) {
+        var backups = new FixedBackups("h", 0);
         return new Candidacy(
-                url, url, size(3), new EmptyVolume(), new NoBackups(), random, _ -> {});
+                url,
+                url,
+                size(3),
+                new EmptyVolume(),
+                backups,
+                new RestoreCheck(backups),
+                random,
+                _ -> {});
+    }
+
+    /**
+     * Runs a restore with one backup for each candidate, and returns the clusters that they found.
+     */
+    private List<Origin> restore(FixedBackups... backups) {
+        var request =
+                Optional.of(
+                        new Restore(1, Optional.empty(), OptionalLong.empty(), Optional.empty()));
+        var desired = new DesiredMembership(URLS, 3, request);
+        List<Candidacy> all = new ArrayList<>();
+        for (String url : URLS) {
+            FixedBackups own = backups[all.size()];
+            var check = new RestoreCheck(own);
+            check.setRequest(request);
+            all.add(
+                    new Candidacy(
+                            url,
+                            url,
+                            desired,
+                            new EmptyVolume(),
+                            own,
+                            check,
+                            random,
+                            progress -> own.activity = progress.activity()));
+        }
+        List<Origin> founded = new ArrayList<>();
+        for (int round = 0; round < 1000 && founded.isEmpty(); round++) {
+            Map<String, PeerStatus> statuses =
+                    all.stream()
+                            .map(Candidacy::status)
+                            .collect(Collectors.toMap(PeerStatus::peerUrl, status -> status));
+            all.forEach(candidate -> candidate.step(desired, statuses).ifPresent(founded::add));
+        }
+        return founded;
     }
 
     private static final class EmptyVolume implements Volume {
@@ -120,12 +205,42 @@ class CandidacyTest {
 
         @Override
         public void create(Origin origin) {}
+
+        @Override
+        public void adopt(Origin.Adopted origin) {}
+
+        @Override
+        public Optional<Location> location() {
+            return Optional.empty();
+        }
+
+        @Override
+        public void saveLocation(Location location) {}
+
+        @Override
+        public boolean isCopy() {
+            return false;
+        }
+
+        @Override
+        public void acceptCopy() {}
     }
 
-    private static final class NoBackups implements Backups {
+    /** A backup with one history, or with none if its last index is 0. */
+    private static final class FixedBackups implements Backups {
+        private final String history;
+        private final long lastIndex;
+        int restoreCount;
+        Activity activity = Activity.STARTING;
+
+        FixedBackups(String history, long lastIndex) {
+            this.history = history;
+            this.lastIndex = lastIndex;
+        }
+
         @Override
         public boolean holdsHistory() {
-            return false;
+            return lastIndex > 0;
         }
 
         @Override
@@ -137,13 +252,20 @@ class CandidacyTest {
         public void recordRestore(long restoreId, long clusterId) {}
 
         @Override
-        public RestorePoint stage(List<Candidate> founders, Restore request) {
-            throw new AssertionError("no restore was requested");
+        public String check(Restore request) {
+            return history;
         }
 
         @Override
-        public void stage(List<Candidate> founders, RestorePoint point) {
-            throw new AssertionError("no restore was requested");
+        public RestorePoint stage(List<Candidate> founders, Restore request, String chosen) {
+            restoreCount++;
+            return new RestorePoint(request.id(), chosen, lastIndex, 1);
+        }
+
+        @Override
+        public void stage(List<Candidate> founders, RestorePoint point) throws IOException {
+            restoreCount++;
+            if (point.index() > lastIndex) throw new IOException("the backup ends earlier");
         }
     }
 }

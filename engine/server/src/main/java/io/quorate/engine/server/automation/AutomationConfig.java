@@ -7,6 +7,8 @@ import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static io.quorate.engine.node.settings.MemberSettings.WAL_DIR;
 import static io.quorate.engine.node.settings.PluginSettings.MEMBERSHIP_SECRET_FILE;
+import static io.quorate.engine.node.settings.PluginSettings.STORAGE_DECORATOR;
+import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
@@ -23,7 +25,9 @@ import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * Checks the configuration that all members share, and completes it for one of them. The methods
@@ -99,6 +103,45 @@ public final class AutomationConfig {
         if (!Stores.isDurable(config.storage(), plugins)) {
             throw new ConfigException(
                     "automatic membership needs durable storage; choose a storage plugin such as file");
+        }
+    }
+
+    /**
+     * Returns the flags that a member remembers in its data directory, and a replacement must keep.
+     */
+    public static Map<String, String> clusterFlags(ServerConfig config) {
+        String decorator = config.get(STORAGE_DECORATOR);
+        return Map.of(
+                TRANSPORT.name(),
+                config.get(TRANSPORT),
+                STORAGE_DECORATOR.name(),
+                decorator.equals(ServerConfig.Storage.NO_DECORATOR) ? "" : decorator);
+    }
+
+    /**
+     * Refuses a new member that would drop the transport or the storage decorator of a peer only
+     * because a flag is omitted.
+     *
+     * @param peerValues returns the peers' values of one of the {@link #clusterFlags}, by URL
+     */
+    public static void checkClusterFlags(
+            ServerConfig config, Function<String, Map<String, String>> peerValues) {
+        for (Setting<String> flag : List.of(STORAGE_DECORATOR, TRANSPORT)) {
+            if (config.settings().hasValue(flag)) continue;
+            peerValues
+                    .apply(flag.name())
+                    .forEach((url, value) -> {
+                        if (value.isEmpty() || value.equals(config.get(flag))) return;
+                        throw new ConfigException(
+                                "the member at %s uses --%s=%s, but this new member would not; add that flag with the settings of its plugin, or choose otherwise with --%2$s=%4$s"
+                                        .formatted(
+                                                url,
+                                                flag.name(),
+                                                value,
+                                                flag == TRANSPORT
+                                                        ? config.get(flag)
+                                                        : ServerConfig.Storage.NO_DECORATOR));
+                    });
         }
     }
 

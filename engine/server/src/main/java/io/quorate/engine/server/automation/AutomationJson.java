@@ -9,8 +9,12 @@ import io.quorate.engine.node.automation.Formation;
 import io.quorate.engine.node.automation.Formation.RestorePoint;
 import io.quorate.engine.node.automation.Origin;
 import io.quorate.engine.node.automation.PeerStatus;
+import io.quorate.engine.node.automation.PeerStatus.LogState;
+import io.quorate.engine.node.automation.PeerStatus.RestorePlan;
+import io.quorate.engine.node.automation.Volume.Location;
 import io.quorate.engine.node.automation.Volume.Ticket;
 import io.quorate.engine.node.membership.ExistingCluster;
+import io.quorate.engine.raft.protocol.EntryId;
 import io.quorate.engine.state.model.Member;
 
 import org.jspecify.annotations.Nullable;
@@ -22,15 +26,27 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * The JSON form of statuses, origins and tickets. Numbers are hexadecimal strings, because they
- * have 64 bits. Unknown fields are ignored, so that later releases can add some. The {@code read}
- * methods throw {@link IllegalArgumentException} for malformed input.
+ * The JSON form of statuses and of the files of a volume. Numbers are hexadecimal strings, because
+ * they have 64 bits. Unknown fields are ignored, so that later releases can add some. The {@code
+ * read} methods throw {@link IllegalArgumentException} for malformed input.
  */
 final class AutomationJson {
     private AutomationJson() {}
 
-    static byte[] write(PeerStatus status) {
+    /** Writes a status, with the values of the flags that a new member must not drop, by name. */
+    static byte[] write(PeerStatus status, Map<String, String> flags) {
         return object(json -> {
+            json.name("flags").beginObject();
+            flags.forEach((name, value) -> json.name(name).value(value));
+            json.endObject();
+            status.restorePlan()
+                    .ifPresent(plan -> {
+                        json.name("restorePlan")
+                                .beginObject()
+                                .name("request")
+                                .value(plan.request());
+                        json.name("history").value(plan.history()).endObject();
+                    });
             switch (status) {
                 case PeerStatus.Waiting waiting -> {
                     write(json.name("candidate"), waiting.candidate());
@@ -52,6 +68,11 @@ final class AutomationJson {
                                 json.endObject();
                             });
                     json.name("askerRemoved").value(running.askerRemoved());
+                    json.name("askerConnected").value(running.askerConnected());
+                    number(json, "term", running.log().term());
+                    number(json, "lastTerm", running.log().lastEntry().term());
+                    number(json, "lastIndex", running.log().lastEntry().index());
+                    json.name("unconfirmedCopy").value(running.log().unconfirmedCopy());
                 }
             }
         });
@@ -59,12 +80,18 @@ final class AutomationJson {
 
     static PeerStatus readStatus(byte[] bytes) {
         Fields json = Fields.parse(bytes);
+        Optional<RestorePlan> plan =
+                json.optional("restorePlan")
+                        .map(fields ->
+                                new RestorePlan(
+                                        fields.string("request"), fields.string("history")));
         if (json.has("candidate")) {
             return new PeerStatus.Waiting(
                     candidate(json.object("candidate")),
                     json.get("empty", Boolean.class),
                     json.number("restoreId"),
-                    json.optional("proposal").map(AutomationJson::formation));
+                    json.optional("proposal").map(AutomationJson::formation),
+                    plan);
         }
         return new PeerStatus.Running(
                 json.string("peerUrl"),
@@ -74,7 +101,34 @@ final class AutomationJson {
                 json.number("appliedIndex"),
                 (int) json.number("desiredSize"),
                 json.optional("origin").map(AutomationJson::origin),
-                json.get("askerRemoved", Boolean.class));
+                json.get("askerRemoved", Boolean.class),
+                json.get("askerConnected", Boolean.class),
+                new LogState(
+                        json.number("term"),
+                        new EntryId(json.number("lastTerm"), json.number("lastIndex")),
+                        json.get("unconfirmedCopy", Boolean.class)),
+                plan);
+    }
+
+    /** Returns a flag of a status; an empty string if it has none of that name. */
+    static String readFlag(byte[] status, String name) {
+        return Fields.parse(status)
+                .optional("flags")
+                .filter(flags -> flags.has(name))
+                .map(flags -> flags.string(name))
+                .orElse("");
+    }
+
+    static byte[] write(Location location) {
+        return object(json -> {
+            number(json, "memberId", location.memberId());
+            json.name("peerUrl").value(location.peerUrl());
+        });
+    }
+
+    static Location readLocation(byte[] bytes) {
+        Fields json = Fields.parse(bytes);
+        return new Location(json.number("memberId"), json.string("peerUrl"));
     }
 
     static byte[] write(Origin origin) {
@@ -100,6 +154,7 @@ final class AutomationJson {
     private static void writeFields(JsonWriter json, Origin origin) {
         switch (origin) {
             case Origin.Founded(Formation formation) -> write(json.name("founded"), formation);
+            case Origin.Adopted(long restoreId) -> number(json, "adoptedRestoreId", restoreId);
             case Origin.Joined(ExistingCluster cluster, long restoreId) -> {
                 write(json.name("joined"), cluster);
                 number(json, "restoreId", restoreId);
@@ -108,6 +163,8 @@ final class AutomationJson {
     }
 
     private static Origin origin(Fields json) {
+        if (json.has("adoptedRestoreId"))
+            return new Origin.Adopted(json.number("adoptedRestoreId"));
         return json.has("founded")
                 ? new Origin.Founded(formation(json.object("founded")))
                 : new Origin.Joined(cluster(json.object("joined")), json.number("restoreId"));

@@ -1,5 +1,6 @@
 package io.quorate.engine.server.automation;
 
+import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -18,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Function;
@@ -28,6 +30,9 @@ import java.util.function.Function;
  * <pre>
  * member/origin               the {@link Origin}, in JSON
  * member/corrupt              the error with which the member has last stopped, if it was corruption
+ * member/location             the {@link Location}, in JSON
+ * membership/anchor           empty; a copy of it has another creation time
+ * membership/anchor-created   the creation time of the original
  * membership/ticket           the {@link Ticket}, in JSON
  * membership/staging/member/  the next member, until it is renamed into place
  * membership/corrupt-N/       data that was set aside, and is never deleted
@@ -43,6 +48,9 @@ public final class FileVolume implements Volume {
     private final MemberLayout layout;
     private final Path directory;
     private final Path ticketFile;
+    private final Path locationFile;
+    private final Path anchorFile;
+    private final Path anchorTimeFile;
     private final Path corruptionFile;
 
     private interface Change {
@@ -54,6 +62,9 @@ public final class FileVolume implements Volume {
         this.layout = layout;
         this.directory = layout.dataDir().resolve(DataDirectory.AUTOMATION_DIR_NAME);
         this.ticketFile = directory.resolve("ticket");
+        this.locationFile = layout.memberDir().resolve("location");
+        this.anchorFile = directory.resolve("anchor");
+        this.anchorTimeFile = directory.resolve("anchor-created");
         this.corruptionFile = layout.memberDir().resolve("corrupt");
     }
 
@@ -123,6 +134,68 @@ public final class FileVolume implements Volume {
         return read(ticketFile, AutomationJson::readTicket);
     }
 
+    @Override
+    public void adopt(Origin.Adopted origin) {
+        change(() ->
+                DurableFiles.write(
+                        layout.memberDir().resolve(ORIGIN_FILE_NAME),
+                        AutomationJson.write(origin)));
+    }
+
+    @Override
+    public Optional<Location> location() {
+        return read(locationFile, AutomationJson::readLocation);
+    }
+
+    @Override
+    public void saveLocation(Location location) {
+        if (location().equals(Optional.of(location))) return;
+        change(() -> DurableFiles.write(locationFile, AutomationJson.write(location)));
+    }
+
+    /**
+     * Recognizes a copy that was made file by file, but not a snapshot of the file system or disk.
+     */
+    @Override
+    public boolean isCopy() {
+        Optional<String> recorded = recordedAnchorTime();
+        return recorded.isPresent()
+                && anchorTime().filter(time -> !time.equals(recorded.get())).isPresent();
+    }
+
+    @Override
+    public void acceptCopy() {
+        if (anchorTime().isPresent() && anchorTime().equals(recordedAnchorTime())) return;
+        change(() -> {
+            DurableFiles.createDirectories(directory, DataDirectory.OWNER_ONLY);
+            if (Files.deleteIfExists(anchorTimeFile)) DurableFiles.syncDirectory(directory);
+            DurableFiles.write(anchorFile, new byte[0]);
+            DurableFiles.write(anchorTimeFile, anchorTime().orElse("").getBytes(UTF_8));
+        });
+    }
+
+    private Optional<String> recordedAnchorTime() {
+        return read(anchorTimeFile, bytes -> new String(bytes, UTF_8));
+    }
+
+    private Optional<String> anchorTime() {
+        try {
+            return Optional.of(
+                    Files.readAttributes(anchorFile, BasicFileAttributes.class)
+                            .creationTime()
+                            .toString());
+        } catch (NoSuchFileException e) {
+            return Optional.empty();
+        } catch (IOException e) {
+            throw StorageException.of("cannot read " + anchorFile, e);
+        }
+    }
+
+    /** Returns whether there is data that records its plugins. */
+    public boolean recordsPlugins() {
+        return Files.exists(layout.memberDir().resolve("descriptor"));
+    }
+
     /** Returns empty if the file is missing or malformed. */
     private static <T> Optional<T> read(Path file, Function<byte[], T> parser) {
         try {
@@ -139,6 +212,7 @@ public final class FileVolume implements Volume {
         change(() -> {
             DurableFiles.createDirectories(directory, DataDirectory.OWNER_ONLY);
             DurableFiles.write(ticketFile, AutomationJson.write(ticket));
+            if (!Files.exists(anchorTimeFile)) acceptCopy();
         });
     }
 
@@ -162,7 +236,7 @@ public final class FileVolume implements Volume {
             DurableFiles.syncDirectory(layout.dataDir());
         });
         LOG.log(
-                WARNING,
+                reason == Obsolescence.CORRUPT ? WARNING : INFO,
                 "moved the previous member's data aside; delete it when you no longer need it",
                 LogFields.of("reason", name, "path", target));
     }

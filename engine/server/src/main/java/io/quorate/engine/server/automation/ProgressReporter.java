@@ -17,12 +17,16 @@ import java.time.Duration;
 public final class ProgressReporter {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
 
-    /** A wait that lasts this long is logged as a warning. */
+    /** A wait that lasts this long is logged again, as a warning. */
     private static final Duration REMINDER_INTERVAL = Duration.ofSeconds(15);
+
+    /** A step of a change is a warning only after this time. A ConfigMap can take two minutes. */
+    private static final Duration CHANGE_WARNING_DELAY = Duration.ofMinutes(3);
 
     private volatile Progress current = Activity.STARTING.because("reading the configuration");
     private volatile int desiredSize;
     private long loggedAtNanos;
+    private long changedAtNanos;
 
     /** Returns the latest report. */
     public Progress current() {
@@ -44,12 +48,30 @@ public final class ProgressReporter {
         if (repeated && !overdue) return;
         current = progress;
         loggedAtNanos = now;
+        if (!repeated) changedAtNanos = now;
         // Every election passes through this state, and the advice is only for a lasting one.
         if (!repeated && progress.activity() == Activity.WAITING_FOR_QUORUM) return;
         LOG.log(
-                repeated ? WARNING : INFO,
+                isWarning(progress.activity(), Duration.ofNanos(now - changedAtNanos))
+                        ? WARNING
+                        : INFO,
                 "automatic membership: " + progress.description(),
                 LogFields.of("activity", progress.activity().label()));
+    }
+
+    private static boolean isWarning(Activity activity, Duration age) {
+        return switch (activity) {
+            case STABLE -> false;
+            case WAITING_FOR_BACKUP -> true;
+            case STARTING, RESTORING, ADDING_MEMBER, REMOVING_MEMBER, MOVING_MEMBER ->
+                    age.compareTo(CHANGE_WARNING_DELAY) >= 0;
+            case WAITING_FOR_CONFIGURATION,
+                    WAITING_FOR_PEERS,
+                    WAITING_FOR_ADMISSION,
+                    WAITING_FOR_QUORUM,
+                    NOT_DESIRED ->
+                    age.compareTo(REMINDER_INTERVAL) >= 0;
+        };
     }
 
     /** Adds the gauges to a registry. */

@@ -56,6 +56,10 @@ public final class StatusExchange implements AutoCloseable {
 
     private final Optional<SecretKeySpec> secret;
     private final HttpClient client;
+    private final Map<String, String> flags;
+
+    /** The values that authentic peers have last reported for the flags, by name and URL. */
+    private final Map<String, Map<String, String>> peerFlags = new HashMap<>();
 
     /** The unfinished requests by URL. A DNS lookup can outlast any timeout. */
     private final Map<String, CompletableFuture<?>> inFlight = new ConcurrentHashMap<>();
@@ -63,8 +67,16 @@ public final class StatusExchange implements AutoCloseable {
     /** The last logged error by URL. */
     private final Map<String, String> errors = new ConcurrentHashMap<>();
 
-    /** Creates an exchange. The secret, if any, must not be empty. */
-    public StatusExchange(Optional<TlsContexts> tls, Optional<byte[]> secret) {
+    /**
+     * Creates an exchange.
+     *
+     * @param secret not empty, if there is one
+     * @param flags the flags to compare with the peers, by name
+     */
+    public StatusExchange(
+            Optional<TlsContexts> tls, Optional<byte[]> secret, Map<String, String> flags) {
+        this.flags = Map.copyOf(flags);
+        flags.keySet().forEach(name -> peerFlags.put(name, new ConcurrentHashMap<>()));
         this.secret = secret.map(bytes -> new SecretKeySpec(bytes, ALGORITHM));
         TlsLayer layer =
                 tls.map(TlsContexts::clientSocketFactory)
@@ -89,7 +101,8 @@ public final class StatusExchange implements AutoCloseable {
             LongFunction<Optional<PeerStatus>> statusForAsker) {
         String asker = header(request, ASKER_HEADER);
         long askerId = asker.matches("[0-9a-f]{1,16}") ? Long.parseUnsignedLong(asker, 16) : 0;
-        Optional<byte[]> body = statusForAsker.apply(askerId).map(AutomationJson::write);
+        Optional<byte[]> body =
+                statusForAsker.apply(askerId).map(status -> AutomationJson.write(status, flags));
         if (body.isEmpty()) {
             PlainResponses.sendError(request, response, Status.SERVICE_UNAVAILABLE_503, "starting");
             return;
@@ -126,6 +139,7 @@ public final class StatusExchange implements AutoCloseable {
         Map<String, CompletableFuture<Optional<PeerStatus>>> requests = new HashMap<>();
         inFlight.values().removeIf(CompletableFuture::isDone);
         errors.keySet().retainAll(desiredUrls);
+        peerFlags.values().forEach(Map::clear);
         for (String url : urls) {
             if (inFlight.containsKey(url)) continue;
             var request =
@@ -143,6 +157,11 @@ public final class StatusExchange implements AutoCloseable {
         requests.forEach(
                 (url, request) -> request.join().ifPresent(status -> statuses.put(url, status)));
         return statuses;
+    }
+
+    /** Returns the values of a flag in the responses to the last {@link #ask}, by URL. */
+    public Map<String, String> peerValues(String flag) {
+        return Map.copyOf(peerFlags.getOrDefault(flag, Map.of()));
     }
 
     private Optional<PeerStatus> tryFetch(String url, long askerId, boolean logFailure) {
@@ -183,7 +202,11 @@ public final class StatusExchange implements AutoCloseable {
                     "wrong signature; give all members the same --membership-secret-file");
         }
         PeerStatus status = AutomationJson.readStatus(response.body());
-        if (status.peerUrl().equals(url)) return status;
+        if (status.peerUrl().equals(url)) {
+            peerFlags.forEach((name, values) ->
+                    values.put(url, AutomationJson.readFlag(response.body(), name)));
+            return status;
+        }
         throw new IOException(
                 "the peer calls itself %s; check its name".formatted(status.peerUrl()));
     }

@@ -8,8 +8,11 @@ import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.DurableFiles;
 import io.quorate.engine.backup.catalog.Catalog;
+import io.quorate.engine.backup.catalog.History;
 import io.quorate.engine.backup.restore.HistoryIndex;
+import io.quorate.engine.backup.restore.HistorySelector;
 import io.quorate.engine.backup.restore.RestoreTarget;
+import io.quorate.engine.backup.restore.Verifier;
 import io.quorate.engine.node.automation.Backups;
 import io.quorate.engine.node.automation.Candidate;
 import io.quorate.engine.node.automation.Formation;
@@ -24,18 +27,25 @@ import io.quorate.spi.discovery.DesiredMembership.Restore;
 import io.quorate.spi.discovery.InitialCluster;
 import io.quorate.spi.storage.StorageException;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
-import java.util.Comparator;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The backup at {@code --backup-url}. A restore is recorded there as the empty object {@code
- * restores/ID-CLUSTER}, with the ID of the new cluster in hexadecimal. Not thread-safe.
+ * restores/ID-CLUSTER}, with the ID of the new cluster in hexadecimal. A request for a point in the
+ * future is recorded as {@code restores/refused-ID-TARGET}. Not thread-safe.
  */
 public final class StoredBackups implements Backups {
     private static final String RECORDS = "restores";
+    private static final String REFUSAL =
+            "cannot restore; correct the request, or remove restore-id: ";
     private static final Pattern RECORD_NAME = Pattern.compile("(\\d{1,19})-([0-9a-f]{1,16})");
 
     /**
@@ -44,9 +54,22 @@ public final class StoredBackups implements Backups {
      */
     private static final long REVISION_MARGIN = 1_000_000_000;
 
+    /** How long a failed verification is not repeated, because it downloads a whole history. */
+    private static final Duration VERIFICATION_INTERVAL = Duration.ofMinutes(5);
+
     private final ServerConfig config;
     private final PluginRegistry plugins;
     private final FileVolume volume;
+    private final Supplier<Optional<Serving>> serving;
+
+    private @Nullable Verification lastVerification;
+
+    /** The cluster that this process serves, and its current revision. */
+    public record Serving(long clusterId, long revision) {}
+
+    /** The outcome of downloading a history for a request: a problem, or none. */
+    private record Verification(
+            Restore request, String history, long nanoTime, Optional<String> problem) {}
 
     private record RestoreRecord(long restoreId, long clusterId) {}
 
@@ -55,7 +78,12 @@ public final class StoredBackups implements Backups {
     }
 
     /** Opens nothing. The configuration must have the member's name and peer URL. */
-    public StoredBackups(ServerConfig config, PluginRegistry plugins, FileVolume volume) {
+    public StoredBackups(
+            ServerConfig config,
+            PluginRegistry plugins,
+            FileVolume volume,
+            Supplier<Optional<Serving>> serving) {
+        this.serving = serving;
         this.config = config;
         this.plugins = plugins;
         this.volume = volume;
@@ -68,10 +96,10 @@ public final class StoredBackups implements Backups {
 
     @Override
     public long lastRestoreId() throws IOException {
-        return lastRecord().map(RestoreRecord::restoreId).orElse(0L);
+        return records().stream().mapToLong(RestoreRecord::restoreId).max().orElse(0);
     }
 
-    private Optional<RestoreRecord> lastRecord() throws IOException {
+    private List<RestoreRecord> records() throws IOException {
         return withStore(
                 store ->
                         store.list(RECORDS).objects().stream()
@@ -81,53 +109,176 @@ public final class StoredBackups implements Backups {
                                         new RestoreRecord(
                                                 Long.parseUnsignedLong(name.group(1)),
                                                 Long.parseUnsignedLong(name.group(2), 16)))
-                                .max(Comparator.comparingLong(RestoreRecord::restoreId)),
-                Optional.empty());
+                                .toList(),
+                List.of());
     }
 
     @Override
     public void recordRestore(long restoreId, long clusterId) throws IOException {
-        String name = "%s/%d-%x".formatted(RECORDS, restoreId, clusterId);
+        record("%d-%x".formatted(restoreId, clusterId));
+    }
+
+    private void record(String name) throws IOException {
         withStore(
                 store -> {
-                    store.put(name, new byte[0]);
+                    store.put(RECORDS + "/" + name, new byte[0]);
                     return true;
                 },
                 false);
     }
 
+    private static RestoreTarget targetOf(Restore request) {
+        return request.revision().isPresent()
+                ? new RestoreTarget.Revision(request.revision().getAsLong())
+                : request.time()
+                        .<RestoreTarget>map(RestoreTarget.Time::new)
+                        .orElseGet(RestoreTarget.Latest::new);
+    }
+
     @Override
-    public RestorePoint stage(List<Candidate> founders, Restore request) throws IOException {
-        RestoreTarget target =
-                request.revision().isPresent()
-                        ? new RestoreTarget.Revision(request.revision().getAsLong())
-                        : request.time()
-                                .<RestoreTarget>map(RestoreTarget.Time::new)
-                                .orElseGet(RestoreTarget.Latest::new);
-        List<HistoryIndex> all = withBackups(Optional.empty(), OfflineBackups::list);
+    public String check(Restore request) throws IOException {
+        RestoreTarget target = targetOf(request);
+        Optional<Serving> cluster = serving.get();
+        List<RestoreRecord> records = records();
+        refuseFutureTarget(request, cluster);
         HistoryIndex chosen =
                 withBackups(
                         request.history(),
-                        backups ->
-                                backups.select(
-                                        request.history().isPresent()
-                                                ? backups.list()
-                                                : current(all),
-                                        target));
+                        backups -> {
+                            List<HistoryIndex> all = backups.list();
+                            HistoryIndex index =
+                                    backups.select(candidates(all, records, target), target);
+                            if (request.history().isEmpty()
+                                    && target instanceof RestoreTarget.Latest
+                                    && cluster.isPresent()
+                                    && cluster.get().clusterId() != index.history().clusterId()) {
+                                throw new IOException(
+                                        "the latest history is not that of the running cluster %x; choose one with --history:%s"
+                                                .formatted(
+                                                        cluster.get().clusterId(),
+                                                        HistorySelector.describe(all)));
+                            }
+                            backups.checkTarget(index, target);
+                            return index;
+                        });
+        // Without a member to stop, the restore itself is the cheapest check.
+        if (cluster.isPresent()) verify(request, chosen);
+        return chosen.history().id();
+    }
+
+    /**
+     * Refuses a target that neither the running cluster nor the backup has reached, and does so for
+     * good. Otherwise a mistyped one would replace the cluster at the moment that it is reached.
+     */
+    private void refuseFutureTarget(Restore request, Optional<Serving> cluster) throws IOException {
+        RestoreTarget target = targetOf(request);
+        if (target instanceof RestoreTarget.Latest) return;
+        String name = "refused-%d-%d".formatted(request.id(), target.value());
+        if (!withStore(
+                store ->
+                        store.list(RECORDS).objects().stream()
+                                .anyMatch(object -> object.name().equals(name)),
+                false)) {
+            if (cluster.isEmpty()) return;
+            long now =
+                    target instanceof RestoreTarget.Time
+                            ? System.currentTimeMillis()
+                            : cluster.get().revision();
+            if (target.value() <= now
+                    || withBackups(Optional.empty(), OfflineBackups::list).stream()
+                            .anyMatch(index -> target.value() <= target.valueOf(index.last())))
+                return;
+            record(name);
+        }
+        throw new IOException(
+                REFUSAL
+                        + "%s had not been reached when restore-id %d was set"
+                                .formatted(target, request.id()));
+    }
+
+    /**
+     * Returns the histories of the cluster that a restore has created, if they began after all
+     * others had ended and before the target, and otherwise all.
+     */
+    private static List<HistoryIndex> candidates(
+            List<HistoryIndex> all, List<RestoreRecord> records, RestoreTarget target) {
+        long clusterId = all.getLast().history().clusterId();
+        List<HistoryIndex> own =
+                all.stream().filter(index -> index.history().clusterId() == clusterId).toList();
+        History first = own.getFirst().history();
+        boolean succeedsAll =
+                all.stream()
+                        .filter(index -> !own.contains(index))
+                        .allMatch(other ->
+                                first.created().isAfter(other.last().time())
+                                        && (first.encrypted() || !other.history().encrypted()));
+        return succeedsAll
+                        && records.stream().anyMatch(restore -> restore.clusterId() == clusterId)
+                        && target.valueOf(own.getFirst().first()) <= target.value()
+                ? own
+                : all;
+    }
+
+    /** Downloads a history, and throws unless an intact part of it has the target. */
+    private void verify(Restore request, HistoryIndex index) throws IOException {
+        RestoreTarget target = targetOf(request);
+        String history = index.history().id();
+        if (target instanceof RestoreTarget.Revision && target.value() > index.last().revision()) {
+            throw new IOException(
+                    REFUSAL
+                            + "history %s is known to reach only revision %d"
+                                    .formatted(history, index.last().revision()));
+        }
+        Verification last = lastVerification;
+        if (last == null
+                || !last.request.equals(request)
+                || !last.history.equals(history)
+                || (last.problem.isPresent()
+                        && System.nanoTime() - last.nanoTime > VERIFICATION_INTERVAL.toNanos())) {
+            Verifier.Report report =
+                    withBackups(
+                            Optional.of(history),
+                            backups -> backups.verify((phase, fraction) -> {}).getFirst());
+            last =
+                    new Verification(
+                            request, history, System.nanoTime(), findProblem(report, target));
+            lastVerification = last;
+        }
+        if (last.problem.isPresent()) throw new IOException(REFUSAL + last.problem.get());
+    }
+
+    private static Optional<String> findProblem(Verifier.Report report, RestoreTarget target) {
+        long end = report.index().last().index();
+        boolean restorable =
+                report.ranges().stream()
+                        .anyMatch(range ->
+                                target.valueOf(range.first()) <= target.value()
+                                        && (range.last().index() >= end
+                                                || target.value() <= target.valueOf(range.last())));
+        if (restorable) return Optional.empty();
+        String cause =
+                Stream.of(
+                                report.unreadable().stream(),
+                                report.problems().stream(),
+                                report.warnings().stream())
+                        .flatMap(causes -> causes)
+                        .findFirst()
+                        .orElse("the backup has a gap");
+        return Optional.of(
+                "history %s cannot be restored to %s: %s; \"etcdutl backups verify\" shows what can"
+                        .formatted(report.index().history().id(), target, cause));
+    }
+
+    @Override
+    public RestorePoint stage(List<Candidate> founders, Restore request, String history)
+            throws IOException {
+        List<HistoryIndex> all = withBackups(Optional.empty(), OfflineBackups::list);
+        HistoryIndex chosen = withBackups(Optional.of(history), OfflineBackups::list).getFirst();
         // The restored revision is not known yet, but is at least the first of its history.
         long highest = all.stream().mapToLong(index -> index.last().revision()).max().orElseThrow();
         long bump = highest - chosen.first().revision() + REVISION_MARGIN;
-        String history = chosen.history().id();
         return new RestorePoint(
-                request.id(), history, restore(founders, history, target, bump), bump);
-    }
-
-    /** Returns the histories of the cluster that the last restore has created, or else all. */
-    private List<HistoryIndex> current(List<HistoryIndex> all) throws IOException {
-        long clusterId = lastRecord().map(RestoreRecord::clusterId).orElse(0L);
-        List<HistoryIndex> own =
-                all.stream().filter(index -> index.history().clusterId() == clusterId).toList();
-        return own.isEmpty() ? all : own;
+                request.id(), history, restore(founders, history, targetOf(request), bump), bump);
     }
 
     @Override
@@ -185,10 +336,7 @@ public final class StoredBackups implements Backups {
             String cause =
                     String.valueOf(e.getMessage())
                             .replaceAll("--(?:to-)?(history|revision|time)\\b", "restore-$1");
-            throw new IOException(
-                    "cannot restore; correct the request, choose a restore-history, or withdraw restore-id: "
-                            + cause,
-                    e);
+            throw new IOException(REFUSAL + cause, e);
         }
     }
 }

@@ -1,7 +1,6 @@
 package io.quorate.engine.server.network;
 
 import static java.lang.System.Logger.Level.INFO;
-import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.LogFields;
 import io.quorate.api.metrics.Counter;
@@ -28,6 +27,7 @@ final class PeerMetrics implements TransportMetrics {
 
     private final MetricRegistry metrics;
     private final String localId;
+    private final System.Logger.Level disconnectLevel;
 
     // Cached by peer: every message is counted, and a registry lookup costs more than Raft's
     // processing of the message.
@@ -39,7 +39,8 @@ final class PeerMetrics implements TransportMetrics {
     // Guarded by this. A peer has two connections while it changes its transport.
     private final Map<Long, Integer> connectionsByPeer = new HashMap<>();
 
-    PeerMetrics(MetricRegistry metrics, long memberId) {
+    PeerMetrics(MetricRegistry metrics, long memberId, System.Logger.Level disconnectLevel) {
+        this.disconnectLevel = disconnectLevel;
         this.metrics = metrics;
         this.localId = hex(memberId);
     }
@@ -116,7 +117,10 @@ final class PeerMetrics implements TransportMetrics {
         connectionsByPeer.computeIfPresent(to, (id, count) -> count == 1 ? null : count - 1);
         if (connectionsByPeer.containsKey(to)) return;
         setActiveConnections(to, 0);
-        LOG.log(WARNING, "lost TCP streaming connection with remote peer", streamFields(to));
+        LOG.log(
+                disconnectLevel,
+                "lost TCP streaming connection with remote peer",
+                streamFields(to));
         metrics.counter(
                         "etcd_network_disconnected_peers_total",
                         "The total number of disconnected peers.",

@@ -66,6 +66,7 @@ public final class PeerNetwork implements TransportFactory {
     private final HttpFallback httpFallback;
     private final Path incomingSnapshotFile;
     private final MemoryBudget memory;
+    private final System.Logger.Level disconnectLevel;
     // Set once, by the thread that starts the node.
     private List<InetSocketAddress> boundAddresses = List.of();
     private volatile @Nullable Node node;
@@ -74,6 +75,7 @@ public final class PeerNetwork implements TransportFactory {
     /**
      * Creates the network without opening the transport.
      *
+     * @param automatic whether the membership is automatic
      * @throws ConfigException if the transport is not installed or cannot serve the peer URLs
      */
     public PeerNetwork(
@@ -83,7 +85,10 @@ public final class PeerNetwork implements TransportFactory {
             DataDirectory directory,
             ServerTls serverTls,
             MetricRegistry metrics,
-            PeerHttpServer httpFallback) {
+            PeerHttpServer httpFallback,
+            boolean automatic) {
+        // Automatic membership stops members on purpose, and itself warns of one that stays away.
+        this.disconnectLevel = automatic ? System.Logger.Level.INFO : System.Logger.Level.WARNING;
         this.provider = plugins.transport(config.get(TRANSPORT));
         this.fallbackProvider =
                 provider.supportsEtcdPeers()
@@ -122,7 +127,7 @@ public final class PeerNetwork implements TransportFactory {
 
     @Override
     public Transport open(long clusterId, Peer self, PeerHandler handler) {
-        var peerMetrics = new PeerMetrics(metrics, self.memberId());
+        var peerMetrics = new PeerMetrics(metrics, self.memberId(), disconnectLevel);
         peerMetrics.setFallbackPeers(0);
         var opener = new Opener(clusterId, self, peerMetrics);
         Transport openedTransport =

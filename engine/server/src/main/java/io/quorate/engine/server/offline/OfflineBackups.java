@@ -106,11 +106,7 @@ public final class OfflineBackups implements AutoCloseable {
         writer.checkPlugins(plugins);
         HistoryIndex index = select(list(), target);
         var replay = new Replay(catalog, readerOf(index.history()), index, target, progress);
-        if (index.history().encrypted() && member.storage().decorator().isEmpty()) {
-            throw new ConfigException(
-                    "the backup is encrypted; add --storage-decorator=%s, or --storage-decorator=none to store the data without it"
-                            .formatted(decoratorOf(index.history())));
-        }
+        requireDecorator(index.history(), member.storage());
         try (var staging = StagedDataDirectory.acquire(member.dataDir(), member.walDir())) {
             Output output =
                     state -> {
@@ -156,6 +152,22 @@ public final class OfflineBackups implements AutoCloseable {
                     source.storage(),
                     staging.createWorkDirectory(),
                     output);
+        }
+    }
+
+    /** Throws what {@link #restore} would, as far as the names of the objects show it. */
+    public void checkTarget(HistoryIndex index, RestoreTarget target) throws IOException {
+        var _ =
+                new Replay(
+                        catalog, readerOf(index.history()), index, target, (phase, fraction) -> {});
+        requireDecorator(index.history(), source.storage());
+    }
+
+    private void requireDecorator(History history, ServerConfig.Storage storage) {
+        if (history.encrypted() && storage.decorator().isEmpty()) {
+            throw new ConfigException(
+                    "the backup is encrypted; add --storage-decorator=%s, or --storage-decorator=none to store the data without it"
+                            .formatted(decoratorOf(history)));
         }
     }
 

@@ -42,8 +42,7 @@ public record IdentityFile(Path memberDir) implements IdentityStore {
         }
         throw new StorageException.CorruptionException(
                 path()
-                        + " is corrupt; replace this member. If no quorum is left and membership is"
-                        + " not automatic, stop all members and delete this file on each",
+                        + " is corrupt; replace this member. If no quorum is left, see \"Lost data directory\" in docs/operations/failure-modes.md",
                 null);
     }
 

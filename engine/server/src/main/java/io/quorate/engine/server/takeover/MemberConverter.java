@@ -84,7 +84,7 @@ final class MemberConverter {
             return state;
         } catch (IllegalArgumentException e) {
             throw new StorageException.CorruptionException(
-                    "cannot recover etcd's membership (%s); remove this member and add it again"
+                    "cannot recover etcd's membership (%s); replace this member"
                             .formatted(e.getMessage()),
                     e);
         }

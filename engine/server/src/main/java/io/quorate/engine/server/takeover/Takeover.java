@@ -164,8 +164,8 @@ public final class Takeover {
         if (!Files.exists(database)) {
             throw new ConfigException(
                     ("%s is missing, but %s has etcd's WAL; check --data-dir and that its volume is"
-                                    + " mounted. If the file is lost, restore it, or remove this"
-                                    + " member and add it again with an empty data directory. For"
+                                    + " mounted. If the file is lost, restore it, or replace this"
+                                    + " member, starting with an empty data directory. For"
                                     + " the data of etcd 2, see %s")
                             .formatted(database, layout.walDir(), V2_GUIDE));
         }

@@ -7,6 +7,8 @@ import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static io.quorate.engine.node.settings.MemberSettings.WAL_DIR;
 import static io.quorate.engine.node.settings.PluginSettings.MEMBERSHIP_SECRET_FILE;
+import static io.quorate.engine.node.settings.PluginSettings.STORAGE_DECORATOR;
+import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
 import static io.quorate.engine.node.settings.SecuritySettings.PEER_CLIENT_CERT_AUTH;
 import static io.quorate.engine.node.settings.SecuritySettings.PEER_TRUSTED_CA_FILE;
 
@@ -157,5 +159,31 @@ class AutomationConfigTest {
     private static void assertRejected(String error, Executable call) {
         String message = assertThrows(ConfigException.class, call).getMessage();
         assertTrue(message.contains(error), message);
+    }
+
+    @Test
+    void newMemberMustNameTheTransportAndDecoratorOfItsPeers() {
+        ServerConfig plain = ServerConfig.DEFAULT;
+        checkAgainst(plain, plain);
+        for (var flag : Map.of(TRANSPORT, "rafthttp", STORAGE_DECORATOR, "encryption").entrySet()) {
+            ServerConfig peer = plain.with(flag.getKey(), flag.getValue());
+            String error =
+                    assertThrows(ConfigException.class, () -> checkAgainst(plain, peer))
+                            .getMessage();
+            assertTrue(
+                    error.contains("--%s=%s".formatted(flag.getKey().name(), flag.getValue())),
+                    error);
+            checkAgainst(peer, peer);
+            checkAgainst(peer, plain);
+            // The message ends with the flag that drops the plugin on purpose.
+            checkAgainst(
+                    plain.with(flag.getKey(), error.substring(error.lastIndexOf('=') + 1)), peer);
+        }
+    }
+
+    private static void checkAgainst(ServerConfig own, ServerConfig peer) {
+        AutomationConfig.checkClusterFlags(
+                own,
+                flag -> Map.of("http://a:2380", AutomationConfig.clusterFlags(peer).get(flag)));
     }
 }

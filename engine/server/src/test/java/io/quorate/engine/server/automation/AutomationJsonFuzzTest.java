@@ -12,8 +12,11 @@ import io.quorate.engine.node.automation.Formation;
 import io.quorate.engine.node.automation.Formation.RestorePoint;
 import io.quorate.engine.node.automation.Origin;
 import io.quorate.engine.node.automation.PeerStatus;
+import io.quorate.engine.node.automation.PeerStatus.LogState;
+import io.quorate.engine.node.automation.PeerStatus.RestorePlan;
 import io.quorate.engine.node.automation.Volume.Ticket;
 import io.quorate.engine.node.membership.ExistingCluster;
+import io.quorate.engine.raft.protocol.EntryId;
 import io.quorate.engine.state.model.Member;
 import io.quorate.fuzz.FuzzTarget;
 
@@ -22,6 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -51,15 +55,28 @@ class AutomationJsonFuzzTest {
             List.of(
                     new Origin.Founded(EMPTY),
                     new Origin.Founded(RESTORED),
+                    new Origin.Adopted(4),
                     new Origin.Joined(CLUSTER, 3));
     private static final List<Ticket> TICKETS =
             List.of(new Ticket(-5, List.of()), new Ticket(6, List.of("http://b:1", "http://a:1")));
+    private static final RestorePlan PLAN = new RestorePlan("2//0", "history");
     private static final List<PeerStatus> STATUSES =
             List.of(
-                    new PeerStatus.Waiting(CANDIDATE, true, 0, Optional.empty()),
-                    new PeerStatus.Waiting(CANDIDATE, false, 2, Optional.of(RESTORED)),
+                    new PeerStatus.Waiting(CANDIDATE, true, 0, Optional.empty(), Optional.empty()),
+                    new PeerStatus.Waiting(
+                            CANDIDATE, false, 2, Optional.of(RESTORED), Optional.of(PLAN)),
                     new PeerStatus.Running(
-                            "http://a:2380", -2, CLUSTER, true, 7, 5, Optional.empty(), false),
+                            "http://a:2380",
+                            -2,
+                            CLUSTER,
+                            true,
+                            7,
+                            5,
+                            Optional.empty(),
+                            false,
+                            true,
+                            new LogState(3, new EntryId(2, 9), false),
+                            Optional.of(PLAN)),
                     new PeerStatus.Running(
                             "http://a:2380",
                             1,
@@ -68,7 +85,10 @@ class AutomationJsonFuzzTest {
                             0,
                             0,
                             Optional.of(ORIGINS.getLast()),
-                            true));
+                            true,
+                            false,
+                            new LogState(0, new EntryId(0, 0), true),
+                            Optional.empty()));
 
     @Test
     void everyValueSurvivesARoundTrip() {
@@ -140,11 +160,15 @@ class AutomationJsonFuzzTest {
 
     @FuzzTarget(allowedExceptions = IllegalArgumentException.class)
     void status(byte[] input) {
-        assertStable(input, AutomationJson::readStatus, AutomationJson::write);
+        assertStable(input, AutomationJson::readStatus, AutomationJsonFuzzTest::write);
     }
 
     static List<byte[]> statusSeeds() {
-        return STATUSES.stream().map(AutomationJson::write).toList();
+        return STATUSES.stream().map(AutomationJsonFuzzTest::write).toList();
+    }
+
+    private static byte[] write(PeerStatus status) {
+        return AutomationJson.write(status, Map.of("transport", "tcp"));
     }
 
     @FuzzTarget(allowedExceptions = IllegalArgumentException.class)

@@ -61,6 +61,21 @@ class FileVolumeTest {
     }
 
     @Test
+    void recreatedAnchorMarksACopyUntilItIsAcceptedOrDeleted() throws IOException {
+        volume().saveTicket(TICKET);
+        assertFalse(volume().isCopy());
+        write("membership/anchor-created", "2001-01-01T00:00:00Z");
+        volume().saveTicket(TICKET);
+        assertTrue(volume().isCopy());
+        volume().acceptCopy();
+        assertFalse(volume().isCopy());
+
+        write("membership/anchor-created", "2001-01-01T00:00:00Z");
+        Files.delete(path("membership/anchor"));
+        assertFalse(volume().isCopy());
+    }
+
+    @Test
     void ticketAndStagedFilesAreNotDataAndAreDeletedTogether() throws IOException {
         volume().saveTicket(new Ticket(9, List.of()));
         volume().saveTicket(TICKET);

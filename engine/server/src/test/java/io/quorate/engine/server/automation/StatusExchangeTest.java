@@ -16,6 +16,7 @@ import io.quorate.api.http.client.TlsLayer;
 import io.quorate.api.http.server.HttpListener;
 import io.quorate.engine.node.automation.PeerStatus;
 import io.quorate.engine.node.membership.ExistingCluster;
+import io.quorate.engine.raft.protocol.EntryId;
 import io.quorate.engine.server.ClusterTestBase;
 
 import org.junit.jupiter.api.AfterEach;
@@ -132,7 +133,10 @@ class StatusExchangeTest {
                 1,
                 3,
                 Optional.empty(),
-                askerId != ASKER_ID);
+                askerId != ASKER_ID,
+                false,
+                new PeerStatus.LogState(1, new EntryId(1, 1), false),
+                Optional.empty());
     }
 
     /** An empty secret stands for none. */
@@ -140,7 +144,8 @@ class StatusExchangeTest {
         var exchange =
                 new StatusExchange(
                         Optional.empty(),
-                        Optional.of(secret.getBytes(UTF_8)).filter(key -> key.length > 0));
+                        Optional.of(secret.getBytes(UTF_8)).filter(key -> key.length > 0),
+                        Map.of());
         resources.add(exchange);
         return exchange;
     }

@@ -15,7 +15,7 @@ class PeerMetricsTest {
     @Test
     void peersBeyondTheLimitShareOneLabel() throws IOException {
         MetricRegistry registry = new MetricRegistry();
-        PeerMetrics metrics = new PeerMetrics(registry, 1);
+        PeerMetrics metrics = new PeerMetrics(registry, 1, System.Logger.Level.INFO);
         for (long id = 1; id <= 200; id++) metrics.received(id, 1);
 
         StringBuilder text = new StringBuilder();
@@ -28,7 +28,7 @@ class PeerMetricsTest {
     @Tag("ME-26")
     void peerIsActiveUntilItsLastTransportDisconnects() throws IOException {
         MetricRegistry registry = new MetricRegistry();
-        PeerMetrics metrics = new PeerMetrics(registry, 1);
+        PeerMetrics metrics = new PeerMetrics(registry, 1, System.Logger.Level.INFO);
         for (long id = 2; id <= 3; id++) {
             metrics.connected(id);
             metrics.connected(id);
@@ -48,7 +48,7 @@ class PeerMetricsTest {
     @Tag("ME-26")
     void bytesFailuresAndDisconnectionsAreCountedByPeerId() throws IOException {
         MetricRegistry registry = new MetricRegistry();
-        PeerMetrics metrics = new PeerMetrics(registry, 1);
+        PeerMetrics metrics = new PeerMetrics(registry, 1, System.Logger.Level.INFO);
         metrics.connected(0xab);
         metrics.sent(0xab, 10);
         metrics.received(0xab, 20);

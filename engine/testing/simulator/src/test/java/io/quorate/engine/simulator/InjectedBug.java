@@ -237,8 +237,18 @@ enum InjectedBug {
             "if (false)"),
     RESTORE_REPEATED(
             Scenario.AUTOMATION,
-            "node/src/main/java/io/quorate/engine/node/automation/Candidacy.java",
-            "request.get().id() <= lastId",
+            "node/src/main/java/io/quorate/engine/node/automation/RestoreCheck.java",
+            "restore.id() > lastId",
+            "true"),
+    ROLLBACK_IGNORED(
+            Scenario.AUTOMATION,
+            "node/src/main/java/io/quorate/engine/node/automation/MembershipController.java",
+            "if (origin.isEmpty()) endGuard(cluster);",
+            "endGuard(cluster);"),
+    MOVE_NOT_FOLLOWED(
+            Scenario.AUTOMATION,
+            "node/src/main/java/io/quorate/engine/node/automation/Reconciler.java",
+            "newUrlOf(member).isPresent()",
             "false"),
     RESTORE_POINT_NOT_COMPARED(
             Scenario.AUTOMATION,

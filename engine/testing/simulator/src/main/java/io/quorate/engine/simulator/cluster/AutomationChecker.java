@@ -10,6 +10,7 @@ import io.quorate.engine.node.automation.PeerStatus.Waiting;
 import io.quorate.engine.node.automation.Volume;
 import io.quorate.engine.node.automation.Volume.Obsolescence;
 import io.quorate.engine.node.automation.Volume.Ticket;
+import io.quorate.engine.simulator.cluster.SimulatedVolume.Image;
 import io.quorate.engine.simulator.trace.InvariantViolationError;
 import io.quorate.engine.state.model.Member;
 import io.quorate.engine.state.model.RangeQuery;
@@ -72,6 +73,11 @@ final class AutomationChecker {
         FormedCluster formed = requireNonNull(clusters.get(clusterId));
         var member = new ManagedMachine(cluster, host, origin, formed);
         createdIds.add(member.id());
+        if (host.volume().isCopy()) {
+            formed.rolledBackIds().add(member.id());
+            // It cannot know whether it has been this founder before.
+            if (origin instanceof Origin.Founded) onDataLost(member);
+        }
         return member;
     }
 
@@ -103,7 +109,8 @@ final class AutomationChecker {
 
     void onStart(ManagedMachine member) {
         require(
-                startedById.computeIfAbsent(member.id(), _ -> member) == member,
+                startedById.computeIfAbsent(member.id(), _ -> member) == member
+                        || member.isRolledBack(),
                 "reused ID: %s starts member %x on a second data directory",
                 member,
                 member.id());
@@ -121,6 +128,39 @@ final class AutomationChecker {
 
     void onDataLost(ManagedMachine data) {
         lostIds.add(data.id());
+    }
+
+    /**
+     * Tests whether a rollback leaves the cluster a quorum of other voters. Otherwise the data
+     * itself may be lost, as with a sole voter. The image must not be of a cluster that has ended.
+     */
+    boolean mayRollBack(ManagedHost host, Image image) {
+        List<ManagedMachine> others = allData().filter(data -> data.host() != host).toList();
+        return host.volume().data().filter(this::isSpare).isPresent()
+                && image.data().stream()
+                        .allMatch(old -> others.stream().noneMatch(data -> data.id() == old.id()))
+                && image.data().stream()
+                        .allMatch(old ->
+                                old.formedCluster()
+                                                == host.volume()
+                                                        .data()
+                                                        .orElseThrow()
+                                                        .formedCluster()
+                                        || old.origin().restoreId() < host.volume().restoreId());
+    }
+
+    void onRollBack(Image image) {
+        image.data().ifPresent(data -> data.formedCluster().rolledBackIds().add(data.id()));
+    }
+
+    /** A ticket is bound to its address, so only members and hosts without a proposal move. */
+    boolean mayMove(ManagedHost host) {
+        return host.volume().ticket().filter(ticket -> !ticket.proposedUrls().isEmpty()).isEmpty();
+    }
+
+    /** A moved member may be removed if its old address responds before its new one. */
+    void onMove(ManagedHost host) {
+        host.volume().data().ifPresent(data -> removableIds.add(data.id()));
     }
 
     void onTicketLost(Ticket ticket) {
@@ -249,7 +289,23 @@ final class AutomationChecker {
                             ? backup.holdsHistory()
                             : !backup.holdsHistory() || restoreId <= backup.lastRestoreId());
         }
-        Predicate<Member> up = member -> deployment.hostAt(member.peerUrls().getFirst()).isUp();
+        Predicate<Member> up =
+                member ->
+                        allData()
+                                .filter(data -> data.id() == member.id())
+                                .map(ManagedMachine::host)
+                                .findAny()
+                                .map(host ->
+                                        host.isUp()
+                                                && (host.ordinal() < deployment.desired().size()
+                                                        || member.peerUrls()
+                                                                .contains(host.peerUrl())))
+                                .orElseGet(() ->
+                                        deployment.hosts().stream()
+                                                .anyMatch(host ->
+                                                        host.isUp()
+                                                                && member.peerUrls()
+                                                                        .contains(host.peerUrl())));
         // Late founders need a running member to learn of their cluster.
         return deployment.hosts().stream()
                 .filter(ManagedHost::isUp)

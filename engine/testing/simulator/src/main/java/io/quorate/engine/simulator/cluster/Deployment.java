@@ -202,9 +202,27 @@ final class Deployment {
         return scheduler.now() - lastAcknowledgedAt >= nanos;
     }
 
+    /** After two rollbacks, a member may know a directory of which no other has heard (ADR 41). */
+    private boolean knowsAnotherDirectory(ManagedHost host) {
+        return host.progress().description().endsWith("start this member with an empty volume")
+                && host.member()
+                        .filter(member -> member.formedCluster().rolledBackIds().size() > 1)
+                        .filter(checker::isSpare)
+                        .isPresent();
+    }
+
+    private boolean isRestoreRefused() {
+        return hosts.stream()
+                .anyMatch(host ->
+                        host.isUp() && host.progress().activity() == Activity.WAITING_FOR_BACKUP);
+    }
+
     private void interveneIfNeeded() {
         cluster.disarmAlarms();
-        boolean stuck = isIdleFor(PATIENCE_NANOS / 2) && checker.needsOperator();
+        hosts.stream().filter(this::knowsAnotherDirectory).forEach(nemesis::loseVolume);
+        // A restore that cannot be carried out leaves the cluster serving.
+        boolean stuck =
+                (isIdleFor(PATIENCE_NANOS / 2) || isRestoreRefused()) && checker.needsOperator();
         if (!stuck && !checker.isSplitByWithdrawal()) return;
         interventionCount++;
         scheduler.note("---- the operator intervenes");

@@ -1,13 +1,16 @@
 package io.quorate.engine.simulator.cluster;
 
 import io.quorate.engine.node.automation.Activity;
+import io.quorate.engine.simulator.cluster.SimulatedVolume.Image;
 import io.quorate.engine.simulator.cluster.StepFault.Kind;
 import io.quorate.engine.simulator.cluster.StepFault.Operation;
 
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.random.RandomGenerator;
@@ -39,7 +42,10 @@ final class DeploymentNemesis {
     private final boolean sparesQuorum;
 
     private final List<ManagedMachine> lostData = new ArrayList<>();
+    private final Map<ManagedHost, List<Image>> snapshots = new HashMap<>();
     private final Set<StepFault> struck = new HashSet<>();
+    private int rollbackCount;
+    private int moveCount;
     private boolean stopped;
 
     private enum Fault {
@@ -50,6 +56,8 @@ final class DeploymentNemesis {
         CORRUPT,
         DESTROY_ALL,
         REMOUNT_REMOVED,
+        ROLL_BACK,
+        MOVE,
         RESIZE,
         RESTORE,
         WITHDRAW_RESTORE,
@@ -65,7 +73,10 @@ final class DeploymentNemesis {
         this.network = cluster.network();
         this.random = cluster.random();
         for (Fault fault : Fault.values()) {
-            int weight = random.nextInt(3) * random.nextInt(fault == Fault.RESIZE ? 8 : 4);
+            int weight =
+                    random.nextInt(3)
+                            * random.nextInt(
+                                    fault == Fault.RESIZE || fault == Fault.ROLL_BACK ? 8 : 4);
             for (int i = 0; i < weight; i++) faults.add(fault);
         }
         faults.add(Fault.LOSE_VOLUME);
@@ -84,6 +95,7 @@ final class DeploymentNemesis {
                 "---- next fault",
                 () -> {
                     if (stopped) return;
+                    takeSnapshot(randomHost());
                     inject(randomFault(), randomHost());
                     start();
                 });
@@ -136,6 +148,7 @@ final class DeploymentNemesis {
     /** Sometimes injects a fault in the middle of a host's step. */
     void onStep(ManagedHost host, Operation operation, boolean after) {
         boolean atTarget = operation == target.operation() && after == target.after();
+        takeSnapshot(host);
         if (atTarget && !struck.contains(target) && happens(50)) {
             strike(host, target);
         } else if (happens(stepPercent)) {
@@ -176,6 +189,11 @@ final class DeploymentNemesis {
                 }
             }
             case REMOUNT_REMOVED -> remountRemoved(victim);
+            case ROLL_BACK -> {
+                if (random.nextBoolean()) rollBack(victim);
+                else rollBackSoleReplica(victim);
+            }
+            case MOVE -> swapVolumes(victim, randomHost());
             case RESIZE -> deployment.resize(1 + random.nextInt(hosts.size()));
             case RESTORE -> {
                 if (deployment.backup().holdsHistory() || happens(10)) deployment.requestRestore();
@@ -203,7 +221,7 @@ final class DeploymentNemesis {
         else crash(host);
     }
 
-    private void crash(ManagedHost host) {
+    void crash(ManagedHost host) {
         scheduler.note("---- " + host + " crashes");
         host.crash();
         later(host + " restarts", () -> deployment.startIfDeployed(host));
@@ -223,6 +241,10 @@ final class DeploymentNemesis {
     private boolean mayDestroy(ManagedHost host) {
         return !sparesQuorum
                 || host.volume().data().stream().allMatch(deployment.checker()::isSpare);
+    }
+
+    void loseVolume(ManagedHost host) {
+        replaceVolume(host, Optional.empty());
     }
 
     private void replaceVolume(ManagedHost host, Optional<ManagedMachine> newData) {
@@ -257,5 +279,79 @@ final class DeploymentNemesis {
                     lostData.remove(stale.get());
                     replaceVolume(host, stale);
                 });
+    }
+
+    private void takeSnapshot(ManagedHost host) {
+        if (stopped || !faults.contains(Fault.ROLL_BACK)) return;
+        snapshots.computeIfAbsent(host, _ -> new ArrayList<>()).add(host.volume().snapshot());
+    }
+
+    /**
+     * Gives a host a copy of its volume from any earlier step, even from before the cluster formed.
+     * The leader often fails with it, so that the others could elect a member that lacks writes.
+     */
+    private void rollBack(ManagedHost host) {
+        List<Image> images = snapshots.getOrDefault(host, List.of());
+        if (images.isEmpty()) return;
+        Image image =
+                images.get(
+                        random.nextBoolean() ? images.size() - 1 : random.nextInt(images.size()));
+        if (!deployment.checker().mayRollBack(host, image)) return;
+        images.remove(image);
+        rollbackCount++;
+        if (random.nextBoolean()) {
+            deployment.hosts().stream()
+                    .filter(other -> other != host && other.isLeader())
+                    .forEach(this::crash);
+        }
+        crash(host);
+        scheduler.note("---- " + host + " is rolled back");
+        host.volume().replace(Optional.empty());
+        deployment.checker().onRollBack(image);
+        host.volume().mount(image);
+    }
+
+    /** Lets a follower miss some writes, and then rolls back a host that has acknowledged them. */
+    private void rollBackSoleReplica(ManagedHost host) {
+        ManagedHost lagging = randomHost();
+        if (lagging == host || lagging.isLeader() || host.isLeader()) return;
+        takeSnapshot(host);
+        partition(1 << lagging.ordinal());
+        scheduler.schedule(
+                (500 + random.nextInt(1000)) * MILLI,
+                "---- rollback",
+                () -> {
+                    if (stopped) return;
+                    network.heal();
+                    rollBack(host);
+                    deployment.hosts().stream().filter(ManagedHost::isLeader).forEach(this::crash);
+                    deployment.startIfDeployed(host);
+                });
+    }
+
+    /** Makes two members, or a member and an empty host, exchange their addresses. */
+    private void swapVolumes(ManagedHost first, ManagedHost second) {
+        if (first == second
+                || !deployment.checker().mayMove(first)
+                || !deployment.checker().mayMove(second)) return;
+        moveCount++;
+        crash(first);
+        crash(second);
+        scheduler.note("---- " + first + " and " + second + " swap their volumes");
+        Image content = first.volume().content();
+        first.volume().mount(second.volume().content());
+        second.volume().mount(content);
+        for (ManagedHost host : List.of(first, second)) {
+            snapshots.remove(host);
+            deployment.checker().onMove(host);
+        }
+    }
+
+    int rollbackCount() {
+        return rollbackCount;
+    }
+
+    int moveCount() {
+        return moveCount;
     }
 }

@@ -7,12 +7,15 @@ import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.state.model.Member;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /** What is known about one of the clusters that automatic membership has formed during a run. */
 final class FormedCluster {
     private final InvariantChecker raftChecker = new InvariantChecker();
     private final List<String> acknowledgedKeys = new ArrayList<>();
+    private final Set<Long> rolledBackIds = new HashSet<>();
     private final Origin.Founded origin;
     private final long id;
     private List<Member> members;
@@ -46,6 +49,11 @@ final class FormedCluster {
     /** Returns the keys whose writes have been acknowledged. The list is modifiable. */
     List<String> acknowledgedKeys() {
         return acknowledgedKeys;
+    }
+
+    /** Returns the members that have got an earlier state back. The set is modifiable. */
+    Set<Long> rolledBackIds() {
+        return rolledBackIds;
     }
 
     /** Returns the latest membership that any member has applied. */

@@ -87,7 +87,9 @@ final class InvariantChecker {
     void onStart(NodeIncarnation incarnation) {
         VoterTerm lastVote = lastVoteByMember.get(incarnation.machine().id());
         HardState storedState = incarnation.log().hardState();
-        if (lastVote != null && !incarnation.machine().hasLostVolume()) {
+        if (lastVote != null
+                && !incarnation.machine().hasLostVolume()
+                && !incarnation.machine().isRolledBack()) {
             boolean lostVote =
                     storedState.term() < lastVote.term()
                             || storedState.term() == lastVote.term()

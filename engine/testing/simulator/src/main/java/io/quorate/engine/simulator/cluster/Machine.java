@@ -93,6 +93,18 @@ sealed class Machine permits ManagedMachine {
         lostDisk = null;
     }
 
+    /** Replaces the disk with what a power failure would leave of another machine's. */
+    void copyDiskOf(Machine original) {
+        disk.copyFrom(original.disk);
+    }
+
+    /**
+     * Returns whether the disk has been rolled back, so that the member may have forgotten votes.
+     */
+    boolean isRolledBack() {
+        return false;
+    }
+
     boolean hasLostVolume() {
         return lostDisk != null;
     }
@@ -172,11 +184,11 @@ sealed class Machine permits ManagedMachine {
             NodeListener listener,
             NodeRuntime runtime) {
         SimulationSettings settings = cluster.settings();
-        List<String> urls = List.of(peerUrl(name));
+        List<String> urls = List.of(peerUrl(name()));
         boolean isFirstStart = FirstStartValidator.isFirstStart(log, store.applied());
         Configuration values =
                 Configuration.DEFAULT
-                        .with(NAME, name)
+                        .with(NAME, name())
                         .with(ADVERTISE_CLIENT_URLS, "http://client-of-" + name + ":2379")
                         .with(INITIAL_CLUSTER_TOKEN, initialCluster().token())
                         .with(SNAPSHOT_COUNT, settings.snapshotCount())
@@ -188,13 +200,14 @@ sealed class Machine permits ManagedMachine {
                 NodeConfig.of(
                                 values,
                                 urls,
-                                isFirstStart ? initialCluster().peerUrls() : Map.of(name, urls))
+                                isFirstStart ? initialCluster().peerUrls() : Map.of(name(), urls))
                         .with(new CheckpointOptions(disk.checkpoints(), CHANGES_PER_CHECKPOINT, 0));
         var cluster =
                 new ClusterEnvironment(
                         Optional.of(new SimulatedTransportFactory()),
                         isFirstStart ? checkFirstStart(log, urls) : Optional.empty(),
-                        disk);
+                        disk,
+                        this instanceof ManagedMachine);
         return Node.start(config, cluster, log, store, metrics, listener, runtime);
     }
 

@@ -84,6 +84,11 @@ final class ManagedHost {
         return controller != null;
     }
 
+    boolean isLeader() {
+        return member().filter(m -> m.incarnation().node().cluster().leader() == m.id())
+                .isPresent();
+    }
+
     /** Returns the running member, if any. */
     Optional<ManagedMachine> member() {
         return volume.data().filter(Machine::isUp);
@@ -100,6 +105,7 @@ final class ManagedHost {
                         deployment.backup().accessFrom(this),
                         this::startMember,
                         random,
+                        cluster.scheduler()::now,
                         this::report);
         scheduleRound(controller);
     }
@@ -114,6 +120,15 @@ final class ManagedHost {
     /** Crashes the host, and sometimes loses its volume. */
     void fail() {
         deployment.nemesis().fail(this);
+    }
+
+    /**
+     * Marks the data as corrupt and restarts, as the server does if it finds that while it runs.
+     */
+    void exitCorrupt(ManagedMachine data) {
+        data.corrupt = true;
+        deployment.checker().onDataLost(data);
+        deployment.nemesis().crash(this);
     }
 
     /** Performs an operation, before and after which a fault may strike. */
@@ -131,6 +146,10 @@ final class ManagedHost {
 
     private Optional<LocalMember> startMember(Optional<Origin> origin) {
         ManagedMachine machine = volume.data().orElseThrow();
+        if (machine.hasMovedWithoutData()) {
+            machine.corrupt = true;
+            deployment.checker().onDataLost(machine);
+        }
         if (machine.corrupt) return Optional.empty();
         reach(Operation.START, false);
         deployment.checker().onStart(machine);
@@ -162,15 +181,13 @@ final class ManagedHost {
     }
 
     private void askPeers(MembershipController process) {
-        if (configurationUnreadable) {
-            step(process, process::stepWithoutConfiguration);
-            return;
-        }
-        DesiredMembership read = desired;
+        Optional<DesiredMembership> read =
+                Optional.of(desired).filter(_ -> !configurationUnreadable);
         long askerId = process.memberId();
         long duration = deployment.nemesis().randomDelay();
         Map<String, PeerStatus> statuses = new HashMap<>();
         for (String url : process.peersToAsk(read)) {
+            if (!desired.peerUrls().contains(url)) continue;
             ManagedHost peer = deployment.hostAt(url);
             schedule(
                     process,
@@ -178,7 +195,11 @@ final class ManagedHost {
                     "asks " + peer,
                     () -> peer.respond(this, askerId).ifPresent(s -> statuses.put(url, s)));
         }
-        Runnable decision = () -> decide(process, read, statuses);
+        Runnable decision =
+                () ->
+                        read.ifPresentOrElse(
+                                known -> decide(process, known, statuses),
+                                () -> process.stepWithoutConfiguration(statuses));
         schedule(process, duration, "step", () -> step(process, decision));
     }
 
@@ -186,7 +207,8 @@ final class ManagedHost {
             MembershipController process, DesiredMembership read, Map<String, PeerStatus> others) {
         Map<String, PeerStatus> all = new HashMap<>(others);
         process.status(0).ifPresent(own -> all.put(peerUrl(), own));
-        if (deployment.checker().overlooksSurplusHost(read, all)) return;
+        if (all.containsKey(peerUrl()) && deployment.checker().overlooksSurplusHost(read, all))
+            return;
         member().ifPresent(machine -> deployment.checker().onStep(machine, read));
         process.step(read, others);
     }

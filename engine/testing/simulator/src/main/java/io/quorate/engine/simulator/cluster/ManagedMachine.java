@@ -5,11 +5,14 @@ import io.quorate.engine.node.Node;
 import io.quorate.engine.node.automation.Formation;
 import io.quorate.engine.node.automation.LocalMember;
 import io.quorate.engine.node.automation.Origin;
+import io.quorate.engine.node.automation.Volume.Location;
 import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.node.membership.MemberIds;
+import io.quorate.engine.raft.LostEntriesException;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.discovery.InitialCluster;
 import io.quorate.spi.storage.RaftLog;
+import io.quorate.spi.storage.StorageException;
 
 import java.util.List;
 import java.util.Map;
@@ -23,13 +26,17 @@ import java.util.concurrent.Future;
  */
 final class ManagedMachine extends Machine {
     private final SimulatedCluster cluster;
-    private final ManagedHost host;
+    private ManagedHost host;
+    private final ManagedHost firstHost;
+
     private final Origin origin;
     private final FormedCluster formedCluster;
     private boolean removed;
 
     /** Whether a start fails because of corruption. */
     boolean corrupt;
+
+    Optional<Location> location = Optional.empty();
 
     ManagedMachine(
             SimulatedCluster cluster,
@@ -39,6 +46,7 @@ final class ManagedMachine extends Machine {
         super(cluster, host.name(), idOf(host.name(), origin), clusterToJoin(origin));
         this.cluster = cluster;
         this.host = host;
+        this.firstHost = host;
         this.origin = origin;
         this.formedCluster = formedCluster;
     }
@@ -61,6 +69,7 @@ final class ManagedMachine extends Machine {
     static ExistingCluster clusterOf(Origin origin) {
         return switch (origin) {
             case Origin.Joined joined -> joined.cluster();
+            case Origin.Adopted _ -> throw new AssertionError("all simulated data has an origin");
             case Origin.Founded(Formation formation) -> {
                 InitialCluster initial = Formation.initialCluster(formation.founders());
                 List<Member> members =
@@ -69,6 +78,45 @@ final class ManagedMachine extends Machine {
                         MemberIds.clusterId(members.stream().map(Member::id).toList()), members);
             }
         };
+    }
+
+    /** Returns the same member with the data that is durable now. */
+    ManagedMachine copy() {
+        var copy = new ManagedMachine(cluster, firstHost, origin, formedCluster);
+        copy.copyDiskOf(this);
+        copy.host = host;
+        copy.corrupt = corrupt;
+        copy.location = location;
+
+        return copy;
+    }
+
+    /** Tests whether a failure is the expected discovery of a rollback. */
+    boolean mayFindRollback(Throwable cause) {
+        return formedCluster.rolledBackIds().contains(id())
+                && (cause instanceof LostEntriesException
+                        || cause instanceof StorageException.CorruptionException);
+    }
+
+    void moveTo(ManagedHost newHost) {
+        host = newHost;
+    }
+
+    /** Tests whether it has moved before its first start, which the server treats as corruption. */
+    boolean hasMovedWithoutData() {
+        return host != firstHost
+                && disk().durableLog().lastIndex() == 0
+                && disk().durableState().applied().index() == 0;
+    }
+
+    @Override
+    boolean isRolledBack() {
+        return formedCluster.rolledBackIds().contains(id());
+    }
+
+    @Override
+    String name() {
+        return host.name();
     }
 
     ManagedHost host() {

@@ -454,6 +454,10 @@ final class NodeIncarnation implements NodeListener, Workers {
 
     @Override
     public void failed(Throwable cause) {
+        if (machine instanceof ManagedMachine managed && managed.mayFindRollback(cause)) {
+            executeAfter(0, "exits", () -> managed.host().exitCorrupt(managed));
+            return;
+        }
         if (machine.hasLostVolume() && String.valueOf(cause).contains("etcdctl member remove")) {
             executeAfter(0, "exits", () -> cluster.nemesis().onWrongVolume(machine));
             return;

@@ -9,7 +9,6 @@ import io.quorate.spi.discovery.DesiredMembership.Restore;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.random.RandomGenerator;
@@ -71,11 +70,20 @@ final class SimulatedBackup {
             }
 
             @Override
-            public RestorePoint stage(List<Candidate> founders, Restore request)
-                    throws IOException {
+            public String check(Restore request) throws IOException {
                 if (!holdsHistory()) throw new IOException("the simulated backup is empty");
-                Map.Entry<String, Long> latest = lastIndexByHistory.lastEntry();
-                var point = new RestorePoint(request.id(), latest.getKey(), latest.getValue(), 1);
+                return lastIndexByHistory.lastEntry().getKey();
+            }
+
+            @Override
+            public RestorePoint stage(List<Candidate> founders, Restore request, String history)
+                    throws IOException {
+                var point =
+                        new RestorePoint(
+                                request.id(),
+                                history,
+                                lastIndexByHistory.getOrDefault(history, 0L),
+                                1);
                 stage(founders, point);
                 // A late upload makes the next founder restore another point.
                 if (random.nextInt(5) == 0) {

@@ -25,6 +25,11 @@ final class SimulatedCheckpoints implements CheckpointStore {
         this.disk = disk;
     }
 
+    void copyFrom(SimulatedCheckpoints original) {
+        original.blocksById.forEach((id, blocks) -> blocksById.put(id, new ArrayList<>(blocks)));
+        lastId = original.lastId;
+    }
+
     /** Returns how far the newest checkpoint has got, or null if there is none. */
     @Nullable Step currentStep() {
         if (blocksById.isEmpty()) return null;

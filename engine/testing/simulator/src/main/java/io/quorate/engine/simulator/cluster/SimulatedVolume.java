@@ -15,6 +15,10 @@ final class SimulatedVolume implements Volume {
     private Optional<ManagedMachine> data = Optional.empty();
     private Optional<Ticket> ticket = Optional.empty();
     private Optional<Formation> staged = Optional.empty();
+    private boolean copy;
+
+    /** The content of a volume. */
+    record Image(Optional<ManagedMachine> data, Optional<Ticket> ticket, boolean copy) {}
 
     SimulatedVolume(ManagedHost host, AutomationChecker checker) {
         this.host = host;
@@ -29,7 +33,52 @@ final class SimulatedVolume implements Volume {
     void replace(Optional<ManagedMachine> newData) {
         data.ifPresent(checker::onDataLost);
         data = newData;
+        newData.ifPresent(machine -> machine.moveTo(host));
+        copy = false;
         dropTicket();
+    }
+
+    /** Returns a copy of what is durable now. */
+    Image snapshot() {
+        return new Image(data.map(ManagedMachine::copy), ticket, true);
+    }
+
+    /** Returns the content itself, in order to mount it elsewhere. */
+    Image content() {
+        return new Image(data, ticket, copy);
+    }
+
+    /** Holds other content from now on. The host must be down. */
+    void mount(Image image) {
+        data = image.data;
+        ticket = image.ticket;
+        copy = image.copy;
+        data.ifPresent(machine -> machine.moveTo(host));
+    }
+
+    @Override
+    public void adopt(Origin.Adopted origin) {
+        throw new AssertionError("all simulated data has an origin");
+    }
+
+    @Override
+    public Optional<Location> location() {
+        return data.flatMap(machine -> machine.location);
+    }
+
+    @Override
+    public void saveLocation(Location location) {
+        data.orElseThrow().location = Optional.of(location);
+    }
+
+    @Override
+    public boolean isCopy() {
+        return copy;
+    }
+
+    @Override
+    public void acceptCopy() {
+        copy = false;
     }
 
     /** Staged data may be incomplete after a crash. */

@@ -12,6 +12,7 @@ import io.quorate.spi.storage.StorageException;
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -67,6 +68,21 @@ final class VirtualDisk implements IdentityStore {
     /** Attaches the disk to a new incarnation. */
     void mount(NodeIncarnation owner) {
         incarnation = owner;
+    }
+
+    /** Fills this new disk with the durable content of another. */
+    void copyFrom(VirtualDisk original) {
+        LogImage log = original.durableLog;
+        List<LogImage.Op> writes = new ArrayList<>();
+        if (log.identity != null) writes.add(new LogImage.Initialize(log.identity));
+        if (log.baseIndex > 0) writes.add(new LogImage.Reset(log.baseIndex, log.baseTerm));
+        writes.add(new LogImage.Append(List.copyOf(log.entries), log.hardState));
+        writes.forEach(storage::write);
+        durableLog = new LogImage(log);
+        states.clear();
+        states.add(original.durableState());
+        checkpoints.copyFrom(original.checkpoints);
+        identity = original.identity;
     }
 
     SimulatedCheckpoints checkpoints() {

@@ -37,6 +37,8 @@ class AutomationTest {
         int seeds = 0;
         int unattended = 0;
         long writes = 0;
+        int rollbacks = 0;
+        int moves = 0;
         while (seeds < SEEDS || !uncovered.isEmpty() && seeds < MAX_SEEDS) {
             var cluster = new SimulatedCluster(Scenario.AUTOMATION, ++seeds);
             try {
@@ -48,11 +50,14 @@ class AutomationTest {
                         e);
             }
             uncovered.removeAll(cluster.deployment().nemesis().struck());
+            rollbacks += cluster.deployment().nemesis().rollbackCount();
+            moves += cluster.deployment().nemesis().moveCount();
             if (cluster.deployment().interventionCount() == 0) unattended++;
         }
         System.out.printf(
-                "simulator: automation seeds 1..%d, %d without an operator, %,d writes%n",
-                seeds, unattended, writes);
+                "simulator: automation seeds 1..%d, %d without an operator, %,d writes, %d rollbacks, %d moves%n",
+                seeds, unattended, writes, rollbacks, moves);
+        assertTrue(rollbacks > seeds / 10 && moves > seeds / 10, "too few rollbacks or moves");
         assertEquals(Set.of(), uncovered, "faults that never struck");
         assertTrue(unattended > seeds / 3, "too few runs heal by themselves");
     }

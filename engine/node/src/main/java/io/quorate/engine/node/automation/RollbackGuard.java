@@ -1,0 +1,129 @@
+package io.quorate.engine.node.automation;
+
+import static io.quorate.engine.node.automation.Activity.STARTING;
+import static io.quorate.engine.node.automation.Activity.WAITING_FOR_PEERS;
+
+import io.quorate.engine.node.Cluster;
+import io.quorate.engine.node.automation.Activity.Progress;
+import io.quorate.engine.node.automation.PeerStatus.Running;
+import io.quorate.engine.raft.ElectionFloor;
+import io.quorate.engine.raft.protocol.EntryId;
+import io.quorate.engine.state.model.Member;
+
+import org.jspecify.annotations.Nullable;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+
+/**
+ * Keeps a member whose volume may have been rolled back from undoing its votes and its
+ * acknowledgments. Used from its start until it has caught up. Not thread-safe.
+ *
+ * <p>The member takes no part in Raft until it has <em>witnesses</em>: so many other voters that
+ * each quorum that it has been part of includes one of them. Their highest term and their most
+ * up-to-date log then are its {@link ElectionFloor}.
+ *
+ * <p>Without them, a rollback cannot be told from a restart, which must not cost the cluster its
+ * quorum. The member then relies on a leader, or after {@link #PATIENCE} on the peers that respond,
+ * unless its volume is known to be a copy.
+ */
+final class RollbackGuard {
+    private static final Duration PATIENCE = Duration.ofSeconds(10);
+
+    private static final EntryId NO_ENTRY = new EntryId(0, 0);
+
+    private final Cluster cluster;
+    private final LongSupplier nanoTime;
+
+    private long witnessedAt;
+    private @Nullable ElectionFloor floor;
+
+    RollbackGuard(Cluster cluster, LongSupplier nanoTime) {
+        this.cluster = cluster;
+        this.nanoTime = nanoTime;
+        this.witnessedAt = nanoTime.getAsLong();
+    }
+
+    /**
+     * Sets or lowers the floor, and returns what the member waits for, if anything.
+     *
+     * @param desiredUrls empty if they are unknown
+     */
+    Optional<Progress> step(List<String> desiredUrls, Running own, Peers peers) {
+        if (floor == null && cluster.appliedIndex() < cluster.committedIndex()) {
+            witnessedAt = nanoTime.getAsLong();
+            return Optional.of(STARTING.because("replaying the log"));
+        }
+        List<Running> witnesses =
+                peers.running()
+                        .filter(peer ->
+                                peer.clusterId() == own.clusterId()
+                                        && peer.memberId() != own.memberId())
+                        .filter(peer -> !cluster.membership().isRemoved(peer.memberId()))
+                        .toList();
+        List<String> missing = findMissing(desiredUrls, own, witnesses, peers);
+        boolean isCopy = own.log().unconfirmedCopy();
+        if (missing.isEmpty() || (!isCopy && witnesses.stream().anyMatch(Running::leader))) {
+            witnessedAt = nanoTime.getAsLong();
+        } else if (isCopy || nanoTime.getAsLong() - witnessedAt < PATIENCE.toNanos()) {
+            if (floor != null && cluster.leader() != 0) return Optional.empty();
+            return Optional.of(
+                    isCopy
+                            ? WAITING_FOR_PEERS.because(
+                                    "the data directory is a copy, and may lack acknowledged writes; start %s; if their data is lost, delete membership/anchor in this data directory to accept that"
+                                            .formatted(missing))
+                            : STARTING.because(
+                                    "asking %s whether the data is current".formatted(missing)));
+        }
+        lowerFloor(witnesses);
+        return Optional.empty();
+    }
+
+    /** The first floor covers all that was forgotten, so it need not follow the peers upward. */
+    private void lowerFloor(List<Running> witnesses) {
+        // A learner cannot be elected, so nobody might reach its log.
+        EntryId last =
+                witnesses.stream()
+                        .filter(peer ->
+                                peer.member(peer.memberId())
+                                        .filter(member -> !member.learner())
+                                        .isPresent())
+                        .map(peer -> peer.log().lastEntry())
+                        .reduce(NO_ENTRY, (a, b) -> a.isAtLeast(b) ? a : b);
+        if (floor != null && last.isAtLeast(floor.lastEntry())) return;
+        long term =
+                floor != null
+                        ? floor.term()
+                        : witnesses.stream().mapToLong(peer -> peer.log().term()).max().orElse(0);
+        floor = new ElectionFloor(term, last);
+        cluster.participate(Optional.of(floor));
+    }
+
+    /** Returns the URLs of the peers that must respond before there are enough witnesses. */
+    private static List<String> findMissing(
+            List<String> desiredUrls, Running own, List<Running> witnesses, Peers peers) {
+        // The data may be from a time when this member was the only voter.
+        List<String> silent = peers.silent(desiredUrls);
+        if (witnesses.isEmpty() && !silent.isEmpty()) return silent;
+        List<Member> members = Peers.latest(own, witnesses).cluster().members();
+        List<Member> voters = members.stream().filter(member -> !member.learner()).toList();
+        long reliable =
+                witnesses.stream()
+                        .filter(peer -> !peer.log().unconfirmedCopy())
+                        .filter(peer ->
+                                voters.stream().anyMatch(voter -> voter.id() == peer.memberId()))
+                        .count();
+        if (voters.size() - reliable <= voters.size() / 2) return List.of();
+        return voters.stream()
+                .filter(voter -> voter.id() != own.memberId())
+                .filter(voter ->
+                        witnesses.stream().noneMatch(peer -> peer.memberId() == voter.id()))
+                // Waiting for a voter that has lost its data only helps to involve the operator.
+                .filter(voter ->
+                        own.log().unconfirmedCopy() || peers.waitingAt(voter.peerUrls()).isEmpty())
+                .flatMap(voter -> voter.peerUrls().stream())
+                .toList();
+    }
+}
