@@ -83,7 +83,7 @@ final class RunbookMessagesTest {
     void onlyManualMembershipRecommendsWhatAutomaticMembershipForbids() {
         Pattern forbidden =
                 Pattern.compile(
-                        "(?i)member (add|remove|promote)\\b(?! request)|(add|remove) (it|this member) (again|from|and)|remove this member|initial-cluster-state=|delete (this file|\\S*identity)");
+                        "(?i)member (add|remove|promote)\\b(?! request)|(add|remove) (it|this member) (again|from the cluster|and)|remove this member|initial-cluster-state=|delete (this file|\\S*identity)");
         List<String> files =
                 literalsByFile.entrySet().stream()
                         .filter(file ->

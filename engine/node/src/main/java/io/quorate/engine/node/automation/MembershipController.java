@@ -60,6 +60,7 @@ public final class MembershipController {
     private final LocalMember.Starter starter;
     private final RandomGenerator random;
     private final LongSupplier nanoTime;
+    private final long createdAt;
     private final RestoreCheck restoreCheck;
     private final Consumer<Progress> listener;
     private final Backoff recordBackoff = new Backoff();
@@ -108,6 +109,7 @@ public final class MembershipController {
         this.starter = starter;
         this.random = random;
         this.nanoTime = nanoTime;
+        this.createdAt = nanoTime.getAsLong();
         this.restoreCheck = new RestoreCheck(backups);
         this.listener = listener;
     }
@@ -270,6 +272,13 @@ public final class MembershipController {
                     WAITING_FOR_PEERS.because(
                             "the cluster is still connected to member %x of this data directory; stop one of the two processes"
                                     .formatted(id)));
+        }
+        if ((moved || volume.isCopy())
+                && peers.running().findAny().isEmpty()
+                && nanoTime.getAsLong() - createdAt < RollbackGuard.PATIENCE.toNanos()) {
+            // The first requests of a process are slow, and silence is weak evidence.
+            return Optional.of(
+                    STARTING.because("asking whether member %x runs elsewhere".formatted(id)));
         }
         if (moved && !desiredUrls.contains(peerUrl)) {
             return Optional.of(

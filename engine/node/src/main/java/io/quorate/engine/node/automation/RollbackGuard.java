@@ -30,7 +30,7 @@ import java.util.function.LongSupplier;
  * unless its volume is known to be a copy.
  */
 final class RollbackGuard {
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    static final Duration PATIENCE = Duration.ofSeconds(10);
 
     private static final EntryId NO_ENTRY = new EntryId(0, 0);
 
