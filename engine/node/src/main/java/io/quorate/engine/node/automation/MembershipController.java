@@ -79,7 +79,7 @@ public final class MembershipController {
     /** Set until the running member has caught up. */
     private @Nullable RollbackGuard guard;
 
-    /** The URLs that the peers list, among which the guard may need witnesses. */
+    /** The URLs that the peers list, which the guard may have to ask. */
     private List<String> reportedUrls = List.of();
 
     private volatile boolean unconfirmedCopy;

@@ -21,9 +21,8 @@ import java.util.function.LongSupplier;
  * Keeps a member whose volume may have been rolled back from undoing its votes and its
  * acknowledgments. Used from its start until it has caught up. Not thread-safe.
  *
- * <p>The member takes no part in Raft until it has <em>witnesses</em>: so many other voters that
- * each quorum that it has been part of includes one of them. Their highest term and their most
- * up-to-date log then are its {@link ElectionFloor}.
+ * <p>The member takes no part in Raft until all other voters have responded. Their highest term and
+ * their most up-to-date log then are its {@link ElectionFloor}. ADR 45 has the safety argument.
  *
  * <p>Without them, a rollback cannot be told from a restart, which must not cost the cluster its
  * quorum. The member then relies on a leader, or after {@link #PATIENCE} on the peers that respond,
@@ -37,13 +36,13 @@ final class RollbackGuard {
     private final Cluster cluster;
     private final LongSupplier nanoTime;
 
-    private long witnessedAt;
+    private long confirmedAt;
     private @Nullable ElectionFloor floor;
 
     RollbackGuard(Cluster cluster, LongSupplier nanoTime) {
         this.cluster = cluster;
         this.nanoTime = nanoTime;
-        this.witnessedAt = nanoTime.getAsLong();
+        this.confirmedAt = nanoTime.getAsLong();
     }
 
     /**
@@ -53,21 +52,21 @@ final class RollbackGuard {
      */
     Optional<Progress> step(List<String> desiredUrls, Running own, Peers peers) {
         if (floor == null && cluster.appliedIndex() < cluster.committedIndex()) {
-            witnessedAt = nanoTime.getAsLong();
+            confirmedAt = nanoTime.getAsLong();
             return Optional.of(STARTING.because("replaying the log"));
         }
-        List<Running> witnesses =
+        List<Running> respondents =
                 peers.running()
                         .filter(peer ->
                                 peer.clusterId() == own.clusterId()
                                         && peer.memberId() != own.memberId())
                         .filter(peer -> !cluster.membership().isRemoved(peer.memberId()))
                         .toList();
-        List<String> missing = findMissing(desiredUrls, own, witnesses, peers);
+        List<String> missing = findMissing(desiredUrls, own, respondents, peers);
         boolean isCopy = own.log().unconfirmedCopy();
-        if (missing.isEmpty() || (!isCopy && witnesses.stream().anyMatch(Running::leader))) {
-            witnessedAt = nanoTime.getAsLong();
-        } else if (isCopy || nanoTime.getAsLong() - witnessedAt < PATIENCE.toNanos()) {
+        if (missing.isEmpty() || (!isCopy && respondents.stream().anyMatch(Running::leader))) {
+            confirmedAt = nanoTime.getAsLong();
+        } else if (isCopy || nanoTime.getAsLong() - confirmedAt < PATIENCE.toNanos()) {
             if (floor != null && cluster.leader() != 0) return Optional.empty();
             return Optional.of(
                     isCopy
@@ -77,15 +76,15 @@ final class RollbackGuard {
                             : STARTING.because(
                                     "asking %s whether the data is current".formatted(missing)));
         }
-        lowerFloor(witnesses);
+        lowerFloor(respondents);
         return Optional.empty();
     }
 
     /** The first floor covers all that was forgotten, so it need not follow the peers upward. */
-    private void lowerFloor(List<Running> witnesses) {
+    private void lowerFloor(List<Running> respondents) {
         // A learner cannot be elected, so nobody might reach its log.
         EntryId last =
-                witnesses.stream()
+                respondents.stream()
                         .filter(peer ->
                                 peer.member(peer.memberId())
                                         .filter(member -> !member.learner())
@@ -96,30 +95,23 @@ final class RollbackGuard {
         long term =
                 floor != null
                         ? floor.term()
-                        : witnesses.stream().mapToLong(peer -> peer.log().term()).max().orElse(0);
+                        : respondents.stream().mapToLong(peer -> peer.log().term()).max().orElse(0);
         floor = new ElectionFloor(term, last);
         cluster.participate(Optional.of(floor));
     }
 
-    /** Returns the URLs of the peers that must respond before there are enough witnesses. */
+    /** Returns the URLs of the peers that have yet to respond. */
     private static List<String> findMissing(
-            List<String> desiredUrls, Running own, List<Running> witnesses, Peers peers) {
+            List<String> desiredUrls, Running own, List<Running> respondents, Peers peers) {
         // The data may be from a time when this member was the only voter.
         List<String> silent = peers.silent(desiredUrls);
-        if (witnesses.isEmpty() && !silent.isEmpty()) return silent;
-        List<Member> members = Peers.latest(own, witnesses).cluster().members();
+        if (respondents.isEmpty() && !silent.isEmpty()) return silent;
+        List<Member> members = Peers.latest(own, respondents).cluster().members();
         List<Member> voters = members.stream().filter(member -> !member.learner()).toList();
-        long reliable =
-                witnesses.stream()
-                        .filter(peer -> !peer.log().unconfirmedCopy())
-                        .filter(peer ->
-                                voters.stream().anyMatch(voter -> voter.id() == peer.memberId()))
-                        .count();
-        if (voters.size() - reliable <= voters.size() / 2) return List.of();
         return voters.stream()
                 .filter(voter -> voter.id() != own.memberId())
                 .filter(voter ->
-                        witnesses.stream().noneMatch(peer -> peer.memberId() == voter.id()))
+                        respondents.stream().noneMatch(peer -> peer.memberId() == voter.id()))
                 // Waiting for a voter that has lost its data only helps to involve the operator.
                 .filter(voter ->
                         own.log().unconfirmedCopy() || peers.waitingAt(voter.peerUrls()).isEmpty())
