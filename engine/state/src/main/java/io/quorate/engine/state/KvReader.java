@@ -62,7 +62,8 @@ public final class KvReader {
      */
     public RangeResult range(RangeQuery query, BooleanSupplier isCancelled) {
         return retryIfPinLost(
-                () -> range(query, Long.MAX_VALUE, isCancelled), result -> load(result, isCancelled));
+                () -> range(query, Long.MAX_VALUE, isCancelled),
+                result -> load(result, isCancelled));
     }
 
     /**
@@ -285,7 +286,8 @@ public final class KvReader {
     private <T> T readOnce(ReadFunction<T> function, BooleanSupplier isCancelled) {
         // The reader checks the latest compact revision, not that of its own snapshot.
         try (RecordReader records =
-                new RecordReader(state.store, () -> state.snapshot.compactRevision(), isCancelled)) {
+                new RecordReader(
+                        state.store, () -> state.snapshot.compactRevision(), isCancelled)) {
             return function.apply(state.snapshot, records);
         }
     }

@@ -1,11 +1,11 @@
 package io.quorate.engine.state;
 
-import io.quorate.engine.state.index.KeyIndex;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.auth.CommandAuthorizer;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.compat.ClusterProtocol;
+import io.quorate.engine.state.index.KeyIndex;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdException;

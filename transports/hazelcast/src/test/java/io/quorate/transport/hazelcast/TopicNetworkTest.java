@@ -103,16 +103,18 @@ class TopicNetworkTest {
         Socket writer = connect();
         acceptedSockets.take();
         CompletableFuture<Void> aborted = new CompletableFuture<>();
-        Thread thread = Thread.ofPlatform()
-                .start(() -> {
-                    try {
-                        while (true) writer.getOutputStream().write(new byte[1 << 20]);
-                    } catch (IOException e) {
-                        aborted.complete(null);
-                    }
-                });
+        Thread thread =
+                Thread.ofPlatform()
+                        .start(() -> {
+                            try {
+                                while (true) writer.getOutputStream().write(new byte[1 << 20]);
+                            } catch (IOException e) {
+                                aborted.complete(null);
+                            }
+                        });
         // The writer waits for credit, because nobody reads.
-        while (Stream.of(thread.getStackTrace()).noneMatch(frame -> frame.getMethodName().equals("awaitStateChange"))) {
+        while (Stream.of(thread.getStackTrace())
+                .noneMatch(frame -> frame.getMethodName().equals("awaitStateChange"))) {
             assertTrue(thread.isAlive(), "the write failed before it blocked");
             Thread.yield();
         }

@@ -24,7 +24,9 @@ public final class Invariants {
      */
     public static void checkTotal(String name, long maintained, long recomputed) {
         if (maintained != recomputed) {
-            throw new AssertionError("invariant violated: %s is %d instead of %d".formatted(name, maintained, recomputed));
+            throw new AssertionError(
+                    "invariant violated: %s is %d instead of %d"
+                            .formatted(name, maintained, recomputed));
         }
     }
 }

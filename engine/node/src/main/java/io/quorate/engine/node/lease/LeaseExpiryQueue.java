@@ -1,8 +1,6 @@
 package io.quorate.engine.node.lease;
 
 import io.quorate.api.common.Invariants;
-import java.util.Set;
-import java.util.HashSet;
 import io.quorate.api.proto.LeaseCheckpoint;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.lease.Lease;
@@ -11,9 +9,11 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -159,8 +159,12 @@ final class LeaseExpiryQueue {
         }
         for (Lease lease : leases) {
             LeaseTimer timer = timers.get(lease.id());
-            Invariants.check(timer != null && !timer.isRevoked() && timer.ttl() == lease.ttl(), "each lease has a timer with its TTL");
-            Invariants.check(timer != null && (queued.contains(timer) || timer.isExpired()), "a lease is queued until it has expired");
+            Invariants.check(
+                    timer != null && !timer.isRevoked() && timer.ttl() == lease.ttl(),
+                    "each lease has a timer with its TTL");
+            Invariants.check(
+                    timer != null && (queued.contains(timer) || timer.isExpired()),
+                    "a lease is queued until it has expired");
         }
     }
 

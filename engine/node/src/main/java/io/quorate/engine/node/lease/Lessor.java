@@ -1,8 +1,8 @@
 package io.quorate.engine.node.lease;
 
-import io.quorate.api.common.Invariants;
 import static java.lang.System.Logger.Level.WARNING;
 
+import io.quorate.api.common.Invariants;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.proto.LeaseCheckpoint;
 import io.quorate.engine.node.codec.CommandCodec;
@@ -260,10 +260,14 @@ public final class Lessor implements EventLoop {
      * @throws AssertionError if an invariant is violated
      */
     public synchronized void checkInvariants() {
-        Invariants.check(weightInFlight >= 0 && weightInFlight < WINDOW_WEIGHT + MAX_LEASE_WEIGHT, "the revocations in flight fit the window");
+        Invariants.check(
+                weightInFlight >= 0 && weightInFlight < WINDOW_WEIGHT + MAX_LEASE_WEIGHT,
+                "the revocations in flight fit the window");
         LeaseExpiryQueue queue = servingQueue;
         if (queue == null) return;
-        Invariants.check(queue.equals(trackingQueue) && queue.term() == leaderTerm && !queue.isClosed(), "only the queue of the current term serves");
+        Invariants.check(
+                queue.equals(trackingQueue) && queue.term() == leaderTerm && !queue.isClosed(),
+                "only the queue of the current term serves");
         queue.checkInvariants();
     }
 

@@ -1,8 +1,9 @@
 package io.quorate.engine.state.index;
 
 import io.quorate.api.common.Invariants;
-import org.jspecify.annotations.Nullable;
 import io.quorate.engine.state.index.KeyIndex.Node;
+
+import org.jspecify.annotations.Nullable;
 
 import java.util.Arrays;
 
@@ -123,7 +124,11 @@ final class Inner extends Node {
         Invariants.check(revision >= recounted.revision, "a node knows its highest revision");
         int height = 0;
         for (int i = 0; i < size; i++) {
-            int childHeight = KeyIndex.checkSubtree(children[i], i == 0 ? from : separators[i - 1], i == size - 1 ? to : separators[i]);
+            int childHeight =
+                    KeyIndex.checkSubtree(
+                            children[i],
+                            i == 0 ? from : separators[i - 1],
+                            i == size - 1 ? to : separators[i]);
             Invariants.check(i == 0 || childHeight == height, "all leaves have the same depth");
             height = childHeight;
         }

@@ -1,13 +1,13 @@
 package io.quorate.engine.state.index;
 
 import io.quorate.api.common.Invariants;
-import java.util.List;
-import java.util.ArrayList;
 import io.quorate.spi.storage.StorageException;
 
 import org.jspecify.annotations.Nullable;
 
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 
 /**
  * The ordered in-memory index of all keys and their versions: a copy-on-write B+ tree with packed
@@ -341,13 +341,20 @@ public final class KeyIndex {
         List<IndexEntry> entries = new ArrayList<>();
         leaf(node).ascend(null, null, entries::add);
         Invariants.checkTotal("the size of a leaf", node.size, entries.size());
-        Invariants.checkTotal("the live keys of a leaf", node.liveKeys, entries.stream().mapToInt(IndexEntry::liveCount).sum());
+        Invariants.checkTotal(
+                "the live keys of a leaf",
+                node.liveKeys,
+                entries.stream().mapToInt(IndexEntry::liveCount).sum());
         byte[] lowest = from;
         for (IndexEntry entry : entries) {
             byte[] key = entry.key;
-            Invariants.check(lowest == null || Arrays.compareUnsigned(lowest, key) <= 0, "keys are ordered");
-            Invariants.check(to == null || Arrays.compareUnsigned(key, to) < 0, "keys precede the next separator");
-            Invariants.check(entry.mainRevision <= node.revision, "a leaf knows its highest revision");
+            Invariants.check(
+                    lowest == null || Arrays.compareUnsigned(lowest, key) <= 0, "keys are ordered");
+            Invariants.check(
+                    to == null || Arrays.compareUnsigned(key, to) < 0,
+                    "keys precede the next separator");
+            Invariants.check(
+                    entry.mainRevision <= node.revision, "a leaf knows its highest revision");
             lowest = Arrays.copyOf(key, key.length + 1);
         }
         return 1;

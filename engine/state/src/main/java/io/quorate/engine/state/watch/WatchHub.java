@@ -1,8 +1,8 @@
 package io.quorate.engine.state.watch;
 
-import io.quorate.api.common.Invariants;
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.api.common.Invariants;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.state.index.KeyRange;
 import io.quorate.engine.state.model.EtcdError;
@@ -219,14 +219,20 @@ public final class WatchHub implements AutoCloseable {
     public void checkInvariants() {
         lock.lock();
         try {
-            List<Watcher> watchers = groups.stream().flatMap(group -> group.watchers.values().stream()).toList();
+            List<Watcher> watchers =
+                    groups.stream().flatMap(group -> group.watchers.values().stream()).toList();
             long unsynced = groups.stream().mapToLong(WatcherGroup::checkInvariants).sum();
             Invariants.checkTotal("the stream count", streamCount, groups.size());
             Invariants.checkTotal("the watcher count", watcherCount, watchers.size());
             Invariants.checkTotal("the unsynced watcher count", unsyncedWatcherCount, unsynced);
-            Invariants.checkTotal("the synced watcher count", syncedWatchers.size(), watchers.size() - unsynced);
-            Invariants.check((lastDispatched == null) == watchers.isEmpty(), "history is retained exactly while there are watchers");
-            memory.checkInvariants(watchers, groups.stream().mapToLong(group -> group.queue.checkInvariants()).sum());
+            Invariants.checkTotal(
+                    "the synced watcher count", syncedWatchers.size(), watchers.size() - unsynced);
+            Invariants.check(
+                    (lastDispatched == null) == watchers.isEmpty(),
+                    "history is retained exactly while there are watchers");
+            memory.checkInvariants(
+                    watchers,
+                    groups.stream().mapToLong(group -> group.queue.checkInvariants()).sum());
         } finally {
             lock.unlock();
         }

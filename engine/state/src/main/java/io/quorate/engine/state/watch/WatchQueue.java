@@ -1,6 +1,7 @@
 package io.quorate.engine.state.watch;
 
 import io.quorate.api.common.Invariants;
+
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;

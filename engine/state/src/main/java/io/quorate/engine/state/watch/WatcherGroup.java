@@ -1,6 +1,7 @@
 package io.quorate.engine.state.watch;
 
 import io.quorate.api.common.Invariants;
+
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -37,10 +38,13 @@ final class WatcherGroup {
         for (Watcher watcher : watchers.values()) {
             Invariants.check(watcher.state != Watcher.State.ENDED, "ended watchers are removed");
             if (watcher.state == Watcher.State.SYNCED) continue;
-            Invariants.check(watcher.equals(unsyncedWatchers.get(watcher.unsyncedOrder)), "an unsynced watcher waits for its turn");
+            Invariants.check(
+                    watcher.equals(unsyncedWatchers.get(watcher.unsyncedOrder)),
+                    "an unsynced watcher waits for its turn");
             unsynced++;
         }
-        Invariants.checkTotal("the unsynced watchers of a stream", unsyncedWatchers.size(), unsynced);
+        Invariants.checkTotal(
+                "the unsynced watchers of a stream", unsyncedWatchers.size(), unsynced);
         return unsynced;
     }
 

@@ -1,10 +1,10 @@
 package io.quorate.engine.simulator.cluster;
 
-import io.quorate.api.common.memory.MemoryPool;
-import io.quorate.engine.node.NodeApi;
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.engine.node.Node;
+import io.quorate.engine.node.NodeApi;
 import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.node.membership.MemberIds;
 import io.quorate.engine.simulator.scenario.Scenario;
@@ -320,7 +320,9 @@ public final class SimulatedCluster {
 
     private static void checkReleased(Machine machine, MemoryPool pool) {
         if (pool.usedBytes() != 0) {
-            throw new InvariantViolationError("memory leak: the pool \"%s\" of %s ends with %d bytes".formatted(pool.name(), machine, pool.usedBytes()));
+            throw new InvariantViolationError(
+                    "memory leak: the pool \"%s\" of %s ends with %d bytes"
+                            .formatted(pool.name(), machine, pool.usedBytes()));
         }
     }
 
