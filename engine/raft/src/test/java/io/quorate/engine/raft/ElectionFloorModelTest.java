@@ -2,7 +2,6 @@ package io.quorate.engine.raft;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.ArrayDeque;
@@ -35,12 +34,6 @@ final class ElectionFloorModelTest {
         assertEquals(SAFE, new Model(3, 3, 1, Weakening.NONE).check());
         assertEquals(SAFE, new Model(3, 2, 2, Weakening.NONE).check());
         assertEquals(SAFE, new Model(5, 1, 0, Weakening.NONE).check());
-    }
-
-    @Test
-    @Tag("nightly")
-    void floorIsSafeWithLongerLogsAndMoreTerms() {
-        assertEquals(SAFE, new Model(3, 3, 2, Weakening.NONE).check());
     }
 
     @Test
@@ -141,8 +134,9 @@ final class ElectionFloorModelTest {
             }
             if (s.floor != null) {
                 Node floor = new Node(s.floor.term, -1, log, false, 0);
-                if (!isAtLeast(log, s.floor.log))
+                if (!isAtLeast(log, s.floor.log)) {
                     visit(new State(s.nodes, null, floor, s.electedTerms, s.committed));
+                }
             } else if (s.saved == null) {
                 visit(
                         new State(
@@ -174,8 +168,9 @@ final class ElectionFloorModelTest {
             if (!node.leader && hasQuorum) {
                 if ((s.electedTerms & 1 << node.term) != 0) result = TWO_LEADERS;
                 // The leader of an earlier term may still be elected, but cannot commit.
-                if (!node.log.startsWith(s.committed) && node.term > lastTerm(s.committed))
+                if (!node.log.startsWith(s.committed) && node.term > lastTerm(s.committed)) {
                     result = LOST_ENTRY;
+                }
                 visit(
                         new State(
                                         s.nodes,

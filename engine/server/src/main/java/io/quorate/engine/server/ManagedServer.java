@@ -268,8 +268,9 @@ public final class ManagedServer implements Server {
             var statuses =
                     exchange.ask(controller.peersToAsk(desired), expected, controller.memberId());
             boolean isCandidate = controller.status(0).orElse(null) instanceof PeerStatus.Waiting;
-            if (isCandidate || !volume.recordsPlugins())
+            if (isCandidate || !volume.recordsPlugins()) {
                 AutomationConfig.checkClusterFlags(config, exchange::peerValues);
+            }
             return statuses;
         }
 

@@ -306,8 +306,9 @@ public final class MembershipController {
         guard = new RollbackGuard(cluster, nanoTime);
         // The peers of a cluster that is being converted may not report a status yet.
         if (origin.isEmpty()) endGuard(cluster);
-        if (volume.location().isEmpty())
+        if (volume.location().isEmpty()) {
             volume.saveLocation(new Location(cluster.memberId(), peerUrl));
+        }
         started = new Started(member.get(), origin, new Reconciler(cluster));
     }
 
@@ -360,10 +361,11 @@ public final class MembershipController {
                         ? restoreCheck.findObstacle(desired, peerUrl, peers)
                         : Optional.empty();
         if (obsolescence.isPresent() || (restorePending && restoreObstacle.isEmpty())) {
-            if (obsolescence.isEmpty())
+            if (obsolescence.isEmpty()) {
                 listener.accept(
                         RESTORING.because(
                                 "stopping for restore-id %d".formatted(desired.restoreId())));
+            }
             stop(running);
             standBy(desired, Map.of());
             return;

@@ -159,8 +159,9 @@ final class Reconciler {
             List<Member> moved = members().filter(member -> newUrlOf(member).isPresent()).toList();
             for (Member member : moved) {
                 String url = newUrlOf(member).orElseThrow();
-                if (members().noneMatch(other -> other.peerUrls().contains(url)))
+                if (members().noneMatch(other -> other.peerUrls().contains(url))) {
                     return Optional.of(move(member, url));
+                }
             }
             return moved.stream()
                     .filter(member ->

@@ -167,8 +167,9 @@ public final class LeaseForwarder {
         LeaderSession staleSession;
         synchronized (this) {
             if (session == null) return;
-            if (!closed && leadership.leader.get().filter(session::isSessionWith).isPresent())
+            if (!closed && leadership.leader.get().filter(session::isSessionWith).isPresent()) {
                 return;
+            }
             staleSession = session;
             session = null;
         }

@@ -121,8 +121,9 @@ public final class LearnerPromoter {
 
     private CompletableFuture<Result> forward(Function<Member, CompletableFuture<Void>> request) {
         Optional<Member> leader = validator.member(host.leader());
-        if (leader.isEmpty())
+        if (leader.isEmpty()) {
             return CompletableFuture.failedFuture(EtcdError.NO_LEADER.exception());
+        }
         return request.apply(leader.get())
                 .handle((_, thrown) -> {
                     if (thrown != null) throw toClientError(thrown);

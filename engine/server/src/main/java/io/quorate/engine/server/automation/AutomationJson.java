@@ -163,8 +163,9 @@ final class AutomationJson {
     }
 
     private static Origin origin(Fields json) {
-        if (json.has("adoptedRestoreId"))
+        if (json.has("adoptedRestoreId")) {
             return new Origin.Adopted(json.number("adoptedRestoreId"));
+        }
         return json.has("founded")
                 ? new Origin.Founded(formation(json.object("founded")))
                 : new Origin.Joined(cluster(json.object("joined")), json.number("restoreId"));

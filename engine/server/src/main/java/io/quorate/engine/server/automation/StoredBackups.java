@@ -186,8 +186,9 @@ public final class StoredBackups implements Backups {
                             : cluster.get().revision();
             if (target.value() <= now
                     || withBackups(Optional.empty(), OfflineBackups::list).stream()
-                            .anyMatch(index -> target.value() <= target.valueOf(index.last())))
+                            .anyMatch(index -> target.value() <= target.valueOf(index.last()))) {
                 return;
+            }
             record(name);
         }
         throw new IOException(

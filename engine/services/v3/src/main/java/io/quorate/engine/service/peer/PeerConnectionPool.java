@@ -117,8 +117,9 @@ final class PeerConnectionPool implements AutoCloseable {
      */
     private synchronized HttpClient client() throws IOException {
         if (closed) throw new IOException("this member is stopping");
-        if (client == null)
+        if (client == null) {
             client = new HttpClient(tls, CONNECT_TIMEOUT, PeerClient.MAX_CONCURRENT_RENEWALS);
+        }
         return client;
     }
 

@@ -207,8 +207,9 @@ final class ManagedHost {
             MembershipController process, DesiredMembership read, Map<String, PeerStatus> others) {
         Map<String, PeerStatus> all = new HashMap<>(others);
         process.status(0).ifPresent(own -> all.put(peerUrl(), own));
-        if (all.containsKey(peerUrl()) && deployment.checker().overlooksSurplusHost(read, all))
+        if (all.containsKey(peerUrl()) && deployment.checker().overlooksSurplusHost(read, all)) {
             return;
+        }
         member().ifPresent(machine -> deployment.checker().onStep(machine, read));
         process.step(read, others);
     }

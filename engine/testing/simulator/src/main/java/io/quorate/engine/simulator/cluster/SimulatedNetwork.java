@@ -173,8 +173,9 @@ final class SimulatedNetwork {
                         randomLatency(),
                         name + " response in flight",
                         () -> {
-                            if (isReachable(from, receiver.machine().id()))
+                            if (isReachable(from, receiver.machine().id())) {
                                 cluster.scheduler().schedule(0, receiver, arrival);
+                            }
                         });
     }
 

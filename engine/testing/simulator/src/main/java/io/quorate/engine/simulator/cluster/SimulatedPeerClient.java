@@ -182,9 +182,10 @@ final class SimulatedPeerClient implements PeerClient {
                                                 name,
                                                 () -> {
                                                     if (thrown == null) future.complete(result);
-                                                    else
+                                                    else {
                                                         future.completeExceptionally(
                                                                 onWire(thrown, passedErrors));
+                                                    }
                                                 })));
         return future;
     }
