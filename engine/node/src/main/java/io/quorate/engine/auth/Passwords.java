@@ -95,16 +95,19 @@ public final class Passwords {
 
     /** Returns whether a password matches a hash. */
     public boolean matches(String password, byte[] hash) {
-        return computeOnPool(() -> {
-            byte[] bytes = password.getBytes(StandardCharsets.UTF_8);
-            String hashText = new String(hash, StandardCharsets.ISO_8859_1);
-            try {
-                return BCrypt.checkpw(bytes, hashText);
-            } catch (IllegalArgumentException invalidHash) {
-                // A client may have supplied a malformed hash, which no password matches.
-                return false;
-            }
-        });
+        return computeOnPool(() -> verify(password, hash));
+    }
+
+    /** Verifies a password on the calling thread. */
+    static boolean verify(String password, byte[] hash) {
+        byte[] bytes = password.getBytes(StandardCharsets.UTF_8);
+        String hashText = new String(hash, StandardCharsets.ISO_8859_1);
+        try {
+            return BCrypt.checkpw(bytes, hashText);
+        } catch (IllegalArgumentException invalidHash) {
+            // A client may have supplied a malformed hash, which no password matches.
+            return false;
+        }
     }
 
     <T> T computeOnPool(Supplier<T> work) {

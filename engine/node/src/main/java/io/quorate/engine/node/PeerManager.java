@@ -541,7 +541,8 @@ final class PeerManager implements PeerSender, AutoCloseable {
                 }
             } else if (reason == RejectionReason.MEMBER_ID_MISMATCH) {
                 onMemberIdMismatch(memberId, explanation);
-            } else {
+            } else if (reason != RejectionReason.OTHER_TRANSPORT || !state.membership().isRemoved(memberId)) {
+                // The address of a member that has just been removed may already be its successor's.
                 warnOnce(memberId, explanation);
             }
             if (reason == RejectionReason.REMOVED && mayReportRemoval(memberId)) {

@@ -17,6 +17,9 @@ import java.util.Set;
  * acknowledgments that it gave before. A request and its response are one step.
  */
 final class ElectionFloorModelTest {
+    /** Three terms have 1.3 million states. */
+    private static final int MAX_TERM = Integer.getInteger("quorate.raft.modelTerms", 2);
+
     private static final String SAFE = "safe";
     private static final String TWO_LEADERS = "two leaders in one term";
     private static final String LOST_ENTRY = "a leader lacks a committed entry";
@@ -31,8 +34,7 @@ final class ElectionFloorModelTest {
 
     @Test
     void floorOfAllOtherVotersIsSafe() {
-        assertEquals(SAFE, new Model(3, 3, 1, Weakening.NONE).check());
-        assertEquals(SAFE, new Model(3, 2, 2, Weakening.NONE).check());
+        assertEquals(SAFE, new Model(3, MAX_TERM, 2, Weakening.NONE).check());
         assertEquals(SAFE, new Model(5, 1, 0, Weakening.NONE).check());
     }
 

@@ -10,7 +10,7 @@ import io.quorate.engine.service.pipeline.Pipeline;
 import io.quorate.engine.service.v2.auth.AccountStore;
 import io.quorate.engine.service.v2.auth.AuthResource;
 import io.quorate.engine.service.v2.auth.CertificateUserMapper;
-import io.quorate.engine.service.v2.auth.CredentialCache;
+import io.quorate.engine.auth.CredentialCache;
 import io.quorate.engine.service.v2.auth.V2Authorizer;
 import io.quorate.engine.service.v2.cluster.MachinesResource;
 import io.quorate.engine.service.v2.cluster.MembersResource;

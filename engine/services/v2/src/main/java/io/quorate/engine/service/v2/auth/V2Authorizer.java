@@ -1,5 +1,6 @@
 package io.quorate.engine.service.v2.auth;
 
+import io.quorate.engine.auth.CredentialCache;
 import io.quorate.engine.service.v2.protocol.HttpStatusException;
 import io.quorate.engine.service.v2.protocol.KeyException;
 import io.quorate.engine.service.v2.protocol.KeyRequest;

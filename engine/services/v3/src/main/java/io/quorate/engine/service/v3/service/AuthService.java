@@ -1,5 +1,6 @@
 package io.quorate.engine.service.v3.service;
 
+import io.quorate.engine.auth.CredentialCache;
 import com.google.protobuf.MessageLite;
 
 import io.grpc.MethodDescriptor;
@@ -74,6 +75,7 @@ public final class AuthService {
     private final Auth auth;
     private final Kv kv;
     private final Passwords passwords;
+    private final CredentialCache credentials;
     private final Responses responses;
     private final ResponseStreamer streamer;
 
@@ -82,6 +84,7 @@ public final class AuthService {
         this.auth = auth;
         this.kv = kv;
         this.passwords = passwords;
+        this.credentials = new CredentialCache(passwords);
         this.responses = responses;
         this.streamer = streamer;
     }
@@ -197,7 +200,7 @@ public final class AuthService {
 
     private void verifyPassword(AuthState users, String user, String password) {
         try {
-            if (!passwords.matches(password, users.passwordHash(user))) {
+            if (!credentials.matchesInTurn(password, users.passwordHash(user))) {
                 throw EtcdError.AUTH_FAILED.exception();
             }
         } catch (EtcdException e) {
