@@ -78,7 +78,7 @@ final class RestoreCheck {
             return Optional.of(
                     WAITING_FOR_BACKUP.because(
                             prefix
-                                    + "the members see different backups (history %s here, %s); copy one backup to all hosts and choose its restore-history, or remove restore-id"
+                                    + "the members see different backups (history %s here, %s); copy the leader's backup to all hosts and choose its restore-history, or remove restore-id"
                                             .formatted(
                                                     own.history(), String.join(", ", histories))));
         }

@@ -1,5 +1,6 @@
 package io.quorate.engine.server.automation;
 
+import io.quorate.api.common.LogFields;
 import static io.quorate.engine.node.settings.BackupSettings.BACKUP_SETTING;
 import static io.quorate.engine.node.settings.BackupSettings.BACKUP_URL;
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
@@ -43,6 +44,8 @@ import java.util.stream.Stream;
  * future is recorded as {@code restores/refused-ID-TARGET}. Not thread-safe.
  */
 public final class StoredBackups implements Backups {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+
     private static final String RECORDS = "restores";
     private static final String REFUSAL =
             "cannot restore; correct the request, or remove restore-id: ";
@@ -278,6 +281,10 @@ public final class StoredBackups implements Backups {
         // The restored revision is not known yet, but is at least the first of its history.
         long highest = all.stream().mapToLong(index -> index.last().revision()).max().orElseThrow();
         long bump = highest - chosen.first().revision() + REVISION_MARGIN;
+        LOG.log(
+                System.Logger.Level.INFO,
+                "automatic membership: chose the state to restore",
+                LogFields.of("restore-id", request.id(), "restore-history", history, "restore-time", request.time().map(String::valueOf).orElse(""), "restore-revision", request.revision().orElse(0)));
         return new RestorePoint(
                 request.id(), history, restore(founders, history, targetOf(request), bump), bump);
     }

@@ -69,7 +69,7 @@ final class PeerLink {
     private static final int MAX_DIRECT_WRITE_BYTES = 32 << 10;
 
     /**
-     * The number of failed dials after which the use of a reverse connection is reported. With the
+     * The number of failed dials after which a failure counts as lasting. With the
      * default backoff, they take longer than a DNS cache usually keeps an old address.
      */
     private static final int DIAL_FAILURES_BEFORE_WARNING = 90;
@@ -317,21 +317,21 @@ final class PeerLink {
     }
 
     /**
-     * Warns of each new TLS error, and of a running peer that cannot be dialed for a long time. A
-     * peer that is merely down is logged once, at INFO.
+     * Logs the first failure and each new TLS error at INFO, because a peer that is starting or
+     * stopping causes them too. Warns if a TLS error lasts, or if a running peer cannot be dialed.
      */
     private void logDialFailure(MemberUrl url, int consecutiveFailures, Throwable e) {
         String message = "cannot connect to peer " + peerIdHex() + " at " + url + ": " + reason(e);
-        if (e instanceof SSLException && !reason(e).equals(lastTlsError)) {
-            lastTlsError = reason(e);
-            LOG.log(WARNING, message);
-        } else if (connection != null
-                && (consecutiveFailures + 1) % DIAL_FAILURES_BEFORE_WARNING == 0) {
+        boolean isLasting = (consecutiveFailures + 1) % DIAL_FAILURES_BEFORE_WARNING == 0;
+        if (isLasting && connection != null) {
             LOG.log(
                     WARNING,
                     message
                             + "; Raft messages use a connection that the peer dialed, but snapshots"
                             + " and lease renewals cannot; check its peer URL, DNS and firewalls");
+        } else if (e instanceof SSLException) {
+            LOG.log(isLasting ? WARNING : reason(e).equals(lastTlsError) ? DEBUG : INFO, message);
+            lastTlsError = reason(e);
         } else {
             LOG.log(consecutiveFailures == 0 ? INFO : DEBUG, message);
         }
