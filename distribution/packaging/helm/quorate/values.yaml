@@ -18,7 +18,8 @@ image:
   # Names of Secrets.
   pullSecrets: []
 
-# A member sizes its heap and caches from the memory limit, which must be at least 256Mi.
+# A member sizes its heap and caches from the memory limit, which must be at least 256Mi. Of what exceeds that, up to
+# 128Mi are left for "kubectl exec POD -- etcdctl".
 resources:
   requests:
     cpu: 250m
@@ -74,7 +75,7 @@ plugins:
 backup:
   # Enables continuous backup: s3://BUCKET/PREFIX (needs the plugin s3), or file:///backup/DIRECTORY.
   url: ""
-  # For a file URL: a ReadWriteMany claim, which is mounted at /backup.
+  # For a file URL: a ReadWriteMany claim, which is mounted at /backup. The pods' user must be able to write to it.
   existingClaim: ""
   # For an s3 URL: a Secret whose key "credentials" has the format of ~/.aws/credentials. Without it, the AWS SDK looks
   # for credentials, such as those of serviceAccountName.

@@ -8,6 +8,13 @@ app.kubernetes.io/name: quorate
 app.kubernetes.io/instance: {{ include "quorate.name" . }}
 {{- end }}
 
+{{/* The memory limit of the container, in MiB. */}}
+{{- define "quorate.memoryMib" -}}
+{{- $memory := .Values.resources.limits.memory }}
+{{- $unit := get (dict "M" 1e6 "G" 1e9 "T" 1e12 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776) (regexFind "[A-Z]i?" $memory) }}
+{{- divf (mulf (regexFind "[0-9.]+" $memory) $unit) 1048576 | int64 }}
+{{- end }}
+
 {{/* The DNS domain of the pods. */}}
 {{- define "quorate.domain" -}}
 {{ include "quorate.name" . }}-headless.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}

@@ -6,6 +6,10 @@
 {{- if not $peerTls }}
 {{- $_ := set $secrets "membership" (.Values.membership.existingSecret | default (print $name "-membership")) }}
 {{- end }}
+{{- $ownMemoryLimit := false }}
+{{- range .Values.extraEnv }}
+{{- $ownMemoryLimit = or $ownMemoryLimit (eq .name "ETCD_MEMORY_LIMIT") }}
+{{- end }}
 {{- $plugins := .Values.plugins.required }}
 {{- if hasPrefix "s3://" .Values.backup.url }}
 {{- $plugins = append $plugins "s3" | uniq }}
@@ -122,9 +126,14 @@ spec:
             {{- range .Values.extraArgs }}
             - {{ quote . }}
             {{- end }}
-          {{- with .Values.extraEnv }}
-          env: {{- toYaml . | nindent 12 }}
-          {{- end }}
+          env:
+            {{- if not $ownMemoryLimit }}
+            # The rest of the container's limit is for etcdctl and etcdutl, which read this variable too.
+            - {name: ETCD_MEMORY_LIMIT, value: {{ sub (include "quorate.memoryMib" .) 128 | max 256 }}Mi}
+            {{- end }}
+            {{- with .Values.extraEnv }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
           ports:
             - {name: client, containerPort: 2379}
             - {name: peer, containerPort: 2380}
@@ -145,6 +154,10 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 3
+          # The Service sends new connections to a terminating pod until every node has updated its rules.
+          lifecycle:
+            preStop:
+              exec: {command: [sleep, "5"]}
           resources: {{- toYaml .Values.resources | nindent 12 }}
           securityContext:
             allowPrivilegeEscalation: false

@@ -8,9 +8,7 @@
 {{- if gt (int .Values.clusterSize) $replicas }}
   {{- fail "clusterSize exceeds replicaCount; set clusterSize=0, and scale with replicaCount" }}
 {{- end }}
-{{- $memory := .Values.resources.limits.memory }}
-{{- $unit := get (dict "M" 1e6 "G" 1e9 "T" 1e12 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776) (regexFind "[A-Z]i?" $memory) }}
-{{- if lt (mulf (regexFind "[0-9.]+" $memory) $unit) (mulf 256 1048576) }}
+{{- if lt (include "quorate.memoryMib" . | int64) 256 }}
   {{- fail "resources.limits.memory is too low for a member; set it to at least 256Mi" }}
 {{- end }}
 {{- if eq .Values.storage.backend "memory" }}
@@ -19,6 +17,9 @@
 {{- range .Values.extraArgs }}
   {{- if regexMatch "^--?(name|(data|wal)-dir|config-file|force-new-cluster|initial-(cluster|advertise).*|discovery.*|listen-(client|peer|metrics)-urls)(=|$)" . }}
     {{- fail (printf "extraArgs contains %s, but the chart manages addresses, directories and membership; remove it" .) }}
+  {{- end }}
+  {{- if regexMatch "^--?memory-limit(=|$)" . }}
+    {{- fail "extraArgs contains --memory-limit, which the chart derives from resources.limits.memory; remove it, or set ETCD_MEMORY_LIMIT in extraEnv" }}
   {{- end }}
 {{- end }}
 {{- range .Values.extraEnv }}
@@ -62,6 +63,10 @@
   {{- end }}
   {{- if and .revision .time }}
     {{- fail "restore has both revision and time; remove one" }}
+  {{- end }}
+  {{- /* The schema checks only the form. toDate returns the zero time for a date that does not exist. */}}
+  {{- if and .time (toDate "2006-01-02T15:04:05Z07:00" .time).IsZero }}
+    {{- fail (printf "restore.time %s does not exist; use an RFC 3339 time such as 2026-12-01T08:30:00Z" .time) }}
   {{- end }}
 {{- end }}
 

@@ -77,6 +77,17 @@ read_cgroup_limit() {
   done <"$1/proc/self/cgroup"
 }
 
+# For a tool that runs in a member's container, where exceeding the limit would get the member killed. If the member's
+# ETCD_MEMORY_LIMIT and a cgroup limit are both set, sets $limit to the rest of the latter, at least 1 byte. Otherwise
+# leaves it empty. $1 is the root directory, for tests.
+read_limit_beside_member() {
+  [ "${QUORATE_AOT-}" != record ] || return 0
+  lower_limit "${ETCD_MEMORY_LIMIT-}"
+  member_limit=$limit limit=
+  [ -z "$member_limit" ] || read_cgroup_limit "$1"
+  [ -z "$limit" ] || limit=$((limit > member_limit ? limit - member_limit : 1))
+}
+
 # Adds the options for the lowest limit to $jvm. Without a limit, the JVM's default applies: a heap of a quarter of the
 # host's memory. $1 is the smallest heap in MiB; the default is enough to report that the limit is too low.
 apply_memory_limit() {

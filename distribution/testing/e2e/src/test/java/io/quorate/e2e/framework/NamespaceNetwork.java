@@ -9,7 +9,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.stream.Stream;
 
 /**
  * An isolated network of hosts, built from Linux network namespaces on a bridge. Each host has its
@@ -26,7 +25,6 @@ public final class NamespaceNetwork implements AutoCloseable {
 
     private final List<Process> processes = new CopyOnWriteArrayList<>();
     private final Path directory;
-    private final boolean inUserNamespace;
     private final Host bridgeHost;
 
     /**
@@ -34,20 +32,8 @@ public final class NamespaceNetwork implements AutoCloseable {
      * root. Skips the test if the system does not permit it.
      */
     public NamespaceNetwork(Path directory) throws IOException {
-        this(directory, true);
-    }
-
-    /**
-     * Creates a network whose processes can switch users. Skips the test unless it runs as root.
-     */
-    public static NamespaceNetwork withAllUsers(Path directory) throws IOException {
-        return new NamespaceNetwork(directory, false);
-    }
-
-    private NamespaceNetwork(Path directory, boolean inUserNamespace) throws IOException {
         this.directory = directory;
-        this.inUserNamespace = inUserNamespace;
-        String unshare = "unshare --net --mount" + (inUserNamespace ? " --map-root-user" : "");
+        String unshare = "unshare --net --mount --map-root-user";
         Path resolvConf =
                 Files.writeString(
                         directory.resolve("resolv.conf"), "nameserver " + NAME_SERVER + "\n");
@@ -90,8 +76,7 @@ public final class NamespaceNetwork implements AutoCloseable {
             this.nsenterPrefix =
                     "nsenter --target "
                             + holder.pid()
-                            + " --net --mount "
-                            + (inUserNamespace ? "--user --preserve-credentials " : "");
+                            + " --net --mount --user --preserve-credentials ";
         }
 
         /**
@@ -121,11 +106,6 @@ public final class NamespaceNetwork implements AutoCloseable {
             Files.writeString(script, "#!/bin/sh\nexec " + nsenterPrefix + command + " \"$@\"\n");
             if (!script.toFile().setExecutable(true)) throw new IOException("cannot run " + script);
             return script;
-        }
-
-        /** Returns a command line that runs a program on this host. */
-        public List<String> commandLine(List<String> program) {
-            return Stream.concat(Stream.of(nsenterPrefix.split(" ")), program.stream()).toList();
         }
 
         /** Takes the host off the network, once its processes have exited. */

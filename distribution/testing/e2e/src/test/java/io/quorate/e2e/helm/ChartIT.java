@@ -30,6 +30,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Pattern;
 
 /** Renders the Helm chart, and installs it on a real API server. No pod runs. */
 @Tag("ci")
@@ -154,6 +155,10 @@ final class ChartIT {
                     resources.limits.memory=null                           | missing property 'memory'
                     resources.limits.memory=0.2Gi                          | set it to at least 256Mi
                     restore.id=1,restore.time=yesterday                    | '/restore/time'
+                    restore.id=1,restore.time=2026-12-01T08:30:00+25:00    | '/restore/time'
+                    backup.url=s3://a,restore.id=1,restore.time=2026-02-30T08:30:00Z | does not exist
+                    backup.url=s3://a,restore.id=1,restore.time=2026-12-01T25:61:00Z | does not exist
+                    extraArgs={--memory-limit=1GiB}                        | set ETCD_MEMORY_LIMIT in extraEnv
                     fullnameOverride=etcd.prod                             | cannot name a StatefulSet
                     clusterSize=5                                          | clusterSize exceeds replicaCount
                     storage.backend=memory                                 | use file or xodus
@@ -172,6 +177,24 @@ final class ChartIT {
                     """)
     void invalidValuesAreRejected(String values, String message) {
         assertFailed(message, template(values));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "resources.limits.memory=256Mi, 256Mi",
+        "resources.limits.memory=300Mi, 256Mi",
+        "resources.limits.memory=1.5Gi, 1408Mi",
+        "resources.limits.memory=2T, 1907220Mi",
+        "'extraEnv[0].name=ETCD_MEMORY_LIMIT,extraEnv[0].value=300Mi', 300Mi"
+    })
+    void memberLeavesMemoryForEtcdctl(String values, String memberLimit) {
+        assertEquals(
+                List.of(memberLimit),
+                Pattern.compile("ETCD_MEMORY_LIMIT,?\\s+value: (\\w+)")
+                        .matcher(succeeded(template(values)))
+                        .results()
+                        .map(match -> match.group(1))
+                        .toList());
     }
 
     private static Exec.Result template(String values) {

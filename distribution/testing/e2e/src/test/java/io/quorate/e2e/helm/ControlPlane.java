@@ -13,8 +13,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 
 /** A real kube-apiserver and kube-controller-manager, on etcd. There is no scheduler. */
 final class ControlPlane implements AutoCloseable {
-    private static final String CONTROLLERS =
-            "statefulset,endpointslice,disruption,serviceaccount,pvc-protection,garbagecollector";
+    private static final String CONTROLLERS = "statefulset,serviceaccount";
 
     private final KubeApiServer apiServer;
     private final Process controllerManager;

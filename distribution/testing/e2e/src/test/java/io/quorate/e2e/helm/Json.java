@@ -35,10 +35,6 @@ record Json(Object value) {
         return at(path).value instanceof Number number ? number.longValue() : 0;
     }
 
-    boolean is(String path) {
-        return text(path).equals("true");
-    }
-
     List<Json> list(String path) {
         return at(path).value instanceof List<?> items
                 ? items.stream().map(Json::new).toList()
@@ -55,17 +51,5 @@ record Json(Object value) {
             fields.forEach((key, field) -> entries.put(key.toString(), field.toString()));
         }
         return entries;
-    }
-
-    String name() {
-        return text("metadata.name");
-    }
-
-    String uid() {
-        return text("metadata.uid");
-    }
-
-    boolean isTerminating() {
-        return has("metadata.deletionTimestamp");
     }
 }

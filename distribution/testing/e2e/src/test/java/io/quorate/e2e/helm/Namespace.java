@@ -3,9 +3,6 @@ package io.quorate.e2e.helm;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import io.quorate.api.common.JsonWriter;
 import io.quorate.e2e.clients.KubeApiServer;
 import io.quorate.e2e.clients.KubeApiServer.Response;
 import io.quorate.e2e.framework.Binaries;
@@ -22,14 +19,12 @@ import java.util.Optional;
  * pods} or {@code pods/etcd-0}. Thread-safe.
  */
 final class Namespace {
-    static final Path REPOSITORY = Path.of(System.getProperty("quorate.base", ""));
+    private static final Path REPOSITORY = Path.of(System.getProperty("quorate.base", ""));
     static final Path CHART = REPOSITORY.resolve("distribution/packaging/helm/quorate");
 
     private static final Map<String, String> API_GROUPS =
             Map.of(
                     "statefulsets", "apps",
-                    "poddisruptionbudgets", "policy",
-                    "endpointslices", "discovery.k8s.io",
                     "certificates", "cert-manager.io",
                     "servicemonitors", "monitoring.coreos.com",
                     "prometheusrules", "monitoring.coreos.com");
@@ -49,10 +44,6 @@ final class Namespace {
                 {"metadata": {"name": "%s", "labels": {"pod-security.kubernetes.io/enforce": "restricted"}}}
                 """
                         .formatted(name));
-    }
-
-    String name() {
-        return name;
     }
 
     /** Sends a request for a resource in this namespace, or for an absolute path. */
@@ -85,42 +76,15 @@ final class Namespace {
         return get(resource).list("items");
     }
 
-    /** Requests a deletion, and does not wait for it. */
-    void delete(String resource) {
-        send("DELETE", resource, "");
-    }
-
-    void createSecret(String secretName, Map<String, String> data) {
-        JsonWriter json = JsonWriter.plain().beginObject();
-        json.name("metadata").beginObject().name("name").value(secretName).endObject();
-        json.name("data").beginObject();
-        data.forEach((key, value) -> json.name(key).value(value.getBytes(UTF_8)));
-        send("POST", "secrets", json.endObject().endObject().toString());
-    }
-
-    /** Creates a ReadWriteMany claim. */
-    Json createClaim(String claimName) {
-        return send(
-                "POST",
-                "persistentvolumeclaims",
-                """
-                {"metadata": {"name": "%s"},
-                 "spec": {"accessModes": ["ReadWriteMany"], "resources": {"requests": {"storage": "1Gi"}}}}
-                """
-                        .formatted(claimName));
-    }
-
     /** Installs the chart as the release {@code etcd}, with values in YAML. */
     Exec.Result install(String values) {
         return helm(values, "install", "etcd", CHART.toString(), "--values=-");
     }
 
     /** Changes some values of that release, given in the syntax of {@code --set}. */
-    Exec.Result upgrade(String values, String... flags) {
-        List<String> arguments = new ArrayList<>(List.of("upgrade", "etcd", CHART.toString()));
-        arguments.addAll(List.of("--reset-then-reuse-values", "--set", values));
-        arguments.addAll(List.of(flags));
-        return helm("", arguments.toArray(String[]::new));
+    Exec.Result upgrade(String values) {
+        return helm(
+                "", "upgrade", "etcd", CHART.toString(), "--reset-then-reuse-values", "--set", values);
     }
 
     Exec.Result helm(String stdin, String... arguments) {

@@ -1,5 +1,5 @@
 /**
- * Tests of the Helm chart against a real Kubernetes control plane. {@link
- * io.quorate.e2e.helm.Kubelet} runs the pods without a container engine.
+ * Tests of the Helm chart's templates against a real Kubernetes control plane. The scenarios in
+ * {@code distribution/testing/kubernetes} run its pods.
  */
 package io.quorate.e2e.helm;

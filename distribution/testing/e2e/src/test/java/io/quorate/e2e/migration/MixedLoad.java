@@ -12,6 +12,7 @@ import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.proto.AlarmMember;
 import io.quorate.api.proto.AlarmRequest;
 import io.quorate.api.proto.AlarmType;
+import io.quorate.api.proto.AuthDisableRequest;
 import io.quorate.api.proto.AuthEnableRequest;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.AuthRoleAddRequest;
@@ -86,6 +87,10 @@ final class MixedLoad implements AutoCloseable {
         }
         ensureApplied(
                 client, AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance());
+    }
+
+    void disableAuth() {
+        callAsRoot(AuthGrpc.getAuthDisableMethod(), AuthDisableRequest.getDefaultInstance());
     }
 
     /** Retries until there is a response. A rejection means that an earlier attempt was applied. */

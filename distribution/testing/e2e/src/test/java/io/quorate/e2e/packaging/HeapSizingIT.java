@@ -110,6 +110,18 @@ final class HeapSizingIT {
     }
 
     @ParameterizedTest
+    @CsvSource({"384Mi, 536870912, 128", "384Mi, max, 0", "'', 536870912, 0", "0, 536870912, 0"})
+    void toolsGetWhatMemberLeavesOfContainer(String member, String container, long expectedMib)
+            throws IOException {
+        write("proc/meminfo", "MemTotal: 8388608 kB\n");
+        write("proc/self/cgroup", "0::/\n");
+        write("sys/fs/cgroup/memory.max", container + "\n");
+        assertEquals(
+                expectedMib,
+                limitMib("ETCD_MEMORY_LIMIT=" + member + "; read_limit_beside_member ."));
+    }
+
+    @ParameterizedTest
     @CsvSource({"'', 98", "-Xmx200m, 200"})
     void heapIsSizedFromLimitUnlessSetExplicitly(String javaOptions, long heapMib) {
         Member member =

@@ -14,6 +14,9 @@ public interface Backups {
     /** Returns whether the backup holds any cluster's history; false if none is configured. */
     boolean holdsHistory() throws IOException;
 
+    /** Fails if this member cannot write to the backup. Does nothing if none is configured. */
+    default void checkWritable() throws IOException {}
+
     /** Returns the highest ID that {@link #recordRestore} has stored, or 0. */
     long lastRestoreId() throws IOException;
 

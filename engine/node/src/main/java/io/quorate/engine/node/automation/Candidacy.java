@@ -260,7 +260,11 @@ final class Candidacy {
     /** Checks that the backup allows the new cluster, and stages its data if it has any. */
     private Optional<RestorePoint> prepareData(List<Candidate> founders, Optional<Restore> request)
             throws IOException {
-        if (request.isEmpty() && !backups.holdsHistory()) return Optional.empty();
+        if (request.isEmpty() && !backups.holdsHistory()) {
+            // Once it has formed, a cluster serves regardless, and only the metrics show the fault.
+            backups.checkWritable();
+            return Optional.empty();
+        }
         long lastId = backups.lastRestoreId();
         if (request.isEmpty()) {
             throw new IOException(

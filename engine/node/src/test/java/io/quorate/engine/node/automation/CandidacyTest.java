@@ -14,6 +14,7 @@ import io.quorate.spi.discovery.DesiredMembership.Restore;
 
 import org.junit.jupiter.api.Test;
 
+import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,6 +26,7 @@ class CandidacyTest {
     private static final List<String> URLS = List.of("http://a:1", "http://b:1", "http://c:1");
 
     private final Random random = new Random(1);
+    private final NoBackups backups = new NoBackups();
     private final List<Candidacy> candidates = URLS.stream().map(this::newCandidate).toList();
     private final Candidacy first = candidates.getFirst();
 
@@ -56,6 +58,17 @@ class CandidacyTest {
         assertEquals(before, identity(first).joiningId());
         first.step(size(3), leader(true));
         assertNotEquals(before, identity(first).joiningId());
+    }
+
+    @Test
+    void noClusterIsFoundedUntilBackupIsWritable() {
+        backups.writable = false;
+        for (int round = 0; round < 5; round++) {
+            candidates.forEach(candidate -> assertFalse(founds(candidate, 3)));
+        }
+        backups.writable = true;
+        proposeAll();
+        assertTrue(founds(first, 3));
     }
 
     private void proposeAll() {
@@ -90,7 +103,7 @@ class CandidacyTest {
 
     private Candidacy newCandidate(String url) {
         return new Candidacy(
-                url, url, size(3), new EmptyVolume(), new NoBackups(), random, _ -> {});
+                url, url, size(3), new EmptyVolume(), backups, random, _ -> {});
     }
 
     private static final class EmptyVolume implements Volume {
@@ -123,6 +136,13 @@ class CandidacyTest {
     }
 
     private static final class NoBackups implements Backups {
+        boolean writable = true;
+
+        @Override
+        public void checkWritable() throws IOException {
+            if (!writable) throw new IOException("permission denied");
+        }
+
         @Override
         public boolean holdsHistory() {
             return false;

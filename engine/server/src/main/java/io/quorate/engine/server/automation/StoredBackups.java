@@ -36,6 +36,7 @@ import java.util.regex.Pattern;
  */
 public final class StoredBackups implements Backups {
     private static final String RECORDS = "restores";
+    private static final String WRITE_PROBE = "write-probe";
     private static final Pattern RECORD_NAME = Pattern.compile("(\\d{1,19})-([0-9a-f]{1,16})");
 
     /**
@@ -64,6 +65,17 @@ public final class StoredBackups implements Backups {
     @Override
     public boolean holdsHistory() throws IOException {
         return withStore(store -> !new Catalog(store).histories().isEmpty(), false);
+    }
+
+    @Override
+    public void checkWritable() throws IOException {
+        withStore(
+                store -> {
+                    store.put(WRITE_PROBE, new byte[0]);
+                    store.delete(WRITE_PROBE);
+                    return true;
+                },
+                false);
     }
 
     @Override

@@ -4,6 +4,8 @@ import static java.util.Objects.requireNonNull;
 
 import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.common.MemberUrl;
+import io.quorate.api.proto.AuthGrpc;
+import io.quorate.api.proto.AuthStatusRequest;
 import io.quorate.api.proto.ClusterGrpc;
 import io.quorate.api.proto.EtcdRelease;
 import io.quorate.api.proto.HashKVRequest;
@@ -31,6 +33,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -42,11 +45,19 @@ final class MigrationCheck {
     private static final Pattern VERSION_PATTERN = Pattern.compile("(\\d+\\.\\d+)\\.(\\d{1,6}).*");
 
     /**
-     * For each etcd minor version, the first patch release known to apply log entries as Quorate
-     * does.
+     * The oldest patch releases of a minor version that apply log entries as Quorate does. {@code
+     * .ci/nightly versions} tests those for a cluster without authentication.
+     *
+     * @param withoutAuth before 3.5.16, a compaction also drops a deletion at its own revision
+     * @param withAuth older releases skip some permission checks in transactions
      */
-    private static final Map<String, Integer> MIN_PATCH_BY_MINOR =
-            Map.of("3.5", 34, "3.6", 14, "3.7", 1);
+    private record MinPatch(int withoutAuth, int withAuth) {}
+
+    private static final Map<String, MinPatch> MIN_PATCH_BY_MINOR =
+            Map.of(
+                    "3.5", new MinPatch(16, 34),
+                    "3.6", new MinPatch(0, 14),
+                    "3.7", new MinPatch(0, 0));
 
     /**
      * A compaction between two responses makes their hashes incomparable, so the comparison is
@@ -78,7 +89,7 @@ final class MigrationCheck {
             member.getPeerURLsList()
                     .forEach(url -> findPeerUrlProblem(url).ifPresent(problems::add));
         }
-        problems.addAll(findProblems(voters));
+        problems.addAll(findProblems(voters, this::mayUseAuth));
         if (problems.isEmpty()) compareHashes(voters);
         problems.forEach(problem -> println("FAIL: " + problem));
         println(problems.isEmpty() ? "PASS" : "FAIL");
@@ -89,6 +100,18 @@ final class MigrationCheck {
         var request = MemberListRequest.getDefaultInstance();
 
         return context.read(ClusterGrpc.getMemberListMethod(), request).getMembersList();
+    }
+
+    /** Returns false only if the cluster reports that authentication is disabled. */
+    private boolean mayUseAuth() {
+        try {
+            var request = AuthStatusRequest.getDefaultInstance();
+            return context.read(AuthGrpc.getAuthStatusMethod(), request).getEnabled();
+        } catch (RpcException e) {
+            // With authentication, only root may ask.
+            println("cannot tell whether authentication is enabled: " + e.getMessage());
+            return true;
+        }
     }
 
     private Optional<MemberStatus> fetchStatus(Member member) {
@@ -136,8 +159,12 @@ final class MigrationCheck {
                         .formatted(url));
     }
 
-    /** Returns the problems that the status responses reveal, each with a remedy. */
-    static List<String> findProblems(List<MemberStatus> members) {
+    /**
+     * Returns the problems that the status responses reveal, each with a remedy.
+     *
+     * @param usesAuth asked only about an etcd release for which the answer matters
+     */
+    static List<String> findProblems(List<MemberStatus> members, BooleanSupplier usesAuth) {
         Set<String> problems = new LinkedHashSet<>();
         Set<String> minorVersions = new TreeSet<>();
         for (MemberStatus member : members) {
@@ -170,11 +197,18 @@ final class MigrationCheck {
             }
             String minor = versionMatcher.group(1);
             minorVersions.add(minor);
-            int minPatch = requireNonNull(MIN_PATCH_BY_MINOR.get(minor));
-            if (Integer.parseInt(versionMatcher.group(2)) < minPatch) {
+            MinPatch minPatch = requireNonNull(MIN_PATCH_BY_MINOR.get(minor));
+            int patch = Integer.parseInt(versionMatcher.group(2));
+            if (patch < minPatch.withAuth() && usesAuth.getAsBoolean()) {
                 problems.add(
-                        "%s, which applies some transactions differently; upgrade it to %s.%d or later"
-                                .formatted(description, minor, minPatch));
+                        description
+                                + ", which authorizes some transactions differently; "
+                                + remedyForOldRelease(minor, minPatch.withAuth()));
+            } else if (patch < minPatch.withoutAuth()) {
+                problems.add(
+                        description
+                                + ", which compacts differently; "
+                                + remedyForOldRelease(minor, minPatch.withoutAuth()));
             }
         }
         if (minorVersions.size() > 1) {
@@ -184,6 +218,11 @@ final class MigrationCheck {
                             + "; finish the upgrade first");
         }
         return List.copyOf(problems);
+    }
+
+    private static String remedyForOldRelease(String minor, int patch) {
+        return "first upgrade it to %s.%d or later by a rolling restart (with kubeadm, see docs/operations/kubeadm.md), or stop the clients and restore a snapshot on Quorate"
+                .formatted(minor, patch);
     }
 
     private void compareHashes(List<MemberStatus> members) {

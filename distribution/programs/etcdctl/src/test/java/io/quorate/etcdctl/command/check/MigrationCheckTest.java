@@ -8,6 +8,8 @@ import io.quorate.api.proto.EtcdRelease;
 import io.quorate.api.proto.StatusResponse;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.util.List;
 import java.util.stream.Stream;
@@ -24,9 +26,30 @@ final class MigrationCheckTest {
                 findProblems(status("3.5.34"), status("3.5.37"), status(EtcdRelease.VERSION)));
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "3.5.15, false, 3.5.16",
+        "3.5.15, true, 3.5.34",
+        "3.5.16, false,",
+        "3.5.33, true, 3.5.34",
+        "3.5.34, true,",
+        "3.6.0, false,",
+        "3.6.5, false,",
+        "3.6.13, true, 3.6.14",
+        "3.6.14, true,",
+        "3.7.0, true,"
+    })
+    void oldestPatchReleaseDependsOnAuthentication(String version, boolean auth, String required) {
+        var member = new MigrationCheck.MemberStatus("m", "", status(version).build());
+        assertEquals(
+                Stream.ofNullable(required).toList(),
+                MigrationCheck.findProblems(List.of(member), () -> auth).stream()
+                        .map(problem -> problem.replaceAll(".*upgrade it to (\\S+).*", "$1"))
+                        .toList());
+    }
+
     @Test
     void eachProblemIncludesRemedy() {
-        assertSingleProblem("upgrade it to 3.6.14", status("3.6.5"));
         assertSingleProblem("only 3.5 to 3.7", status("3.4.23"));
         assertSingleProblem("only 3.5 to 3.7", status("3.8.0-alpha.0"));
         assertSingleProblem("finish the upgrade", status("3.5.37"), status("3.6.17"));
@@ -61,6 +84,7 @@ final class MigrationCheckTest {
         return MigrationCheck.findProblems(
                 Stream.of(memberStatuses)
                         .map(status -> new MigrationCheck.MemberStatus("m", "", status.build()))
-                        .toList());
+                        .toList(),
+                () -> true);
     }
 }
