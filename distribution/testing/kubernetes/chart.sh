@@ -21,7 +21,7 @@ scenario_chart_takeover() {
   create_chart_cluster
   step "chart: installing etcd"
   cp -r bitnami-layout "$share"
-  on n1 helm install etcd /share/bitnami-layout --set "image=$registry/etcd:3.7.3-0" --wait
+  on n1 helm install etcd /share/bitnami-layout --set "image.repository=$registry/etcd,image.tag=3.7.3-0" --wait
   etcdctl_on 0 put key value
   shell_on n1 'kubectl create secret generic etcd --from-literal="etcd-root-password=$(cat password)"; kubectl delete secret etcd-root'
   etcdctl_on 0 user add "root:$(on n1 cat password)"

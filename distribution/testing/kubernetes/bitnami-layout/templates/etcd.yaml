@@ -32,7 +32,7 @@ spec:
       securityContext: {runAsUser: 1001, runAsGroup: 1001, fsGroup: 1001, runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}
       containers:
         - name: etcd
-          image: {{ .Values.image }}
+          image: {{ .Values.image.repository }}:{{ .Values.image.tag }}
           command:
             - /usr/local/bin/etcd
             - --name=$(POD)
