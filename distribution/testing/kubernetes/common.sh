@@ -65,7 +65,8 @@ build_images() {
 #include <signal.h>
 #include <unistd.h>
 static void quit(int number) { _exit(0); }
-int main(void) { signal(SIGTERM, quit); signal(SIGCHLD, SIG_IGN); for (;;) pause(); }
+// "kubeadm upgrade" runs it with -v, as a Job that must complete.
+int main(int count, char **arguments) { signal(SIGTERM, quit); signal(SIGCHLD, SIG_IGN); while (count == 1) pause(); }
 END
   shell_on hub '
     [ ! -e images.done ] || exit 0

@@ -26,9 +26,10 @@ public final class RpcException extends RuntimeException {
                 .append(Runtime.getRuntime().maxMemory() >> 20)
                 .append(" MiB; read fewer keys at a time (get --limit), or raise the memory limit")
                 .append(" of the container and any -Xmx in QUORATE_JAVA_OPTS")
-                .append(System.getenv("ETCD_MEMORY_LIMIT") == null
-                        ? ""
-                        : "; that limit is shared with a member, so prefer another container")
+                .append(
+                        System.getenv("ETCD_MEMORY_LIMIT") == null
+                                ? ""
+                                : "; that limit is shared with a member, so prefer another container")
                 .toString();
     }
 

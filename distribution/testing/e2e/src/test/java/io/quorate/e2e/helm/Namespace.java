@@ -84,7 +84,13 @@ final class Namespace {
     /** Changes some values of that release, given in the syntax of {@code --set}. */
     Exec.Result upgrade(String values) {
         return helm(
-                "", "upgrade", "etcd", CHART.toString(), "--reset-then-reuse-values", "--set", values);
+                "",
+                "upgrade",
+                "etcd",
+                CHART.toString(),
+                "--reset-then-reuse-values",
+                "--set",
+                values);
     }
 
     Exec.Result helm(String stdin, String... arguments) {

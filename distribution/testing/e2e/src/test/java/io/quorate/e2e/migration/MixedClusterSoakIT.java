@@ -238,7 +238,8 @@ final class MixedClusterSoakIT {
         eventually(() -> {
             loads.get(node).alarm(AlarmRequest.AlarmAction.DEACTIVATE);
             Exec.Result resultWithoutAlarm = checkMigration(node);
-            // Older patch releases pass only without authentication. The load avoids the difference.
+            // Older patch releases pass only without authentication. The load avoids the
+            // difference.
             if (resultWithoutAlarm.stdout().contains("authorizes some transactions differently")) {
                 loads.get(node).disableAuth();
             }

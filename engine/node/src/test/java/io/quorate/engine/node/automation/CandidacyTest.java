@@ -102,8 +102,7 @@ class CandidacyTest {
     }
 
     private Candidacy newCandidate(String url) {
-        return new Candidacy(
-                url, url, size(3), new EmptyVolume(), backups, random, _ -> {});
+        return new Candidacy(url, url, size(3), new EmptyVolume(), backups, random, _ -> {});
     }
 
     private static final class EmptyVolume implements Volume {
