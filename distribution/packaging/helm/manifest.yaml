@@ -138,6 +138,9 @@ spec:
             - --membership-secret-file=/etc/etcd/membership/secret
             - --storage-log=file
             - --storage-state=file
+          env:
+            # The rest of the container's limit is for etcdctl and etcdutl, which read this variable too.
+            - {name: ETCD_MEMORY_LIMIT, value: 384Mi}
           ports:
             - {name: client, containerPort: 2379}
             - {name: peer, containerPort: 2380}
@@ -158,6 +161,10 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 3
+          # The Service sends new connections to a terminating pod until every node has updated its rules.
+          lifecycle:
+            preStop:
+              exec: {command: [sleep, "5"]}
           resources:
             limits:
               memory: 512Mi
