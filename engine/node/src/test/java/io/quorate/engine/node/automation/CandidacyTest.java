@@ -9,15 +9,18 @@ import io.quorate.engine.node.automation.Formation.RestorePoint;
 import io.quorate.engine.node.automation.PeerStatus.Running;
 import io.quorate.engine.node.automation.PeerStatus.Waiting;
 import io.quorate.engine.node.membership.ExistingCluster;
+import io.quorate.engine.raft.protocol.EntryId;
 import io.quorate.spi.discovery.DesiredMembership;
 import io.quorate.spi.discovery.DesiredMembership.Restore;
 
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -27,7 +30,7 @@ class CandidacyTest {
     private static final List<String> URLS = List.of("http://a:1", "http://b:1", "http://c:1");
 
     private final Random random = new Random(1);
-    private final NoBackups backups = new NoBackups();
+    private final FixedBackups backups = new FixedBackups("h", 0);
     private final List<Candidacy> candidates = URLS.stream().map(this::newCandidate).toList();
     private final Candidacy first = candidates.getFirst();
 
@@ -73,6 +76,32 @@ class CandidacyTest {
                 IntStream.range(0, 300).anyMatch(step -> founds(candidates.get(step % 3), 3)));
     }
 
+    @Test
+    void differentHistoriesAreNotRestored() {
+        var own = new FixedBackups("a", 5);
+        assertEquals(List.of(), restore(own, new FixedBackups("b", 5), new FixedBackups("b", 5)));
+        assertEquals(0, own.restoreCount);
+        assertEquals(Activity.WAITING_FOR_BACKUP, own.activity);
+    }
+
+    @Test
+    void copyOfABackupThatEndsEarlyIsNotRestoredInALoop() {
+        var complete = new FixedBackups("h", 6);
+        var truncated = new FixedBackups("h", 5);
+        assertEquals(List.of(), restore(complete, truncated, new FixedBackups("h", 6)));
+        assertEquals(1, complete.restoreCount);
+        assertTrue(
+                truncated.restoreCount < 10, "restores in 1,000 rounds: " + truncated.restoreCount);
+        assertEquals(Activity.WAITING_FOR_BACKUP, truncated.activity);
+    }
+
+    @Test
+    void equalBackupsAreRestoredOnce() {
+        var own = new FixedBackups("h", 5);
+        assertEquals(3, restore(own, new FixedBackups("h", 5), new FixedBackups("h", 5)).size());
+        assertEquals(1, own.restoreCount);
+    }
+
     private void proposeAll() {
         Map<String, PeerStatus> initial = statuses();
         candidates.forEach(candidate -> candidate.step(size(3), initial));
@@ -92,7 +121,19 @@ class CandidacyTest {
         String url = URLS.getLast();
         var cluster = new ExistingCluster(1, List.of());
         return Map.of(
-                url, new Running(url, 1, cluster, true, 1, 3, Optional.empty(), askerRemoved));
+                url,
+                new Running(
+                        url,
+                        1,
+                        cluster,
+                        true,
+                        1,
+                        3,
+                        Optional.empty(),
+                        askerRemoved,
+                        false,
+                        new PeerStatus.LogState(1, new EntryId(1, 1), false),
+                        Optional.empty()));
     }
 
     private static Candidate identity(Candidacy candidate) {
@@ -104,7 +145,50 @@ class CandidacyTest {
     }
 
     private Candidacy newCandidate(String url) {
-        return new Candidacy(url, url, size(3), new EmptyVolume(), backups, random, _ -> {});
+        return new Candidacy(
+                url,
+                url,
+                size(3),
+                new EmptyVolume(),
+                backups,
+                new RestoreCheck(backups),
+                random,
+                _ -> {});
+    }
+
+    /**
+     * Runs a restore with one backup for each candidate, and returns the clusters that they found.
+     */
+    private List<Origin> restore(FixedBackups... backups) {
+        var request =
+                Optional.of(
+                        new Restore(1, Optional.empty(), OptionalLong.empty(), Optional.empty()));
+        var desired = new DesiredMembership(URLS, 3, request);
+        List<Candidacy> all = new ArrayList<>();
+        for (String url : URLS) {
+            FixedBackups own = backups[all.size()];
+            var check = new RestoreCheck(own);
+            check.setRequest(request);
+            all.add(
+                    new Candidacy(
+                            url,
+                            url,
+                            desired,
+                            new EmptyVolume(),
+                            own,
+                            check,
+                            random,
+                            progress -> own.activity = progress.activity()));
+        }
+        List<Origin> founded = new ArrayList<>();
+        for (int round = 0; round < 1000 && founded.isEmpty(); round++) {
+            Map<String, PeerStatus> statuses =
+                    all.stream()
+                            .map(Candidacy::status)
+                            .collect(Collectors.toMap(PeerStatus::peerUrl, status -> status));
+            all.forEach(candidate -> candidate.step(desired, statuses).ifPresent(founded::add));
+        }
+        return founded;
     }
 
     private static final class EmptyVolume implements Volume {
@@ -134,10 +218,39 @@ class CandidacyTest {
 
         @Override
         public void create(Origin origin) {}
+
+        @Override
+        public void adopt(Origin.Adopted origin) {}
+
+        @Override
+        public Optional<Location> location() {
+            return Optional.empty();
+        }
+
+        @Override
+        public void saveLocation(Location location) {}
+
+        @Override
+        public boolean isCopy() {
+            return false;
+        }
+
+        @Override
+        public void acceptCopy() {}
     }
 
-    private static final class NoBackups implements Backups {
+    /** A backup with one history, or with none if its last index is 0. */
+    private static final class FixedBackups implements Backups {
+        private final String history;
+        private final long lastIndex;
         boolean writable = true;
+        int restoreCount;
+        Activity activity = Activity.STARTING;
+
+        FixedBackups(String history, long lastIndex) {
+            this.history = history;
+            this.lastIndex = lastIndex;
+        }
 
         @Override
         public void checkWritable() throws IOException {
@@ -146,7 +259,7 @@ class CandidacyTest {
 
         @Override
         public boolean holdsHistory() {
-            return false;
+            return lastIndex > 0;
         }
 
         @Override
@@ -158,13 +271,20 @@ class CandidacyTest {
         public void recordRestore(long restoreId, long clusterId) {}
 
         @Override
-        public RestorePoint stage(List<Candidate> founders, Restore request) {
-            throw new AssertionError("no restore was requested");
+        public String check(Restore request) {
+            return history;
         }
 
         @Override
-        public void stage(List<Candidate> founders, RestorePoint point) {
-            throw new AssertionError("no restore was requested");
+        public RestorePoint stage(List<Candidate> founders, Restore request, String chosen) {
+            restoreCount++;
+            return new RestorePoint(request.id(), chosen, lastIndex, 1);
+        }
+
+        @Override
+        public void stage(List<Candidate> founders, RestorePoint point) throws IOException {
+            restoreCount++;
+            if (point.index() > lastIndex) throw new IOException("the backup ends earlier");
         }
     }
 }

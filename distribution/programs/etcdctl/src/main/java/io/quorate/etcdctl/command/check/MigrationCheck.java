@@ -50,14 +50,16 @@ final class MigrationCheck {
      *
      * @param withoutAuth before 3.5.16, a compaction also drops a deletion at its own revision
      * @param withAuth older releases skip some permission checks in transactions
+     * @param withNesting older releases apply a nested put despite the {@code NOSPACE} alarm. That
+     *     needs both an alarm and a rare kind of request, so it causes only a warning.
      */
-    private record MinPatch(int withoutAuth, int withAuth) {}
+    private record MinPatch(int withoutAuth, int withAuth, int withNesting) {}
 
     private static final Map<String, MinPatch> MIN_PATCH_BY_MINOR =
             Map.of(
-                    "3.5", new MinPatch(16, 34),
-                    "3.6", new MinPatch(0, 14),
-                    "3.7", new MinPatch(0, 0));
+                    "3.5", new MinPatch(16, 34, 33),
+                    "3.6", new MinPatch(0, 14, 14),
+                    "3.7", new MinPatch(0, 0, 1));
 
     /**
      * A compaction between two responses makes their hashes incomparable, so the comparison is
@@ -91,6 +93,7 @@ final class MigrationCheck {
         }
         problems.addAll(findProblems(voters, this::mayUseAuth));
         if (problems.isEmpty()) compareHashes(voters);
+        findWarning(voters).ifPresent(warning -> println("WARNING: " + warning));
         problems.forEach(problem -> println("FAIL: " + problem));
         println(problems.isEmpty() ? "PASS" : "FAIL");
         if (!problems.isEmpty()) throw ExitException.silently(ExitException.ERROR);
@@ -218,6 +221,20 @@ final class MigrationCheck {
                             + "; finish the upgrade first");
         }
         return List.copyOf(problems);
+    }
+
+    /** Returns a risk that depends on the clients, which the check cannot see. */
+    static Optional<String> findWarning(List<MemberStatus> members) {
+        for (MemberStatus member : members) {
+            Matcher version = VERSION_PATTERN.matcher(member.status().getVersion());
+            MinPatch minPatch = version.matches() ? MIN_PATCH_BY_MINOR.get(version.group(1)) : null;
+            if (minPatch != null && Integer.parseInt(version.group(2)) < minPatch.withNesting()) {
+                return Optional.of(
+                        "etcd %s applies nested transactions differently during a NOSPACE alarm; if a client nests transactions, which Kubernetes does not, first upgrade to %s.%d or later"
+                                .formatted(version.group(), version.group(1), minPatch.withNesting()));
+            }
+        }
+        return Optional.empty();
     }
 
     private static String remedyForOldRelease(String minor, int patch) {

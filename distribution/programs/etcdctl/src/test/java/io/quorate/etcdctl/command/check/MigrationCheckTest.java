@@ -48,6 +48,13 @@ final class MigrationCheckTest {
                         .toList());
     }
 
+    @ParameterizedTest
+    @CsvSource({"3.5.32, true", "3.5.33, false", "3.6.5, true", "3.7.0, true", "3.7.3, false"})
+    void olderPatchReleaseCausesWarningAboutNestedTransactions(String version, boolean warns) {
+        var member = new MigrationCheck.MemberStatus("m", "", status(version).build());
+        assertEquals(warns, MigrationCheck.findWarning(List.of(member)).isPresent());
+    }
+
     @Test
     void eachProblemIncludesRemedy() {
         assertSingleProblem("only 3.5 to 3.7", status("3.4.23"));
