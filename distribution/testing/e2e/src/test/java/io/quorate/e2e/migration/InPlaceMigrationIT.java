@@ -60,7 +60,12 @@ final class InPlaceMigrationIT {
     private MigrationLoad load;
 
     /** What a rollback must preserve of a member, besides its data. */
-    private record Identity(long clusterId, long memberId, String version, String storageVersion) {}
+    private record Identity(long clusterId, long memberId, String version, String storageVersion) {
+        /** etcd 3.5 reports no storage version. */
+        boolean hasMigratedStorage() {
+            return version.startsWith("3.5.") || storageVersion.equals(version.replaceFirst("\\d+$", "0"));
+        }
+    }
 
     @AfterEach
     void stopLoad() {
@@ -75,7 +80,7 @@ final class InPlaceMigrationIT {
         startEtcdCluster();
         // A new etcd member reports 3.5.0 until it has migrated its storage in the background.
         Cluster.await(
-                () -> identities().stream().allMatch(id -> id.storageVersion().equals("3.7.0")),
+                () -> identities().stream().allMatch(Identity::hasMigratedStorage),
                 () -> identities().toString());
         List<Identity> originalIdentities = identities();
         load =
@@ -131,12 +136,12 @@ final class InPlaceMigrationIT {
                           etcdctl user grant-role $name $name
                         done
                         etcdctl role grant-permission %1$s --prefix readwrite %3$s
-                        etcdctl auth enable
                         """
                                 .formatted(
                                         MigrationLoad.USER,
                                         MixedCluster.PASSWORD,
                                         MigrationLoad.PREFIX));
+        if (!MixedCluster.OLD_PATCH) hosts.getFirst().run("etcdctl auth enable\n");
     }
 
     private void killAllButFirstOnNextStop() {
@@ -148,7 +153,7 @@ final class InPlaceMigrationIT {
             host.follow(page, section);
             verifyCluster(section + ": " + host.member().name());
         }
-        hosts.forEach(host -> verifyPermissionsEnforced(host.member()));
+        if (!MixedCluster.OLD_PATCH) hosts.forEach(host -> verifyPermissionsEnforced(host.member()));
         // The next section converts a compacted history.
         try (Client client = connect(members().getFirst(), "root")) {
             client.kv().compact(load.watchedRevision(), true);

@@ -114,7 +114,8 @@ final class LiveMigrationIT {
         followers.remove(cluster.leader());
         Member newMember = cluster.addAndStartLearner(executable);
         assertTrue(newMember.log().contains("receiving database snapshot"));
-        cluster.promote(newMember, followers.getLast());
+        // With authentication, an old release cannot forward a promotion.
+        cluster.promote(newMember, MixedCluster.OLD_PATCH ? cluster.leader() : followers.getLast());
         load.useMembers(cluster.members().stream().filter(member -> member != oldMember).toList());
         whenPromoted.accept(newMember);
         cluster.remove(oldMember);

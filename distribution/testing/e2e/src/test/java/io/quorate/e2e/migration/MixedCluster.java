@@ -29,6 +29,12 @@ import java.util.stream.Stream;
 final class MixedCluster implements AutoCloseable {
     static final String PASSWORD = "secret";
 
+    /**
+     * Set with {@code -Dreference.oldPatch=true} for an etcd release that has the known differences
+     * of docs/reference/mixed-clusters.md, which the tests then avoid.
+     */
+    static final boolean OLD_PATCH = Boolean.getBoolean("reference.oldPatch");
+
     private final Members memberFactory;
     private final String peerScheme;
     private final Function<Path, List<String>> flagsForExecutable;

@@ -133,6 +133,7 @@ final class MixedLoad implements AutoCloseable {
         ApiOperation next =
                 Stream.generate(generator::next)
                         .filter(operation -> !operation.isReadOnly())
+                        .filter(operation -> !(MixedCluster.OLD_PATCH && isNested(operation)))
                         .findFirst()
                         .orElseThrow();
         // Runs transactions as root and clears the revision of their Range operations, because
@@ -159,6 +160,12 @@ final class MixedLoad implements AutoCloseable {
                                 response.getDescriptorForType().findFieldByName("header"));
         generator.observe(
                 next, new CanonicalResponse("OK", "header { revision: " + header.getRevision()));
+    }
+
+    private static boolean isNested(ApiOperation operation) {
+        return operation instanceof ApiOperation.Txn(var txn)
+                && Stream.concat(txn.getSuccessList().stream(), txn.getFailureList().stream())
+                        .anyMatch(RequestOp::hasRequestTxn);
     }
 
     private static TxnRequest withoutReadRevisions(TxnRequest txn) {
