@@ -166,7 +166,8 @@ run_etcdctl_beside_members() {
   local in_container limit
   step "chart: running etcdctl"
   chart_guide 'Run etcdctl' 1
-  chart_guide 'Run etcdctl' 2
+  # The pod has no CPU request, so its etcdctl can time out on a busy host.
+  await chart_guide 'Run etcdctl' 2
   in_container=$(block operations/helm.md 'Run etcdctl' 1)
   in_container=${in_container% member list}
   # The output stays in the container, because kubectl's stream can break at the end of a large one.
