@@ -79,7 +79,8 @@ final class ElectionFloorModelTest {
      * @param floor a node with the term and log of the floor; null before the rollback
      * @param electedTerms the terms that have had a leader, as a bit set
      */
-    private record State(List<Node> nodes, Node saved, Node floor, int electedTerms, String committed) {
+    private record State(
+            List<Node> nodes, Node saved, Node floor, int electedTerms, String committed) {
         State with(int id, Node node) {
             List<Node> copy = new ArrayList<>(nodes);
             copy.set(id, node);
@@ -118,7 +119,8 @@ final class ElectionFloorModelTest {
                     }
                 }
             }
-            System.out.printf("%d voters, %s: %d states, %s%n", size, weakening, seen.size(), result);
+            System.out.printf(
+                    "%d voters, %s: %d states, %s%n", size, weakening, seen.size(), result);
             return result;
         }
 
@@ -130,25 +132,37 @@ final class ElectionFloorModelTest {
         private void rollBack(State s) {
             int term = 0;
             String log = "";
-            for (int id = 1; id < size - (weakening == Weakening.LAST_VOTER_NOT_ASKED ? 1 : 0); id++) {
+            for (int id = 1;
+                    id < size - (weakening == Weakening.LAST_VOTER_NOT_ASKED ? 1 : 0);
+                    id++) {
                 Node voter = s.nodes.get(id);
                 if (weakening != Weakening.TERM_IGNORED) term = Math.max(term, voter.term);
                 if (isAtLeast(voter.log, log)) log = voter.log;
             }
             if (s.floor != null) {
                 Node floor = new Node(s.floor.term, -1, log, false, 0);
-                if (!isAtLeast(log, s.floor.log)) visit(new State(s.nodes, null, floor, s.electedTerms, s.committed));
+                if (!isAtLeast(log, s.floor.log))
+                    visit(new State(s.nodes, null, floor, s.electedTerms, s.committed));
             } else if (s.saved == null) {
-                visit(new State(s.nodes, s.nodes.getFirst().asFollower(s.nodes.getFirst().term), null, s.electedTerms, s.committed));
+                visit(
+                        new State(
+                                s.nodes,
+                                s.nodes.getFirst().asFollower(s.nodes.getFirst().term),
+                                null,
+                                s.electedTerms,
+                                s.committed));
             } else {
                 Node floor = new Node(term, -1, log, false, 0);
-                visit(new State(s.nodes, null, floor, s.electedTerms, s.committed).with(0, s.saved.asFollower(Math.max(term, s.saved.term))));
+                visit(
+                        new State(s.nodes, null, floor, s.electedTerms, s.committed)
+                                .with(0, s.saved.asFollower(Math.max(term, s.saved.term))));
             }
         }
 
         private void campaign(State s, int id) {
             Node node = s.nodes.get(id);
-            boolean restricted = id == 0 && s.floor != null && weakening != Weakening.CAMPAIGN_IGNORES_LOG;
+            boolean restricted =
+                    id == 0 && s.floor != null && weakening != Weakening.CAMPAIGN_IGNORES_LOG;
             if (node.term == maxTerm || (restricted && !isAtLeast(node.log, s.floor.log))) return;
             visit(s.with(id, new Node(node.term + 1, id, node.log, false, 1 << id)));
         }
@@ -160,10 +174,21 @@ final class ElectionFloorModelTest {
             if (!node.leader && hasQuorum) {
                 if ((s.electedTerms & 1 << node.term) != 0) result = TWO_LEADERS;
                 // The leader of an earlier term may still be elected, but cannot commit.
-                if (!node.log.startsWith(s.committed) && node.term > lastTerm(s.committed)) result = LOST_ENTRY;
-                visit(new State(s.nodes, s.saved, s.floor, s.electedTerms | 1 << node.term, s.committed).with(id, new Node(node.term, id, node.log, true, 1 << id)));
+                if (!node.log.startsWith(s.committed) && node.term > lastTerm(s.committed))
+                    result = LOST_ENTRY;
+                visit(
+                        new State(
+                                        s.nodes,
+                                        s.saved,
+                                        s.floor,
+                                        s.electedTerms | 1 << node.term,
+                                        s.committed)
+                                .with(id, new Node(node.term, id, node.log, true, 1 << id)));
             }
-            if (node.leader && hasQuorum && lastTerm(node.log) == node.term && !s.committed.startsWith(node.log)) {
+            if (node.leader
+                    && hasQuorum
+                    && lastTerm(node.log) == node.term
+                    && !s.committed.startsWith(node.log)) {
                 if (!node.log.startsWith(s.committed)) result = LOST_ENTRY;
                 visit(new State(s.nodes, s.saved, s.floor, s.electedTerms, node.log));
             }
@@ -182,7 +207,9 @@ final class ElectionFloorModelTest {
             if (sender.leader) {
                 String log = receiver.log.startsWith(sender.log) ? receiver.log : sender.log;
                 visit(supported.with(to, new Node(sender.term, follower.vote, log, false, 0)));
-            } else if ((follower.vote == -1 || follower.vote == from) && isAtLeast(sender.log, receiver.log) && (to != 0 || floorAllows(s.floor, sender, follower.vote == from))) {
+            } else if ((follower.vote == -1 || follower.vote == from)
+                    && isAtLeast(sender.log, receiver.log)
+                    && (to != 0 || floorAllows(s.floor, sender, follower.vote == from))) {
                 visit(supported.with(to, new Node(sender.term, from, receiver.log, false, 0)));
             } else if (sender.term > receiver.term) {
                 visit(s.with(to, follower));
@@ -190,11 +217,15 @@ final class ElectionFloorModelTest {
         }
 
         private boolean floorAllows(Node floor, Node candidate, boolean repeatsVote) {
-            return floor == null || ((candidate.term > floor.term || repeatsVote) && (weakening == Weakening.VOTE_IGNORES_LOG || isAtLeast(candidate.log, floor.log)));
+            return floor == null
+                    || ((candidate.term > floor.term || repeatsVote)
+                            && (weakening == Weakening.VOTE_IGNORES_LOG
+                                    || isAtLeast(candidate.log, floor.log)));
         }
 
         private static boolean isAtLeast(String log, String other) {
-            return lastTerm(log) > lastTerm(other) || (lastTerm(log) == lastTerm(other) && log.length() >= other.length());
+            return lastTerm(log) > lastTerm(other)
+                    || (lastTerm(log) == lastTerm(other) && log.length() >= other.length());
         }
 
         private static int lastTerm(String log) {

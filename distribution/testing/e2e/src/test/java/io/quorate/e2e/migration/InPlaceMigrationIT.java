@@ -63,7 +63,8 @@ final class InPlaceMigrationIT {
     private record Identity(long clusterId, long memberId, String version, String storageVersion) {
         /** etcd 3.5 reports no storage version. */
         boolean hasMigratedStorage() {
-            return version.startsWith("3.5.") || storageVersion.equals(version.replaceFirst("\\d+$", "0"));
+            return version.startsWith("3.5.")
+                    || storageVersion.equals(version.replaceFirst("\\d+$", "0"));
         }
     }
 
@@ -153,7 +154,8 @@ final class InPlaceMigrationIT {
             host.follow(page, section);
             verifyCluster(section + ": " + host.member().name());
         }
-        if (!MixedCluster.OLD_PATCH) hosts.forEach(host -> verifyPermissionsEnforced(host.member()));
+        if (!MixedCluster.OLD_PATCH)
+            hosts.forEach(host -> verifyPermissionsEnforced(host.member()));
         // The next section converts a compacted history.
         try (Client client = connect(members().getFirst(), "root")) {
             client.kv().compact(load.watchedRevision(), true);

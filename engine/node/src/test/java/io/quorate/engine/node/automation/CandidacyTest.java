@@ -72,8 +72,7 @@ class CandidacyTest {
         }
         backups.writable = true;
         // The candidates skip some rounds after a failure of the backup.
-        assertTrue(
-                IntStream.range(0, 300).anyMatch(step -> founds(candidates.get(step % 3), 3)));
+        assertTrue(IntStream.range(0, 300).anyMatch(step -> founds(candidates.get(step % 3), 3)));
     }
 
     @Test

@@ -45,21 +45,20 @@ final class MigrationCheck {
     private static final Pattern VERSION_PATTERN = Pattern.compile("(\\d+\\.\\d+)\\.(\\d{1,6}).*");
 
     /**
-     * The oldest patch releases of a minor version that apply log entries as Quorate does. {@code
-     * .ci/nightly versions} tests those for a cluster without authentication.
+     * The oldest supported patch releases of a minor version.
      *
-     * @param withoutAuth before 3.5.16, a compaction also drops a deletion at its own revision
-     * @param withAuth older releases skip some permission checks in transactions
-     * @param withNesting older releases apply a nested put despite the {@code NOSPACE} alarm. That
-     *     needs both an alarm and a rare kind of request, so it causes only a warning.
+     * @param withoutAuth the oldest one for a cluster without authentication
+     * @param matching the first one known to apply all log entries as Quorate does. Older ones skip
+     *     some permission checks in transactions, and apply a nested put despite the {@code
+     *     NOSPACE} alarm.
      */
-    private record MinPatch(int withoutAuth, int withAuth, int withNesting) {}
+    private record MinPatch(int withoutAuth, int matching) {}
 
     private static final Map<String, MinPatch> MIN_PATCH_BY_MINOR =
             Map.of(
-                    "3.5", new MinPatch(16, 34, 33),
-                    "3.6", new MinPatch(0, 14, 14),
-                    "3.7", new MinPatch(0, 0, 1));
+                    "3.5", new MinPatch(34, 34),
+                    "3.6", new MinPatch(0, 14),
+                    "3.7", new MinPatch(1, 1));
 
     /**
      * A compaction between two responses makes their hashes incomparable, so the comparison is
@@ -93,7 +92,7 @@ final class MigrationCheck {
         }
         problems.addAll(findProblems(voters, this::mayUseAuth));
         if (problems.isEmpty()) compareHashes(voters);
-        findWarning(voters).ifPresent(warning -> println("WARNING: " + warning));
+        if (problems.isEmpty()) findWarning(voters).ifPresent(text -> println("WARNING: " + text));
         problems.forEach(problem -> println("FAIL: " + problem));
         println(problems.isEmpty() ? "PASS" : "FAIL");
         if (!problems.isEmpty()) throw ExitException.silently(ExitException.ERROR);
@@ -202,16 +201,16 @@ final class MigrationCheck {
             minorVersions.add(minor);
             MinPatch minPatch = requireNonNull(MIN_PATCH_BY_MINOR.get(minor));
             int patch = Integer.parseInt(versionMatcher.group(2));
-            if (patch < minPatch.withAuth() && usesAuth.getAsBoolean()) {
+            if (patch < minPatch.withoutAuth()) {
+                problems.add(
+                        description
+                                + ", which applies some transactions differently; "
+                                + remedyForOldRelease(minor, minPatch.withoutAuth()));
+            } else if (patch < minPatch.matching() && usesAuth.getAsBoolean()) {
                 problems.add(
                         description
                                 + ", which authorizes some transactions differently; "
-                                + remedyForOldRelease(minor, minPatch.withAuth()));
-            } else if (patch < minPatch.withoutAuth()) {
-                problems.add(
-                        description
-                                + ", which compacts differently; "
-                                + remedyForOldRelease(minor, minPatch.withoutAuth()));
+                                + remedyForOldRelease(minor, minPatch.matching()));
             }
         }
         if (minorVersions.size() > 1) {
@@ -228,10 +227,10 @@ final class MigrationCheck {
         for (MemberStatus member : members) {
             Matcher version = VERSION_PATTERN.matcher(member.status().getVersion());
             MinPatch minPatch = version.matches() ? MIN_PATCH_BY_MINOR.get(version.group(1)) : null;
-            if (minPatch != null && Integer.parseInt(version.group(2)) < minPatch.withNesting()) {
+            if (minPatch != null && Integer.parseInt(version.group(2)) < minPatch.matching()) {
                 return Optional.of(
                         "etcd %s applies nested transactions differently during a NOSPACE alarm; if a client nests transactions, which Kubernetes does not, first upgrade to %s.%d or later"
-                                .formatted(version.group(), version.group(1), minPatch.withNesting()));
+                                .formatted(version.group(), version.group(1), minPatch.matching()));
             }
         }
         return Optional.empty();

@@ -28,16 +28,14 @@ final class MigrationCheckTest {
 
     @ParameterizedTest
     @CsvSource({
-        "3.5.15, false, 3.5.16",
-        "3.5.15, true, 3.5.34",
-        "3.5.16, false,",
+        "3.5.33, false, 3.5.34",
         "3.5.33, true, 3.5.34",
         "3.5.34, true,",
         "3.6.0, false,",
         "3.6.5, false,",
         "3.6.13, true, 3.6.14",
         "3.6.14, true,",
-        "3.7.0, true,"
+        "3.7.0, false, 3.7.1"
     })
     void oldestPatchReleaseDependsOnAuthentication(String version, boolean auth, String required) {
         var member = new MigrationCheck.MemberStatus("m", "", status(version).build());
@@ -49,7 +47,7 @@ final class MigrationCheckTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"3.5.32, true", "3.5.33, false", "3.6.5, true", "3.7.0, true", "3.7.3, false"})
+    @CsvSource({"3.5.34, false", "3.6.5, true", "3.6.14, false", "3.7.3, false"})
     void olderPatchReleaseCausesWarningAboutNestedTransactions(String version, boolean warns) {
         var member = new MigrationCheck.MemberStatus("m", "", status(version).build());
         assertEquals(warns, MigrationCheck.findWarning(List.of(member)).isPresent());
