@@ -51,14 +51,17 @@ final class CredentialCacheTest {
         CredentialCache cache = countingCache(passwords);
         byte[] hash = hash(passwords, "secret");
         assertTrue(cache.matchesInTurn("secret", hash));
-        passwords.computeOnPool(() -> assertThrows(EtcdException.class, () -> cache.matchesInTurn("secret", hash)));
+        passwords.computeOnPool(
+                () -> assertThrows(EtcdException.class, () -> cache.matchesInTurn("secret", hash)));
     }
 
     private CredentialCache countingCache(Passwords passwords) {
-        return new CredentialCache(passwords, (password, hash) -> {
-            hashCount.incrementAndGet();
-            return Passwords.verify(password, hash);
-        });
+        return new CredentialCache(
+                passwords,
+                (password, hash) -> {
+                    hashCount.incrementAndGet();
+                    return Passwords.verify(password, hash);
+                });
     }
 
     private static byte[] hash(Passwords passwords, String password) {

@@ -12,6 +12,7 @@ import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.proto.AlarmMember;
 import io.quorate.api.proto.AlarmRequest;
 import io.quorate.api.proto.AlarmType;
+import io.quorate.api.proto.AuthDisableRequest;
 import io.quorate.api.proto.AuthEnableRequest;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.AuthRoleAddRequest;
@@ -88,6 +89,10 @@ final class MixedLoad implements AutoCloseable {
                 client, AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance());
     }
 
+    void disableAuth() {
+        callAsRoot(AuthGrpc.getAuthDisableMethod(), AuthDisableRequest.getDefaultInstance());
+    }
+
     /** Retries until there is a response. A rejection means that an earlier attempt was applied. */
     private static <ReqT> void ensureApplied(
             Client client, MethodDescriptor<ReqT, ?> method, ReqT request) {
@@ -128,6 +133,7 @@ final class MixedLoad implements AutoCloseable {
         ApiOperation next =
                 Stream.generate(generator::next)
                         .filter(operation -> !operation.isReadOnly())
+                        .filter(operation -> !(MixedCluster.OLD_PATCH && isNested(operation)))
                         .findFirst()
                         .orElseThrow();
         // Runs transactions as root and clears the revision of their Range operations, because
@@ -154,6 +160,12 @@ final class MixedLoad implements AutoCloseable {
                                 response.getDescriptorForType().findFieldByName("header"));
         generator.observe(
                 next, new CanonicalResponse("OK", "header { revision: " + header.getRevision()));
+    }
+
+    private static boolean isNested(ApiOperation operation) {
+        return operation instanceof ApiOperation.Txn(var txn)
+                && Stream.concat(txn.getSuccessList().stream(), txn.getFailureList().stream())
+                        .anyMatch(RequestOp::hasRequestTxn);
     }
 
     private static TxnRequest withoutReadRevisions(TxnRequest txn) {

@@ -321,7 +321,11 @@ final class Candidacy {
     private Optional<RestorePoint> prepareData(
             List<Candidate> founders, Optional<Restore> request, Optional<RestorePoint> proposed)
             throws IOException {
-        if (request.isEmpty() && !backups.holdsHistory()) return Optional.empty();
+        if (request.isEmpty() && !backups.holdsHistory()) {
+            // Once it has formed, a cluster serves regardless, and only the metrics show the fault.
+            backups.checkWritable();
+            return Optional.empty();
+        }
 
         if (request.isEmpty()) {
             throw new IOException(

@@ -23,12 +23,14 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /** Scripts the races that the simulator finds only once in thousands of seeds. */
 class CandidacyTest {
     private static final List<String> URLS = List.of("http://a:1", "http://b:1", "http://c:1");
 
     private final Random random = new Random(1);
+    private final FixedBackups backups = new FixedBackups("h", 0);
     private final List<Candidacy> candidates = URLS.stream().map(this::newCandidate).toList();
     private final Candidacy first = candidates.getFirst();
 
@@ -60,6 +62,17 @@ class CandidacyTest {
         assertEquals(before, identity(first).joiningId());
         first.step(size(3), leader(true));
         assertNotEquals(before, identity(first).joiningId());
+    }
+
+    @Test
+    void noClusterIsFoundedUntilBackupIsWritable() {
+        backups.writable = false;
+        for (int round = 0; round < 5; round++) {
+            candidates.forEach(candidate -> assertFalse(founds(candidate, 3)));
+        }
+        backups.writable = true;
+        // The candidates skip some rounds after a failure of the backup.
+        assertTrue(IntStream.range(0, 300).anyMatch(step -> founds(candidates.get(step % 3), 3)));
     }
 
     @Test
@@ -131,7 +144,6 @@ class CandidacyTest {
     }
 
     private Candidacy newCandidate(String url) {
-        var backups = new FixedBackups("h", 0);
         return new Candidacy(
                 url,
                 url,
@@ -230,12 +242,18 @@ class CandidacyTest {
     private static final class FixedBackups implements Backups {
         private final String history;
         private final long lastIndex;
+        boolean writable = true;
         int restoreCount;
         Activity activity = Activity.STARTING;
 
         FixedBackups(String history, long lastIndex) {
             this.history = history;
             this.lastIndex = lastIndex;
+        }
+
+        @Override
+        public void checkWritable() throws IOException {
+            if (!writable) throw new IOException("permission denied");
         }
 
         @Override

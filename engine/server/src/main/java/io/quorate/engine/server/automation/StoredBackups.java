@@ -1,6 +1,5 @@
 package io.quorate.engine.server.automation;
 
-import io.quorate.api.common.LogFields;
 import static io.quorate.engine.node.settings.BackupSettings.BACKUP_SETTING;
 import static io.quorate.engine.node.settings.BackupSettings.BACKUP_URL;
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
@@ -8,6 +7,7 @@ import static io.quorate.engine.node.settings.MemberSettings.NAME;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.DurableFiles;
+import io.quorate.api.common.LogFields;
 import io.quorate.engine.backup.catalog.Catalog;
 import io.quorate.engine.backup.catalog.History;
 import io.quorate.engine.backup.restore.HistoryIndex;
@@ -47,6 +47,7 @@ public final class StoredBackups implements Backups {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
 
     private static final String RECORDS = "restores";
+    private static final String WRITE_PROBE = "write-probe";
     private static final String REFUSAL =
             "cannot restore; correct the request, or remove restore-id: ";
     private static final Pattern RECORD_NAME = Pattern.compile("(\\d{1,19})-([0-9a-f]{1,16})");
@@ -95,6 +96,17 @@ public final class StoredBackups implements Backups {
     @Override
     public boolean holdsHistory() throws IOException {
         return withStore(store -> !new Catalog(store).histories().isEmpty(), false);
+    }
+
+    @Override
+    public void checkWritable() throws IOException {
+        withStore(
+                store -> {
+                    store.put(WRITE_PROBE, new byte[0]);
+                    store.delete(WRITE_PROBE);
+                    return true;
+                },
+                false);
     }
 
     @Override
@@ -284,7 +296,15 @@ public final class StoredBackups implements Backups {
         LOG.log(
                 System.Logger.Level.INFO,
                 "automatic membership: chose the state to restore",
-                LogFields.of("restore-id", request.id(), "restore-history", history, "restore-time", request.time().map(String::valueOf).orElse(""), "restore-revision", request.revision().orElse(0)));
+                LogFields.of(
+                        "restore-id",
+                        request.id(),
+                        "restore-history",
+                        history,
+                        "restore-time",
+                        request.time().map(String::valueOf).orElse(""),
+                        "restore-revision",
+                        request.revision().orElse(0)));
         return new RestorePoint(
                 request.id(), history, restore(founders, history, targetOf(request), bump), bump);
     }

@@ -69,8 +69,8 @@ final class PeerLink {
     private static final int MAX_DIRECT_WRITE_BYTES = 32 << 10;
 
     /**
-     * The number of failed dials after which a failure counts as lasting. With the
-     * default backoff, they take longer than a DNS cache usually keeps an old address.
+     * The number of failed dials after which a failure counts as lasting. With the default backoff,
+     * they take longer than a DNS cache usually keeps an old address.
      */
     private static final int DIAL_FAILURES_BEFORE_WARNING = 90;
 

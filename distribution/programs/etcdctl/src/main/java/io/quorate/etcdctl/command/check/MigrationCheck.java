@@ -4,6 +4,8 @@ import static java.util.Objects.requireNonNull;
 
 import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.common.MemberUrl;
+import io.quorate.api.proto.AuthGrpc;
+import io.quorate.api.proto.AuthStatusRequest;
 import io.quorate.api.proto.ClusterGrpc;
 import io.quorate.api.proto.EtcdRelease;
 import io.quorate.api.proto.HashKVRequest;
@@ -31,6 +33,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -42,11 +45,20 @@ final class MigrationCheck {
     private static final Pattern VERSION_PATTERN = Pattern.compile("(\\d+\\.\\d+)\\.(\\d{1,6}).*");
 
     /**
-     * For each etcd minor version, the first patch release known to apply log entries as Quorate
-     * does.
+     * The oldest supported patch releases of a minor version.
+     *
+     * @param withoutAuth the oldest one for a cluster without authentication
+     * @param matching the first one known to apply all log entries as Quorate does. Older ones skip
+     *     some permission checks in transactions, and apply a nested put despite the {@code
+     *     NOSPACE} alarm.
      */
-    private static final Map<String, Integer> MIN_PATCH_BY_MINOR =
-            Map.of("3.5", 34, "3.6", 14, "3.7", 1);
+    private record MinPatch(int withoutAuth, int matching) {}
+
+    private static final Map<String, MinPatch> MIN_PATCH_BY_MINOR =
+            Map.of(
+                    "3.5", new MinPatch(34, 34),
+                    "3.6", new MinPatch(0, 14),
+                    "3.7", new MinPatch(1, 1));
 
     /**
      * A compaction between two responses makes their hashes incomparable, so the comparison is
@@ -78,8 +90,9 @@ final class MigrationCheck {
             member.getPeerURLsList()
                     .forEach(url -> findPeerUrlProblem(url).ifPresent(problems::add));
         }
-        problems.addAll(findProblems(voters));
+        problems.addAll(findProblems(voters, this::mayUseAuth));
         if (problems.isEmpty()) compareHashes(voters);
+        if (problems.isEmpty()) findWarning(voters).ifPresent(text -> println("WARNING: " + text));
         problems.forEach(problem -> println("FAIL: " + problem));
         println(problems.isEmpty() ? "PASS" : "FAIL");
         if (!problems.isEmpty()) throw ExitException.silently(ExitException.ERROR);
@@ -89,6 +102,18 @@ final class MigrationCheck {
         var request = MemberListRequest.getDefaultInstance();
 
         return context.read(ClusterGrpc.getMemberListMethod(), request).getMembersList();
+    }
+
+    /** Returns false only if the cluster reports that authentication is disabled. */
+    private boolean mayUseAuth() {
+        try {
+            var request = AuthStatusRequest.getDefaultInstance();
+            return context.read(AuthGrpc.getAuthStatusMethod(), request).getEnabled();
+        } catch (RpcException e) {
+            // With authentication, only root may ask.
+            println("cannot tell whether authentication is enabled: " + e.getMessage());
+            return true;
+        }
     }
 
     private Optional<MemberStatus> fetchStatus(Member member) {
@@ -136,8 +161,12 @@ final class MigrationCheck {
                         .formatted(url));
     }
 
-    /** Returns the problems that the status responses reveal, each with a remedy. */
-    static List<String> findProblems(List<MemberStatus> members) {
+    /**
+     * Returns the problems that the status responses reveal, each with a remedy.
+     *
+     * @param usesAuth asked only about an etcd release for which the answer matters
+     */
+    static List<String> findProblems(List<MemberStatus> members, BooleanSupplier usesAuth) {
         Set<String> problems = new LinkedHashSet<>();
         Set<String> minorVersions = new TreeSet<>();
         for (MemberStatus member : members) {
@@ -170,11 +199,18 @@ final class MigrationCheck {
             }
             String minor = versionMatcher.group(1);
             minorVersions.add(minor);
-            int minPatch = requireNonNull(MIN_PATCH_BY_MINOR.get(minor));
-            if (Integer.parseInt(versionMatcher.group(2)) < minPatch) {
+            MinPatch minPatch = requireNonNull(MIN_PATCH_BY_MINOR.get(minor));
+            int patch = Integer.parseInt(versionMatcher.group(2));
+            if (patch < minPatch.withoutAuth()) {
                 problems.add(
-                        "%s, which applies some transactions differently; upgrade it to %s.%d or later"
-                                .formatted(description, minor, minPatch));
+                        description
+                                + ", which applies some transactions differently; "
+                                + remedyForOldRelease(minor, minPatch.withoutAuth()));
+            } else if (patch < minPatch.matching() && usesAuth.getAsBoolean()) {
+                problems.add(
+                        description
+                                + ", which authorizes some transactions differently; "
+                                + remedyForOldRelease(minor, minPatch.matching()));
             }
         }
         if (minorVersions.size() > 1) {
@@ -184,6 +220,25 @@ final class MigrationCheck {
                             + "; finish the upgrade first");
         }
         return List.copyOf(problems);
+    }
+
+    /** Returns a risk that depends on the clients, which the check cannot see. */
+    static Optional<String> findWarning(List<MemberStatus> members) {
+        for (MemberStatus member : members) {
+            Matcher version = VERSION_PATTERN.matcher(member.status().getVersion());
+            MinPatch minPatch = version.matches() ? MIN_PATCH_BY_MINOR.get(version.group(1)) : null;
+            if (minPatch != null && Integer.parseInt(version.group(2)) < minPatch.matching()) {
+                return Optional.of(
+                        "etcd %s applies nested transactions differently during a NOSPACE alarm; if a client nests transactions, which Kubernetes does not, first upgrade to %s.%d or later"
+                                .formatted(version.group(), version.group(1), minPatch.matching()));
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static String remedyForOldRelease(String minor, int patch) {
+        return "first upgrade it to %s.%d or later by a rolling restart (with kubeadm, see docs/operations/kubeadm.md), or stop the clients and restore a snapshot on Quorate"
+                .formatted(minor, patch);
     }
 
     private void compareHashes(List<MemberStatus> members) {

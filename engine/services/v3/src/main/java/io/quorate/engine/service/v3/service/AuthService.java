@@ -1,6 +1,5 @@
 package io.quorate.engine.service.v3.service;
 
-import io.quorate.engine.auth.CredentialCache;
 import com.google.protobuf.MessageLite;
 
 import io.grpc.MethodDescriptor;
@@ -41,6 +40,7 @@ import io.quorate.api.proto.AuthUserRevokeRoleResponse;
 import io.quorate.api.proto.AuthenticateRequest;
 import io.quorate.api.proto.AuthenticateResponse;
 import io.quorate.api.proto.ResponseHeader;
+import io.quorate.engine.auth.CredentialCache;
 import io.quorate.engine.auth.Passwords;
 import io.quorate.engine.node.Auth;
 import io.quorate.engine.node.Kv;
