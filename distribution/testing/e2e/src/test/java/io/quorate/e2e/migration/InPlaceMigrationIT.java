@@ -154,8 +154,9 @@ final class InPlaceMigrationIT {
             host.follow(page, section);
             verifyCluster(section + ": " + host.member().name());
         }
-        if (!MixedCluster.OLD_PATCH)
+        if (!MixedCluster.OLD_PATCH) {
             hosts.forEach(host -> verifyPermissionsEnforced(host.member()));
+        }
         // The next section converts a compacted history.
         try (Client client = connect(members().getFirst(), "root")) {
             client.kv().compact(load.watchedRevision(), true);
