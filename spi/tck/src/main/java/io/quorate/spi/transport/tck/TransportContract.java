@@ -340,13 +340,17 @@ public abstract class TransportContract {
         TestPeer a = openPeer(1);
         TestPeer b = openPeer(2);
         FaultyLink linkToB = openLink(b);
-        a.transport.putPeer(b.asPeerAt(linkToB.address()));
         b.transport.putPeer(a.asPeer());
+        sendUntilDelivered(b, a, encode(0)); // So that b has dialed a.
+        a.transport.putPeer(b.asPeerAt(linkToB.address()));
         exchangeMessages(a, b);
-        while (b.roundTrips.get() == 0) exchangeMessages(a, b); // Until b has dialed a.
+        while (b.roundTrips.get() == 0) exchangeMessages(a, b);
         linkToB.close();
         a.unreachableIds.clear();
-        for (int i = 0; i < 3; i++) assertEquals(2, awaitNext(a.unreachableIds));
+        for (int i = 0; i < 3; i++) {
+            if (needsOnlyOneDialer()) exchangeMessages(a, b);
+            else assertEquals(2, awaitNext(a.unreachableIds));
+        }
         sendUntilDelivered(b, a, encode(1));
         assertNull(a.downIds.poll());
     }
