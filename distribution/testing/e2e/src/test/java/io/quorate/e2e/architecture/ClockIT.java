@@ -41,7 +41,7 @@ final class ClockIT {
                     // Credentials of external users expire at an absolute time.
                     "io/quorate/engine/server/plugin/AuthenticationPluginsFactory",
                     // Timestamps reported by /raft/probing.
-                    "io/quorate/engine/service/http/HttpRoutes",
+                    "io/quorate/engine/service/peer/PeerStatusEndpoints",
                     "io/quorate/engine/service/peer/PeerEndpoints",
                     "io/quorate/transport/rafthttp/InboundHttpConnection",
                     // v2 keys expire at an absolute time that is stored in the Raft log.
@@ -53,6 +53,7 @@ final class ClockIT {
                     "io/quorate/engine/service/console/ConsoleRouter",
                     // Backups are restored to, and expire at, an absolute time.
                     "io/quorate/engine/backup/capture/ContinuousBackup",
+                    "io/quorate/engine/server/automation/StoredBackups",
                     // The age of abandoned temporary files.
                     "io/quorate/backend/backupfile/FileBackupStoreProvider",
                     // Certificate validity periods.

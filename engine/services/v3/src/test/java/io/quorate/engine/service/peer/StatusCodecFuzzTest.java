@@ -21,6 +21,6 @@ class StatusCodecFuzzTest {
     static List<String> responseSeeds() {
         return List.of(
                 "{\"header\":{\"revision\":5},\"hash\":7,\"compact_revision\":-1,\"index\":3}",
-                "{\"etcdserver\":\"3.6.1\",\"term\":2,\"backend\":\"file\"}");
+                "{\"header\":{\"revision\":5},\"etcdserver\":\"3.6.1\",\"term\":2}");
     }
 }
