@@ -131,6 +131,7 @@ public final class HttpPeerClient implements PeerClient {
         return postForLearner(leader, MembersEndpoints.CHECK_PROMOTION_PATH, learnerId, "");
     }
 
+    @SuppressWarnings("NullAway") // Null is the only value of Void.
     private CompletableFuture<Void> postForLearner(
             Member leader, String path, long learnerId, String token) {
         return call(() -> {
