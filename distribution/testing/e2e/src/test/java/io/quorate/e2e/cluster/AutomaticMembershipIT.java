@@ -184,7 +184,7 @@ final class AutomaticMembershipIT {
         write("desired", "size=1");
         Path backup = members.newDirectory("backup");
         member.addFlags("--backup-url=" + backup.toUri()).start();
-        client.putAt(member, "key", "first");
+        putAndAwaitBackup(member, "first");
         putAndAwaitBackup(member, "second");
 
         assertRefused(member, "restore-time=noon", "is not a time such as");
