@@ -510,6 +510,8 @@ final class AutomaticMembershipIT {
                                 .flatMap(i -> all.get(i).log().lines().skip(lineCounts.get(i)))
                                 .filter(line -> line.matches(".*\"level\":\"(warn|error)\".*"))
                                 .filter(UNRELATED_WARNING.asPredicate().negate())
+                                // Retried while the peers have been connected for under 5 s.
+                                .filter(line -> !line.contains("etcdserver: unhealthy cluster"))
                                 .collect(joining("\n")));
     }
 
