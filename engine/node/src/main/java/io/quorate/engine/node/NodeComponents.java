@@ -343,6 +343,7 @@ final class NodeComponents {
                 new ReconfigValidator(
                         config.settings(),
                         memberId,
+                        cluster.automatic(),
                         state,
                         peers.map(present -> present::connectedSince),
                         nanoTime);

@@ -6,6 +6,7 @@ import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.node.runtime.FailureHandler;
+import io.quorate.engine.raft.LostEntriesException;
 import io.quorate.engine.state.compat.UnsupportedEntryException;
 import io.quorate.spi.storage.StorageException;
 
@@ -47,7 +48,8 @@ final class ShutdownCoordinator implements FailureHandler {
     /**
      * Creates a coordinator.
      *
-     * @param automatic whether the membership is automatic, so that a removal needs no action
+     * @param automatic whether the membership is automatic, so that members are replaced without an
+     *     operator
      * @param tickInterval the interval between calls of {@link #tick()}
      * @param halt stops the components after a failure, without waiting for them
      */
@@ -104,7 +106,7 @@ final class ShutdownCoordinator implements FailureHandler {
     }
 
     /** Returns the log message for a fatal error, with the operator's next step. */
-    private static String failureMessage(Throwable cause) {
+    private String failureMessage(Throwable cause) {
         return switch (cause) {
             case StorageException.NoSpaceException e ->
                     "no space left for the Raft log or the state store; free space on the disk"
@@ -114,6 +116,9 @@ final class ShutdownCoordinator implements FailureHandler {
                     "stopping before a log entry that this release cannot apply exactly as the"
                             + " other members do; the data is intact; see \"When a member stops\" in"
                             + " docs/operations/migrate-from-etcd.md";
+            case StorageException.CorruptionException _, LostEntriesException _ when automatic ->
+                    "the data is corrupt or has been rolled back; restart this member, and the"
+                            + " cluster replaces it";
             case StorageException.CorruptionException e ->
                     "data corruption detected; replace this member, or restore the cluster from a backup";
             case StorageException e ->

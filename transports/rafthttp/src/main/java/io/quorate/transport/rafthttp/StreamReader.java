@@ -8,6 +8,8 @@ import io.quorate.api.common.MemberUrl;
 import io.quorate.spi.transport.Peer;
 import io.quorate.transport.common.PeerRejectedException;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.SocketException;
@@ -116,10 +118,8 @@ final class StreamReader implements Runnable {
             return;
         }
         String error = Objects.requireNonNullElse(e.getMessage(), "end of stream");
-        boolean peerIsDown =
-                e instanceof SocketException
-                        || e instanceof SocketTimeoutException
-                        || e instanceof EOFException;
+        // TLS wraps the errors of the underlying connection.
+        boolean peerIsDown = isConnectionLoss(e) || isConnectionLoss(e.getCause());
         if (peerIsDown ? lastError.isEmpty() : !error.equals(lastError)) {
             LOG.log(
                     peerIsDown ? INFO : WARNING,
@@ -131,5 +131,11 @@ final class StreamReader implements Runnable {
                                     error));
             lastError = error;
         }
+    }
+
+    private static boolean isConnectionLoss(@Nullable Throwable e) {
+        return e instanceof SocketException
+                || e instanceof SocketTimeoutException
+                || e instanceof EOFException;
     }
 }

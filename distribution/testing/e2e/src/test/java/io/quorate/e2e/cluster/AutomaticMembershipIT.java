@@ -423,6 +423,11 @@ final class AutomaticMembershipIT {
         assertEquals(ids.get(second), memberId(hosts.getFirst()));
         hosts.get(4).resume();
         hosts.get(4).awaitLog("runs at " + peerUrl(0) + "; stop one of the two processes");
+
+        // A process that waits to become a member does not reject its peers' ALPN offers.
+        for (Member host : hosts) {
+            assertFalse(host.log().contains("application layer protocol"), host::diagnostics);
+        }
     }
 
     @Test
@@ -510,8 +515,6 @@ final class AutomaticMembershipIT {
                                 .flatMap(i -> all.get(i).log().lines().skip(lineCounts.get(i)))
                                 .filter(line -> line.matches(".*\"level\":\"(warn|error)\".*"))
                                 .filter(UNRELATED_WARNING.asPredicate().negate())
-                                // Retried while the peers have been connected for under 5 s.
-                                .filter(line -> !line.contains("etcdserver: unhealthy cluster"))
                                 .collect(joining("\n")));
     }
 

@@ -3,6 +3,7 @@ package io.quorate.engine.node.membership;
 import static io.quorate.engine.node.settings.ClusteringSettings.STRICT_RECONFIG_CHECK;
 import static io.quorate.engine.node.settings.FeatureSettings.MAX_LEARNERS;
 
+import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 import static java.util.Objects.requireNonNull;
 
@@ -41,6 +42,7 @@ public final class ReconfigValidator {
 
     private final Configuration settings;
     private final long memberId;
+    private final boolean automatic;
     private final StateReader state;
     private final Optional<PeerConnectivity> connectivity;
     private final LongSupplier nanoTime;
@@ -48,16 +50,19 @@ public final class ReconfigValidator {
     /**
      * Creates a validator.
      *
+     * @param automatic whether the membership is automatic, so that rejected changes are retried
      * @param connectivity empty for a standalone member
      */
     public ReconfigValidator(
             Configuration settings,
             long memberId,
+            boolean automatic,
             StateReader state,
             Optional<PeerConnectivity> connectivity,
             LongSupplier nanoTime) {
         this.settings = settings;
         this.memberId = memberId;
+        this.automatic = automatic;
         this.state = state;
         this.connectivity = connectivity;
         this.nanoTime = nanoTime;
@@ -258,7 +263,7 @@ public final class ReconfigValidator {
 
     private EtcdException logRejection(String operation, long id, EtcdError error) {
         LOG.log(
-                WARNING,
+                automatic ? INFO : WARNING,
                 "rejecting member " + operation + " request",
                 LogFields.of(
                         "local-member-id",

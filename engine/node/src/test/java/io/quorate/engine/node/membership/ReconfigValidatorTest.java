@@ -239,6 +239,7 @@ final class ReconfigValidatorTest {
         return new ReconfigValidator(
                 Configuration.DEFAULT.with(STRICT_RECONFIG_CHECK, strict),
                 1,
+                false,
                 state,
                 Optional.of(this::connectedSince),
                 () -> NOW);

@@ -72,6 +72,7 @@ final class ProposalTimeoutTest {
                 new ReconfigValidator(
                         CONFIG.settings(),
                         1,
+                        false,
                         state,
                         Optional.of(_ -> connectedSince),
                         () -> deadline);

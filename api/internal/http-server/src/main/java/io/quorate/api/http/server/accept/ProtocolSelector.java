@@ -7,6 +7,8 @@ import io.helidon.webserver.spi.ServerConnectionSelector;
 import io.helidon.webserver.spi.ServerConnectionSelector.Support;
 import io.quorate.api.http.server.helidon.ClientSocket;
 
+import org.jspecify.annotations.Nullable;
+
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -76,9 +78,20 @@ public final class ProtocolSelector {
                                 .createSSLEngine(
                                         client.getAddress().getHostAddress(), client.getPort())
                         : tls.get().createSSLEngine(address, -1);
-        engine.setHandshakeApplicationProtocolSelector((ignored, offeredProtocols) ->
-                offeredProtocols.stream().filter(alpnProtocols::contains).findFirst().orElse(null));
+        engine.setHandshakeApplicationProtocolSelector((_, offered) -> selectProtocol(offered));
         socket.startTls(engine, essential);
+    }
+
+    /**
+     * Returns the first supported protocol, or null to fail the handshake (RFC 7301, section 3.2).
+     * A listener without HTTP/2 selects none instead: it may stand in for a member that has not
+     * started, and the peers' attempts to connect are not errors.
+     */
+    private @Nullable String selectProtocol(List<String> offered) {
+        return offered.stream()
+                .filter(alpnProtocols::contains)
+                .findFirst()
+                .orElse(alpnProtocols.contains("h2") ? null : "");
     }
 
     String address() {
