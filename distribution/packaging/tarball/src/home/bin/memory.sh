@@ -1,5 +1,5 @@
 # Sizes the JVM so that the peak resident set size (RSS) of the process stays below its memory limit (ADR 30). The heap
-# size cannot be changed after the JVM has started, so this cannot be done in Java. No function starts a process.
+# size cannot be changed after the JVM has started, so this cannot be left to the server.
 
 limit=
 
@@ -21,7 +21,7 @@ lower_limit() {
 }
 
 # Applies --memory-limit. The arguments are the server's. As in the server, a configuration file replaces all flags and
-# variables.
+# variables. If the file may contain the limit, a separate JVM parses it, which requires start.sh.
 read_configured_limit() {
   size=${ETCD_MEMORY_LIMIT-} config_file= previous=
   for argument; do
@@ -39,18 +39,9 @@ read_configured_limit() {
   if [ -n "$config_file" ]; then
     size=
     # A pipe can be read only once. The server refuses to start if it finds a limit that was missed here.
-    [ -f "$config_file" ] && [ -r "$config_file" ] || return 0
-    while read -r line || [ -n "$line" ]; do
-      case $line in
-        memory-limit:* | [!#]*\"memory-limit\"*:* | \"memory-limit\"*:*)
-          size=${line#*memory-limit*:}
-          # In one-line JSON, an empty value must not be taken from the next key.
-          size=${size%%,*}
-          size=${size#"${size%%[0-9#]*}"}
-          size=${size%%[!0-9A-Za-z]*}
-          ;;
-      esac
-    done <"$config_file"
+    if [ -f "$config_file" ] && [ "${QUORATE_AOT-}" != record ] && grep -qs '^[^#]*memory-limit' "$config_file"; then
+      size=$(QUORATE_JAVA_OPTS= start -m io.quorate.etcd/io.quorate.etcd.config.MemoryLimitReader "$config_file" 2>/dev/null) || size=
+    fi
   fi
   lower_limit "$size"
 }

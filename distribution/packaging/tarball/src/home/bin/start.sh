@@ -7,7 +7,8 @@
 # modules name prefixes of the program's jars; empty for all jars in lib. Service binding resolves every module on
 #         the path, which costs a third of the gateway's start-up time
 #
-# then source this file and call start with the arguments that follow the JVM options. Environment variables:
+# then source this file and call start with the arguments that follow the JVM options. In between, they may set
+# options_file to "@" and the path of a file with JVM options, which $jvm overrides. Environment variables:
 #
 # JAVA_HOME          the preferred JDK; ignored by the image and the packages, whose runtime is pinned
 # QUORATE_JAVA_OPTS  additional JVM options, which override those of the scripts
@@ -20,6 +21,7 @@
 jvm="-XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0 $jvm -XX:-UsePerfData -Xlog:disable -Xlog:all=error:stderr"
 # By default, an exiting JVM waits 300 ms for threads in system calls, with its sockets open but not served.
 jvm="-XX:UserThreadWaitAttemptsAtExit=0 $jvm"
+options_file=
 jdk=${JAVA_HOME-}
 [ ! -e "$home/runtime/pinned" ] || jdk=
 user_cache=${XDG_CACHE_HOME:-${HOME:-/nonexistent}/.cache}/quorate$home
@@ -118,8 +120,8 @@ record_cache() {
   done
   # Records without C2. Otherwise every start would repeat its compilations immediately, competing with the member for
   # CPU.
-  if ! "$java" -XX:TieredStopAtLevel=2 $exclusions $jvm ${QUORATE_JAVA_OPTS-} -XX:AOTCacheOutput="$cache" \
-      -p "$path" -m "$warmup" >"$cache.log" 2>&1; then
+  if ! "$java" -XX:TieredStopAtLevel=2 $exclusions ${options_file:+"$options_file"} $jvm ${QUORATE_JAVA_OPTS-} \
+      -XX:AOTCacheOutput="$cache" -p "$path" -m "$warmup" >"$cache.log" 2>&1; then
     rm -f "$cache"
     echo "$tool: cannot record the AOT cache, see $cache.log; $tool also works without it" >&2
     exit 1
@@ -154,7 +156,7 @@ isolate_environment() {
 # it. "exec -a" is not POSIX, and dash lacks it. The JVM decodes arguments, variables and file names with the locale's
 # charset; no option overrides that.
 exec_java() {
-  set -- "${tool%-gateway}" "$java" "$@"
+  set -- "${tool%-gateway}" "$java" ${options_file:+"$options_file"} "$@"
   if command -v bash >/dev/null; then
     # A script's background jobs start with SIGINT ignored. Go programs can still handle it, but the JVM and shells cannot.
     reset_sigint='env --default-signal=INT'

@@ -357,16 +357,15 @@ public final class ServerConfigFactory {
 
     /**
      * Returns the memory limit for which {@code bin/etcd} has sized the JVM, or 0 if there is none.
-     * The script reads {@code --memory-limit} itself, with a much simpler parser.
      */
     private long memoryLimitBytes() {
         long appliedBytes = Long.getLong("quorate.memory.limit", 0);
         long configuredBytes = values.get(MEMORY_LIMIT);
         if (configuredBytes > 0 && (appliedBytes == 0 || appliedBytes > configuredBytes)) {
             throw new ConfigException(
-                    "the JVM was not sized for --memory-limit; start the server with bin/etcd, and"
-                            + " in a configuration file, which must be a regular file, write the"
-                            + " setting on one line as \"memory-limit: 512MiB\"");
+                    "the JVM was not sized for --memory-limit; start the server with bin/etcd. A"
+                            + " configuration file that sets the limit must be a regular file, not"
+                            + " a pipe");
         }
         return appliedBytes;
     }

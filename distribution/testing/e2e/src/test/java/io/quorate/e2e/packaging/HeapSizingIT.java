@@ -56,6 +56,9 @@ final class HeapSizingIT {
                     --config-file=c                        | 'memory-limit: # 512MiB'           | 0
                     --config-file=c                        | {"a":1,"memory-limit":"1g","b":2}  | 1024
                     --config-file=c                        | {"memory-limit":"","b":2147483648} | 0
+                    --config-file=c                        | {name: &n 1Gi, memory-limit: *n}   | 1024
+                    --config-file=c                        | {a: {memory-limit: 1Gi}}           | 0
+                    --config-file=c                        | {memory-limit: 1Gi                 | 0
                     """)
     void configuredLimitFollowsServerPrecedence(String arguments, String file, long expectedMib)
             throws IOException {
@@ -140,11 +143,10 @@ final class HeapSizingIT {
         "--memory-limit=256MiB --max-request-bytes=10485760, too low for --max-request-bytes",
         "--memory-limit=512, the unit is missing",
         "--memory-limit=512MB, must be a whole number of bytes",
-        "--config-file=folded.yml, the JVM was not sized for --memory-limit"
+        "--config-file=/dev/stdin, the JVM was not sized for --memory-limit"
     })
-    void unusableLimitIsRejected(String arguments, String message) throws IOException {
-        write("folded.yml", "memory-limit:\n  256MiB\n");
-        Exec.Result result = shell("exec \"$1\"/bin/etcd " + arguments);
+    void unusableLimitIsRejected(String arguments, String message) {
+        Exec.Result result = shell("echo memory-limit: 256MiB | \"$1\"/bin/etcd " + arguments);
         assertTrue(result.exitCode() > 0 && result.stderr().contains(message), result::toString);
         assertFalse(result.stderr().contains("discovery failed"), result::toString);
     }
@@ -177,8 +179,10 @@ final class HeapSizingIT {
     }
 
     private long limitMib(String commands) {
+        String prelude =
+                "home=$1 tool=etcd jvm= modules=; . \"$1\"/bin/start.sh; . \"$1\"/bin/memory.sh; ";
         Exec.Result result =
-                shell(". \"$1\"/bin/memory.sh; " + commands + "; echo $((${limit:-0} >> 20))");
+                shell(prelude + commands + "; echo $((${limit:-0} >> 20))");
         assertEquals("", result.stderr());
         return Long.parseLong(result.stdout().strip());
     }

@@ -1,0 +1,21 @@
+package io.quorate.etcd.config;
+
+import static io.quorate.engine.node.settings.PolicySettings.MEMORY_LIMIT;
+
+import io.quorate.etcd.logging.Log;
+
+import java.nio.file.Path;
+
+/**
+ * Prints the memory limit of a configuration file in bytes, or 0 if it has none. {@code
+ * bin/memory.sh} needs it before the server's JVM starts, and ignores failures, which the server
+ * then reports.
+ */
+public final class MemoryLimitReader {
+    private MemoryLimitReader() {}
+
+    /** Reads the file that the only argument names. */
+    public static void main(String[] arguments) {
+        System.out.println(ConfigFile.read(Path.of(arguments[0]), Log.process()).get(MEMORY_LIMIT));
+    }
+}
