@@ -170,6 +170,19 @@ public final class Cluster {
         node.inbox.post(new RaftEvent.Participate(floor));
     }
 
+    /** Returns whether this member still waits for {@link #participate}. */
+    public boolean isSuspended() {
+        return node.replica.isSuspended();
+    }
+
+    /**
+     * Stops relying on what a peer has announced as durable before its restart. Call this before
+     * reporting {@link #lastEntry} to it.
+     */
+    public void onPeerRestarted(long memberId) {
+        node.replica.onPeerRestarted(memberId);
+    }
+
     /** Returns whether the transport is connected to a member. */
     public boolean isConnectedTo(long memberId) {
         return node.peers.filter(peers -> peers.isConnected(memberId)).isPresent();

@@ -588,7 +588,7 @@ final class NodeComponents {
                         snapshots,
                         new HeartbeatDelayDetector(config.tick(), metrics.lateHeartbeats),
                         nanoTime);
-        var reads = new ReadIndexQueue(metrics, initialReadId);
+        var reads = new ReadIndexQueue(metrics, initialReadId, nanoTime);
         return new RaftLoop(
                 inbox,
                 rawNode,
@@ -645,6 +645,11 @@ final class NodeComponents {
         @Override
         public void onLeaderAppend(List<Entry> entries) {
             lessor.onAppended(entries);
+        }
+
+        @Override
+        public boolean isNativeProtocol() {
+            return !state.protocol().isEtcdCompatible();
         }
 
         @Override

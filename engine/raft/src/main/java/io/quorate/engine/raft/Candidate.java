@@ -40,17 +40,9 @@ final class Candidate implements RoleHandler {
                 raft.logger.info("%x no leader at term %d; dropping proposal", raft.id, raft.term);
                 throw new ProposalDroppedException();
             }
-            case APP -> {
-                raft.becomeFollower(m.term(), m.from());
-                Follower.handleAppend(raft, m);
-            }
-            case HEARTBEAT -> {
+            case APP, HEARTBEAT, SNAP -> {
                 raft.becomeFollower(m.term(), m.from());
                 raft.roleHandler.step(m);
-            }
-            case SNAP -> {
-                raft.becomeFollower(m.term(), m.from());
-                Follower.handleSnapshot(raft, m);
             }
             // Late responses from the preceding pre-vote must not count as votes.
             case VOTE_RESP -> {

@@ -25,6 +25,9 @@ final class Follower implements RoleHandler {
     /** The commit index of a heartbeat that may refer to entries which a rollback has undone. */
     private long unverifiedCommit;
 
+    /** The highest index that the leader of this term has announced as durable. */
+    private long announcedIndex;
+
     Follower(Raft raft) {
         this.raft = raft;
     }
@@ -47,12 +50,14 @@ final class Follower implements RoleHandler {
             case APP -> {
                 recordLeaderContact(m);
                 requireAcknowledgedEntry(m);
-                handleAppend(raft, m);
+                handleAppend(m);
+                announcedIndex = Math.max(announcedIndex, m.announcedIndex());
+                commitAnnounced();
             }
             case HEARTBEAT -> handleHeartbeat(m);
             case SNAP -> {
                 recordLeaderContact(m);
-                handleSnapshot(raft, m);
+                handleSnapshot(m);
             }
             case TIMEOUT_NOW -> {
                 raft.logger.info(
@@ -116,18 +121,18 @@ final class Follower implements RoleHandler {
      * Appends the entries if the log contains the preceding entry, and responds with the match
      * index or a rejection.
      */
-    static void handleAppend(Raft raft, Message m) {
+    private void handleAppend(Message m) {
         var log = raft.log;
         if (m.index() < log.committed()) {
             // Committed entries always match the leader's log, so acknowledge up to the commit
             // index.
-            acknowledge(raft, m, log.committed());
+            acknowledge(m, log.committed());
             return;
         }
         long matchIndex =
                 log.maybeAppend(new EntryId(m.logTerm(), m.index()), m.entries(), m.commit());
         if (matchIndex >= 0) {
-            acknowledge(raft, m, matchIndex);
+            acknowledge(m, matchIndex);
             return;
         }
         raft.logger.debug(
@@ -139,9 +144,22 @@ final class Follower implements RoleHandler {
         raft.send(MessageFactory.appendRejected(m.from(), raft.id, raft.term, m.index(), hint));
     }
 
-    private static void acknowledge(Raft raft, Message append, long matchIndex) {
+    private void acknowledge(Message append, long matchIndex) {
         if (append.isCommitNotice()) return;
-        raft.send(MessageFactory.appendAccepted(append.from(), raft.id, raft.term, matchIndex));
+        raft.send(
+                MessageFactory.appendAccepted(
+                        append.from(), raft.id, raft.term, matchIndex, raft.followerCommit));
+    }
+
+    /**
+     * Commits the entries that are durable both here and on the leader, which announces an index
+     * only if the two are a quorum (ADR 46). An entry of the current term proves that the logs
+     * match up to it.
+     */
+    void commitAnnounced() {
+        if (!raft.followerCommit) return;
+        long index = Math.min(announcedIndex, raft.log.stableIndex());
+        raft.log.maybeCommit(new EntryId(raft.term, index));
     }
 
     /**
@@ -173,9 +191,9 @@ final class Follower implements RoleHandler {
     }
 
     /** Restores from a snapshot, unless this member already has its entries. */
-    static void handleSnapshot(Raft raft, Message m) {
+    private void handleSnapshot(Message m) {
         var snapshot = m.snapshot() == null ? Snapshot.NONE : m.snapshot();
-        boolean restored = restore(raft, snapshot);
+        boolean restored = restore(snapshot);
         raft.logger.info(
                 "%x [commit: %d] %s snapshot [index: %d, term: %d]",
                 raft.id,
@@ -187,7 +205,7 @@ final class Follower implements RoleHandler {
         raft.send(MessageFactory.appendAccepted(m.from(), raft.id, raft.term, matchIndex));
     }
 
-    private static boolean restore(Raft raft, Snapshot snapshot) {
+    private boolean restore(Snapshot snapshot) {
         var log = raft.log;
         if (snapshot.index() <= log.committed()) return false;
         if (!snapshot.conf().contains(raft.id)) {

@@ -43,6 +43,12 @@ final class Leader implements RoleHandler {
     /** The index of the empty entry with which this leader started its term. */
     private long firstIndexOfTerm;
 
+    /**
+     * The highest durable index that followers may have been told. They commit up to it on their
+     * own, so it may be committed before this leader knows (ADR 46).
+     */
+    private long announcedIndex;
+
     /** The payload size of the uncommitted proposals. */
     private long uncommittedBytes;
 
@@ -287,10 +293,45 @@ final class Leader implements RoleHandler {
         }
     }
 
+    /** Sends the new commit index, except to members that have been announced as much. */
     private void broadcastCommit() {
         for (var progress : raft.tracker.members()) {
-            if (progress.id != raft.id) sendCommit(progress);
+            if (progress.id == raft.id) continue;
+            if (announcedTo(progress) < log.committed()) sendCommit(progress);
+            else sendCommitIfNew(progress);
         }
+    }
+
+    private void sendCommitIfNew(Progress progress) {
+        if (progress.canBumpCommit(committableBy(progress))) sendCommit(progress);
+    }
+
+    /**
+     * Announces the leader's durable index, if it forms a quorum with any one other voter. A
+     * pending configuration change suspends that, so that the quorum is the one of the entries.
+     */
+    private void announce(long durableIndex) {
+        var voters = raft.tracker.membership().voters();
+        boolean anyPairIsQuorum =
+                !voters.isJoint() && voters.contains(raft.id) && voters.ids().size() <= 3;
+        if (raft.followerCommit && anyPairIsQuorum && pendingConfIndex <= log.applied()) {
+            announcedIndex = durableIndex;
+        }
+    }
+
+    private long announcedTo(Progress progress) {
+        return progress.acceptsAnnouncements() && !progress.isLearner() ? announcedIndex : 0;
+    }
+
+    /** Returns the index up to which the next append lets a member commit. */
+    private long committableBy(Progress progress) {
+        return Math.max(log.committed(), announcedTo(progress));
+    }
+
+    /** Sends an APP, and adds the announced index. */
+    private void send(Progress progress, Message append) {
+        raft.send(append.withAnnouncedIndex(announcedTo(progress)));
+        progress.sentCommit(committableBy(progress));
     }
 
     /**
@@ -302,10 +343,10 @@ final class Leader implements RoleHandler {
         boolean allEntriesSent =
                 progress.state() == Progress.State.REPLICATE && progress.next() > log.lastIndex();
         if (raft.config.reduceMessages() && allEntriesSent && !progress.isPaused()) {
-            raft.send(
+            send(
+                    progress,
                     MessageFactory.commitNotice(
                             progress.id, raft.id, raft.term, log.lastEntryId(), log.committed()));
-            progress.sentCommit(log.committed());
         } else {
             sendAppend(progress, true);
         }
@@ -337,7 +378,8 @@ final class Leader implements RoleHandler {
             }
         }
         if (entries.isEmpty() && !sendIfEmpty) return false;
-        raft.send(
+        send(
+                progress,
                 MessageFactory.append(
                         progress.id,
                         raft.id,
@@ -346,7 +388,6 @@ final class Leader implements RoleHandler {
                         entries,
                         log.committed()));
         progress.sentEntries(entries.size(), Entry.dataBytes(entries));
-        progress.sentCommit(log.committed());
         return true;
     }
 
@@ -403,6 +444,7 @@ final class Leader implements RoleHandler {
     }
 
     private void handleAppendAccepted(Message m, Progress progress) {
+        progress.setAcceptsAnnouncements(m.acceptsAnnouncements());
         boolean advanced = progress.maybeUpdate(m.index());
         // A response that repeats the known match index still ends probing.
         boolean probeSucceeded =
@@ -425,11 +467,16 @@ final class Leader implements RoleHandler {
             }
         }
         boolean isRemote = progress.id != raft.id;
+        if (!isRemote) announce(progress.match());
         if (maybeCommit()) {
             releasePendingReads();
             broadcastCommit();
-        } else if (isRemote && progress.canBumpCommit(log.committed())) {
-            sendCommit(progress);
+        } else if (isRemote) {
+            sendCommitIfNew(progress);
+        } else {
+            for (var member : raft.tracker.members()) {
+                if (announcedTo(member) > log.committed()) sendCommitIfNew(member);
+            }
         }
         if (!isRemote) return;
         // The response may have freed room in the window for several messages.
@@ -553,11 +600,13 @@ final class Leader implements RoleHandler {
                 raft.tracker.isSingleton()
                         || raft.config.readMode() == RaftConfig.ReadMode.LEASE_BASED
                         || isConfirmedBySender(m);
+        // A follower may have applied any announced entry, and shown it to a client.
+        long index = Math.max(log.committed(), announcedIndex);
         if (confirmed) {
-            respondToRead(m, log.committed());
+            respondToRead(m, index);
             return;
         }
-        readOnly.add(m, log.committed());
+        readOnly.add(m, index);
         readOnly.acknowledge(raft.id, readOnly.heartbeatContext());
         broadcastHeartbeat();
     }

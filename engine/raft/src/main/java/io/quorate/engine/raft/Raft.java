@@ -98,6 +98,9 @@ final class Raft {
     /** See {@link RawNode#setStalled}. */
     boolean stalled;
 
+    /** See {@link RawNode#setFollowerCommit}. */
+    boolean followerCommit;
+
     /** Null unless the leader was recently reported to be down. */
     @Nullable EarlyElection earlyElection;
 
@@ -288,6 +291,7 @@ final class Raft {
     private void handleStorageAppendResponse(Message m, boolean markEntriesStable) {
         if (markEntriesStable && m.index() != 0) {
             log.unstable().stableTo(new EntryId(m.logTerm(), m.index()));
+            if (roleHandler instanceof Follower follower) follower.commitAnnounced();
         }
         // A snapshot contains only committed state, which is valid in any term.
         if (m.snapshot() != null && !m.snapshot().isEmpty()) {

@@ -66,6 +66,11 @@ final class RaftLogView {
         return applied;
     }
 
+    /** Returns the index up to which the entries are in stable storage or in a snapshot. */
+    long stableIndex() {
+        return unstable.offset() - 1;
+    }
+
     UnstableLog unstable() {
         return unstable;
     }
@@ -242,7 +247,7 @@ final class RaftLogView {
      * not necessarily on this member.
      */
     private long maxAppliable() {
-        return applyUnstable ? committed : Math.min(committed, unstable.offset() - 1);
+        return applyUnstable ? committed : Math.min(committed, stableIndex());
     }
 
     /** Records that entries were returned for apply. */

@@ -220,7 +220,8 @@ public final class RawNode {
     /**
      * Requests a read index. The result appears in {@link Ready#readStates()} with the same
      * context. The request is dropped if there is no leader or the leader changes, so the caller
-     * must retry after a timeout.
+     * must retry after a timeout. With follower commit, the index may not be committed yet, and the
+     * log of the next leader may end before it; the caller should then retry too.
      */
     public void readIndex(byte[] context) {
         var entries = List.of(new Entry(0, 0, EntryType.NORMAL, context));
@@ -272,6 +273,18 @@ public final class RawNode {
      */
     public void setStalled(boolean stalled) {
         raft.stalled = stalled;
+    }
+
+    /**
+     * Sets whether this member takes part in follower commit (ADR 46); initially it does not. A
+     * leader of at most three voters then announces its durable index, and a voter commits up to it
+     * as soon as its own log is durable too. The leader's commit index may therefore trail writes
+     * that a follower has applied; only {@link #readIndex} covers those.
+     *
+     * <p>May change at any time. Members with different settings interoperate.
+     */
+    public void setFollowerCommit(boolean enabled) {
+        raft.followerCommit = enabled;
     }
 
     /** Reports that a message to a member could not be delivered. */

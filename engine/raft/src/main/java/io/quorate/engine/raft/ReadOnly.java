@@ -29,7 +29,7 @@ final class ReadOnly {
      * A pending read.
      *
      * @param request the READ_INDEX message
-     * @param index the commit index when it arrived
+     * @param index the read index when it arrived
      */
     record PendingRead(Message request, long index) {}
 
@@ -41,8 +41,8 @@ final class ReadOnly {
         return pendingReads.size();
     }
 
-    void add(Message request, long commitIndex) {
-        pendingReads.add(new PendingRead(request, commitIndex));
+    void add(Message request, long index) {
+        pendingReads.add(new PendingRead(request, index));
     }
 
     /**

@@ -238,7 +238,7 @@ public final class ManagedServer implements Server {
                             new SecureRandom(),
                             System::nanoTime,
                             progress::report);
-            this.endpoint = exchange.endpoint(controller::status);
+            this.endpoint = exchange.endpoint(controller::respond);
             // The port also keeps a second process with this configuration away from the data.
             standby.openPeerPorts(endpoint);
         }
@@ -266,8 +266,8 @@ public final class ManagedServer implements Server {
                             .filter(url -> !url.equals(peerUrl))
                             .toList();
             var statuses =
-                    exchange.ask(controller.peersToAsk(desired), expected, controller.memberId());
-            boolean isCandidate = controller.status(0).orElse(null) instanceof PeerStatus.Waiting;
+                    exchange.ask(controller.peersToAsk(desired), expected, controller.request());
+            boolean isCandidate = controller.status().orElse(null) instanceof PeerStatus.Waiting;
             if (isCandidate || !volume.recordsPlugins()) {
                 AutomationConfig.checkClusterFlags(config, exchange::peerValues);
             }

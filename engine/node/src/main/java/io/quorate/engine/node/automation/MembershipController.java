@@ -48,7 +48,7 @@ import java.util.stream.Stream;
  * process from consenting to an empty cluster, so a fault that affects all members loses nothing.
  *
  * <p>One thread runs the rounds: it asks the peers that {@link #peersToAsk} names for their status,
- * and then calls {@link #step}. Any thread may call {@link #status}.
+ * and then calls {@link #step}. Any thread may call {@link #status} and {@link #respond}.
  */
 public final class MembershipController {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
@@ -114,15 +114,17 @@ public final class MembershipController {
         this.listener = listener;
     }
 
-    /**
-     * Returns the status for a peer, or empty between two states.
-     *
-     * @param askerId the {@link #memberId} of the peer
-     */
-    public Optional<PeerStatus> status(long askerId) {
+    /** Returns the status of this process, or empty between two states. */
+    public Optional<PeerStatus> status() {
+        return respond(new StatusRequest(0, false));
+    }
+
+    /** Returns the status for a peer, or empty between two states. */
+    public Optional<PeerStatus> respond(StatusRequest request) {
         Started running = started;
-        if (running != null) return Optional.of(statusOf(running, askerId));
-        return Optional.ofNullable(candidacy).map(Candidacy::status);
+        if (running == null) return Optional.ofNullable(candidacy).map(Candidacy::status);
+        if (request.askerRestarted()) running.member.cluster().onPeerRestarted(request.askerId());
+        return Optional.of(statusOf(running, request.askerId()));
     }
 
     private Running statusOf(Started running, long askerId) {
@@ -141,12 +143,15 @@ public final class MembershipController {
                 restoreCheck.plan());
     }
 
-    /**
-     * Returns the ID of the running member, that under which a candidate would join, or that of the
-     * data; else 0.
-     */
-    public long memberId() {
-        return switch (status(0).orElse(null)) {
+    /** Returns the request to send to the {@link #peersToAsk}. */
+    public StatusRequest request() {
+        Started running = started;
+        return new StatusRequest(
+                memberId(), running != null && running.member.cluster().isSuspended());
+    }
+
+    private long memberId() {
+        return switch (status().orElse(null)) {
             case Running running -> running.memberId();
             case Waiting waiting -> waiting.candidate().joiningId();
             case null -> volume.location().map(Location::memberId).orElse(0L);

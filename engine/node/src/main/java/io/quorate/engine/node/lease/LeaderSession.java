@@ -20,15 +20,18 @@ import java.util.concurrent.CompletableFuture;
  * Forwards lease requests to one leader, until that member is no longer the leader. Thread-safe; no
  * method blocks.
  *
- * <p>Renewals that arrive while earlier ones are in flight are sent together. A leader that does
+ * <p>Renewals that arrive while several requests are in flight are sent together. A leader that does
  * not support that (etcd, or an earlier Quorate) gets one request per renewal, many at a time.
  *
  * <p>A future fails with an {@link IOException} if the request may be retried: the leader is
  * unreachable, is no longer the leader, or cannot decide yet.
  */
 final class LeaderSession {
-    /** With two batches in flight, one slow response does not block all renewals. */
-    private static final int MAX_BATCHES_IN_FLIGHT = 2;
+    /** Each batch takes a connection. With all in use, a renewal waits for the next response. */
+    private static final int MAX_BATCHES_IN_FLIGHT = 8;
+
+    /** Keeps the batches of four followers within what the leader accepts at a time. */
+    private static final int MAX_RENEWALS_IN_FLIGHT = 2 * PeerClient.MAX_BATCH_SIZE;
 
     /**
      * Maximum number of renewals waiting to be sent; further renewals fail with TOO_MANY_REQUESTS.
@@ -43,6 +46,7 @@ final class LeaderSession {
     private final Set<CompletableFuture<?>> requests = new LinkedHashSet<>();
     private boolean batchingSupported = true;
     private int renewalRequestsInFlight;
+    private int renewalsInFlight;
     private boolean closed;
 
     private record Renewal(long leaseId, CompletableFuture<Long> ttlFuture) {}
@@ -96,9 +100,11 @@ final class LeaderSession {
             synchronized (this) {
                 useBatch = batchingSupported;
                 int limit = useBatch ? MAX_BATCHES_IN_FLIGHT : PeerClient.MAX_CONCURRENT_RENEWALS;
-                if (queue.isEmpty() || renewalRequestsInFlight >= limit) return;
+                int room = MAX_RENEWALS_IN_FLIGHT - renewalsInFlight;
+                if (queue.isEmpty() || renewalRequestsInFlight >= limit || room == 0) return;
+                renewals = drain(useBatch ? Math.min(room, PeerClient.MAX_BATCH_SIZE) : 1);
                 renewalRequestsInFlight++;
-                renewals = drain(useBatch ? PeerClient.MAX_BATCH_SIZE : 1);
+                renewalsInFlight += renewals.size();
             }
             long[] ids = renewals.stream().mapToLong(Renewal::leaseId).toArray();
             CompletableFuture<long[]> response =
@@ -111,6 +117,7 @@ final class LeaderSession {
                 else onFailure(renewals, useBatch, thrown);
                 synchronized (this) {
                     renewalRequestsInFlight--;
+                    renewalsInFlight -= ids.length;
                 }
                 sendQueued();
             });

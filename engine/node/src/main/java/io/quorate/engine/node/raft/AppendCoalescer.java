@@ -52,7 +52,7 @@ final class AppendCoalescer {
     }
 
     private static Message merge(Message first, Message second) {
-        // The second has the same position and a commit index that is at least as high.
+        // The second has the same position and indexes that are at least as high.
         if (first.isCommitNotice()) return second;
         List<Entry> entries = new ArrayList<>(first.entries());
         entries.addAll(second.entries());
@@ -62,6 +62,7 @@ final class AppendCoalescer {
                 first.term(),
                 new EntryId(first.logTerm(), first.index()),
                 entries,
-                second.commit());
+                second.commit())
+                .withAnnouncedIndex(second.announcedIndex());
     }
 }

@@ -145,7 +145,11 @@ public final class PendingProposals {
     }
 
     boolean isPending(PendingProposal proposal) {
-        return byId.containsKey(proposal.id());
+        return isPending(proposal.id());
+    }
+
+    boolean isPending(long id) {
+        return byId.containsKey(id);
     }
 
     public int count() {

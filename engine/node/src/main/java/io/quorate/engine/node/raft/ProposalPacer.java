@@ -6,16 +6,17 @@ import io.quorate.engine.raft.protocol.Message;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Decides when the waiting proposals start a replication round, in the manner of Nagle's algorithm
- * (RFC 896). A round costs every member an fsync, several messages and thread wakeups, however few
- * entries it has (ADR 38).
+ * Decides when the waiting proposals start a replication round. A round costs every member an
+ * fsync, several messages and thread wakeups, however few entries it has (ADR 38).
  *
- * <p>Proposals wait only while the previous round is in progress, so those of a single client never
- * wait. They stop waiting when they fill a batch, or {@link #MAX_INTERVAL_NANOS} after that round
- * began. Rounds therefore still overlap on a slow network, and a lost message blocks nothing.
+ * <p>Proposals wait only while the leader writes its log, or while an earlier round is late ({@link
+ * RoundTracker}). Otherwise they are sent at once, and any number of rounds overlap. They stop
+ * waiting when they fill a batch, or {@link #MAX_INTERVAL_NANOS} after the previous round began, so
+ * neither a stalled disk nor a lost message blocks them.
  *
  * <p>On the leader, the pacer also holds the proposals that followers have forwarded. To the other
  * members, a held proposal looks like a delayed message.
@@ -33,12 +34,12 @@ public final class ProposalPacer {
     private final LongSupplier nanoTime;
     private final Workers workers;
     private final Runnable wakeup;
+    private final RoundTracker rounds = new RoundTracker();
     private List<Message> forwarded = new ArrayList<>();
     private long forwardedBytes;
     private long localBytes;
     private long deadline;
-    // The index that the first entry of the last round has at least, or 0 if it is not awaited.
-    private long roundIndex;
+    private boolean released = true;
     private volatile boolean timerPending;
 
     /**
@@ -79,17 +80,17 @@ public final class ProposalPacer {
     /**
      * Returns whether the next round may start. If not, ensures a wakeup at the deadline.
      *
-     * @param commitIndex this member's commit index
-     * @param lastIndex the last index of this member's log
+     * @param logBusy whether this member is the leader and is writing entries
      */
-    boolean isDue(long commitIndex, long lastIndex) {
-        if (roundIndex == 0
-                || commitIndex >= Math.max(roundIndex, lastIndex)
-                || localBytes + forwardedBytes >= fullBatchBytes) {
+    boolean isDue(boolean logBusy) {
+        if (released || localBytes + forwardedBytes >= fullBatchBytes) return true;
+        long now = nanoTime.getAsLong();
+        if (!logBusy && !rounds.isLate(now)) return true;
+        long remainingNanos = deadline - now;
+        if (remainingNanos <= 0) {
+            rounds.abandon();
             return true;
         }
-        long remainingNanos = deadline - nanoTime.getAsLong();
-        if (remainingNanos <= 0) return true;
         // A pending timer is for this deadline or an earlier one, and this check follows it.
         if (!timerPending) {
             timerPending = true;
@@ -103,18 +104,32 @@ public final class ProposalPacer {
         wakeup.run();
     }
 
-    /** Lets the next round start without waiting for the one in progress. */
+    /** Lets the next round start without waiting. */
     void stopWaiting() {
-        roundIndex = 0;
+        released = true;
     }
 
-    /**
-     * Starts a round, and returns the forwarded proposals that belong to it, oldest first.
-     *
-     * @param lastIndex the last index of this member's log before the round
-     */
-    List<Message> startRound(long lastIndex) {
-        roundIndex = lastIndex + 1;
+    /** Takes note of completed rounds. Called in each iteration of the Raft loop. */
+    void update() {
+        rounds.update(nanoTime.getAsLong());
+    }
+
+    void tick() {
+        rounds.tick();
+    }
+
+    void onLeaderChanged() {
+        rounds.reset();
+    }
+
+    /** Tracks the round that has just been passed to Raft. */
+    void track(BooleanSupplier isComplete) {
+        rounds.start(nanoTime.getAsLong(), isComplete);
+    }
+
+    /** Starts a round, and returns the forwarded proposals that belong to it, oldest first. */
+    List<Message> startRound() {
+        released = false;
         deadline = nanoTime.getAsLong() + MAX_INTERVAL_NANOS;
         localBytes = 0;
         if (forwarded.isEmpty()) return List.of();

@@ -92,11 +92,6 @@ public final class ProposalQueue {
         forwardedProposals.add(proposal);
     }
 
-    /** Returns whether local proposals are waiting, and Raft has not just dropped them. */
-    boolean hasLocal() {
-        return !waitingProposals.isEmpty() && !proposalsPaused;
-    }
-
     /** Returns the approximate heap size of the forwarded proposals that wait for a round. */
     long forwardedBytes() {
         return pacer.forwardedBytes();
@@ -109,19 +104,24 @@ public final class ProposalQueue {
     /**
      * Passes the waiting proposals to Raft if they are due.
      *
+     * @param includeLocal whether local proposals may be submitted
+     * @param logBusy as for {@link ProposalPacer#isDue}
      * @param step steps a forwarded proposal into Raft, and returns false if it was dropped
      */
-    void startRound(RawNode raft, boolean includeLocal, Predicate<Message> step) {
-        long lastIndex = raft.lastIndex();
-        if (!pacer.isDue(raft.commitIndex(), lastIndex)) return;
-        for (Message proposal : pacer.startRound(lastIndex)) {
+    void startRound(RawNode raft, boolean includeLocal, boolean logBusy, Predicate<Message> step) {
+        pacer.update();
+        boolean hasLocal = includeLocal && !waitingProposals.isEmpty() && !proposalsPaused;
+        if ((!hasLocal && !pacer.hasForwarded()) || !pacer.isDue(logBusy)) return;
+        long previousIndex = raft.lastIndex();
+        for (Message proposal : pacer.startRound()) {
             if (!step.test(proposal)) addDropped(proposal);
         }
-        if (includeLocal) proposeLocal(raft);
-        if (replica.isLeader() && raft.lastIndex() == lastIndex) pacer.stopWaiting();
+        if (hasLocal) proposeLocal(raft);
+        long lastIndex = raft.lastIndex();
+        if (lastIndex > previousIndex) pacer.track(() -> raft.commitIndex() >= lastIndex);
     }
 
-    /** Lets the next round start without waiting for the one in progress. */
+    /** Lets the next round start without waiting. */
     void stopWaiting() {
         pacer.stopWaiting();
     }
@@ -159,6 +159,9 @@ public final class ProposalQueue {
             long term = raft.proposeInCurrentTerm(entries);
             batch.forEach(proposal -> retries.onSubmitted(proposal, term, !replica.isLeader()));
             timelines.onSubmitted(batch, !replica.isLeader());
+            // A follower does not learn the indexes of its entries before it applies them.
+            long lastId = batch.getLast().id();
+            if (!replica.isLeader()) pacer.track(() -> !proposals.isPending(lastId));
         } catch (ProposalDroppedException e) {
             // Nothing was appended, so retry at the next tick.
             batch.reversed().forEach(waitingProposals::addFirst);
@@ -186,12 +189,13 @@ public final class ProposalQueue {
         // normally triggers a retry.
         if (replica.isLeader()) forwardedProposals.retry(step);
         proposalsPaused = false;
-        pacer.stopWaiting();
+        pacer.tick();
     }
 
     /** Resubmits the dropped proposals; {@code step} is as for {@link #startRound}. */
     void onLeaderChanged(Predicate<Message> step) {
         proposalsPaused = false;
+        pacer.onLeaderChanged();
         forwardedProposals.retry(step);
     }
 

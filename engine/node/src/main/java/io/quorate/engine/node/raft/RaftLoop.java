@@ -35,14 +35,14 @@ import java.util.function.LongSupplier;
  *
  * <pre>
  * drain the mailbox -> step the events into Raft
- *                   -> propose the waiting proposals, unless a round is in progress
+ *                   -> propose the waiting proposals, unless they should form a batch
  *                   -> handle Ready: entries and hard state to the log as one batch,
  *                                    committed entries to the apply loop,
  *                                    messages to the peers
  * </pre>
  *
- * Proposals that arrive while entries are being written or replicated accumulate into the next
- * batch; see {@link ProposalPacer}. All other work continues in the meantime.
+ * Proposals that arrive while the log or the CPU is busy accumulate into the next batch; see
+ * {@link ProposalPacer}. All other work continues in the meantime.
  */
 public final class RaftLoop implements EventLoop {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
@@ -127,6 +127,9 @@ public final class RaftLoop implements EventLoop {
 
         /** Called with the entries that this member appends as the leader, before it sends them. */
         void onLeaderAppend(List<Entry> entries);
+
+        /** Returns whether the cluster's protocol version rules out etcd members. */
+        boolean isNativeProtocol();
 
         /** Posts {@link RaftEvent.Signal#CAMPAIGN_EARLY} after the delay for a rank. */
         void scheduleEarlyCampaign(int rank);
@@ -300,7 +303,7 @@ public final class RaftLoop implements EventLoop {
         long now = nanoTime.getAsLong();
         proposals.tick(now, applied.term(), this::step);
         peers.tick();
-        reads.tick(raft, now);
+        reads.tick(raft);
         transfers.removeIf(transfer -> transfer.failIfExpired(now));
         writes.tick();
         if (writes.isEmpty()) stallDetector.onLogProgress();
@@ -336,7 +339,6 @@ public final class RaftLoop implements EventLoop {
         // A restart must not fall back to the previous configuration: its majority may include a
         // member that has just been removed and is about to exit.
         if (!appliedEvent.changes().isEmpty()) log.saveCommit();
-        reads.onApplied(applied.index());
         campaignIfSoleVoter();
         // Once a leader has applied an entry of its own term, it has applied all earlier entries.
         if (replica.isLeader()
@@ -348,7 +350,11 @@ public final class RaftLoop implements EventLoop {
     }
 
     private void setApplied(LogPosition position) {
-        if (position.term() > applied.term()) proposals.onTermApplied(position.term());
+        reads.onApplied(position.index());
+        if (position.term() > applied.term()) {
+            proposals.onTermApplied(position.term());
+            reads.onTermApplied();
+        }
         applied = position;
     }
 
@@ -389,7 +395,7 @@ public final class RaftLoop implements EventLoop {
             writesCompleted = finishWrites();
             // A follower's proposals share the socket write of its acknowledgment.
             if (writesCompleted && !replica.isLeader()) proposals.stopWaiting();
-            // A confirmed ReadIndex round lets the reads that arrived meanwhile start the next one.
+            // A confirmed ReadIndex round may let the reads that it has held up start the next one.
         } while (writesCompleted || reads.canStart() || mayResendRead());
     }
 
@@ -420,12 +426,9 @@ public final class RaftLoop implements EventLoop {
     private void startRound() {
         // Local proposals must not wait for a log that others could keep busy forever: on a
         // follower the leader's appends, and on the leader the proposals that are forwarded.
-        boolean waitsForLog =
-                replica.isLeader()
-                        && writes.hasPendingEntries()
-                        && (writes.isDiskFull() || !proposals.hasForwarded());
-        boolean hasLocal = proposals.hasLocal() && !waitsForLog && canReachLeader();
-        if (hasLocal || proposals.hasForwarded()) proposals.startRound(raft, hasLocal, this::step);
+        boolean logBusy = replica.isLeader() && writes.hasPendingEntries();
+        boolean waitsForLog = logBusy && (writes.isDiskFull() || !proposals.hasForwarded());
+        proposals.startRound(raft, !waitsForLog && canReachLeader(), logBusy, this::step);
     }
 
     private void handleReady(Ready ready) {
@@ -440,10 +443,12 @@ public final class RaftLoop implements EventLoop {
             Entry last = ready.entries().getLast();
             replica.setLastEntry(last.term(), last.index());
         }
+        // After the last entry has been published; see ReplicaState.onPeerRestarted.
+        raft.setFollowerCommit(replica.hasTrustedLeader() && callbacks.isNativeProtocol());
         if (replica.leader() != 0) proposals.onLeaderKnown();
         if (replica.isLeader()) callbacks.onLeaderAppend(ready.entries());
         for (var read : ready.readStates()) {
-            reads.confirm(read, replica.applied().index(), nanoTime.getAsLong());
+            reads.confirm(read, replica.applied().index());
         }
         List<Message> requests = voteRequests(ready);
         for (Message message : AppendCoalescer.coalesce(ready.messages())) {
@@ -495,6 +500,7 @@ public final class RaftLoop implements EventLoop {
         if (softState.leader() != 0 && softState.leader() != replica.leader()) {
             peers.onLeaderChanged();
             readIndexNeedsResend = true;
+            reads.onLeaderChanged();
             proposals.onLeaderChanged(this::step);
             transfers.removeIf(transfer -> transfer.completeIfLeader(softState.leader()));
         }
@@ -521,7 +527,6 @@ public final class RaftLoop implements EventLoop {
         }
         setApplied(position);
         replica.setConf(raft.status().conf());
-        reads.onApplied(position.index());
         callbacks.onMembershipChanged();
         snapshotApplier.finish().forEach(log::write);
     }

@@ -11,15 +11,17 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
  * Batches linearizable reads into ReadIndex rounds (Raft dissertation, section 6.4). A round serves
- * all reads that arrived before it started. At most one round is in flight; later reads wait for
- * the next.
+ * all reads that arrived before it started. Rounds overlap; reads wait for the next one only while
+ * an earlier round is late ({@link RoundTracker}).
  *
  * <pre>
  * queued   --start-->   in flight   --confirm-->   confirmed   --applied-->   done
+ *    ^------------- an entry of a later term is applied first ------'
  * </pre>
  *
  * Confined to the Raft thread.
@@ -31,69 +33,73 @@ public final class ReadIndexQueue {
     private static final int RETRY_TICKS = 5;
 
     private final NodeMetrics metrics;
+    private final LongSupplier nanoTime;
+    private final RoundTracker tracker = new RoundTracker();
+    private final Deque<Round> inFlightRounds = new ArrayDeque<>();
     private final Deque<Round> confirmedRounds = new ArrayDeque<>();
     private List<Waiter> queuedReads = new ArrayList<>();
-    private List<Waiter> inFlightReads = List.of();
-
-    // The range of request IDs used for the round in flight.
-    private long firstRequestId;
     private long lastRequestId;
-    private int ticksInFlight;
+    private int ticksWithoutResponse;
 
     /**
      * Creates an empty queue.
      *
      * @param initialId the initial ID, which must differ from the IDs used before a restart
      */
-    public ReadIndexQueue(NodeMetrics metrics, long initialId) {
+    public ReadIndexQueue(NodeMetrics metrics, long initialId, LongSupplier nanoTime) {
         this.metrics = metrics;
         this.lastRequestId = initialId;
+        this.nanoTime = nanoTime;
     }
 
     void add(Waiter waiter) {
         queuedReads.add(waiter);
     }
 
-    /** Returns whether reads are queued and no round is in flight. */
+    /** Returns whether reads are queued, and need not wait for the rounds in flight. */
     boolean canStart() {
-        return inFlightReads.isEmpty() && !queuedReads.isEmpty();
+        return !queuedReads.isEmpty()
+                && inFlightRounds.size() < RoundTracker.MAX_ROUNDS
+                && !tracker.isLate(nanoTime.getAsLong());
     }
 
-    /** Starts the next round, if possible. */
+    /** Starts a round with the queued reads. */
     void start(RawNode raft) {
-        if (canStart()) {
-            inFlightReads = queuedReads;
-            queuedReads = new ArrayList<>();
-            firstRequestId = lastRequestId + 1;
-            ticksInFlight = 0;
-            raft.readIndex(nextRequestContext());
-        }
+        if (inFlightRounds.isEmpty()) ticksWithoutResponse = 0;
+        byte[] context = nextRequestContext();
+        Round round = new Round(lastRequestId, queuedReads);
+        queuedReads = new ArrayList<>();
+        inFlightRounds.add(round);
+        tracker.start(nanoTime.getAsLong(), () -> round.confirmed);
+        raft.readIndex(context);
     }
 
-    /** Resends the ReadIndex request of the round in flight, if there is one. */
+    /** Sends one more request for all rounds in flight, if there are any. */
     void resend(RawNode raft) {
-        if (!inFlightReads.isEmpty()) {
-            raft.readIndex(nextRequestContext());
-        }
+        if (!inFlightRounds.isEmpty()) raft.readIndex(nextRequestContext());
     }
 
     /**
-     * Handles a confirmed read index. The reads complete once that index is applied.
-     *
-     * @param now the monotonic time in nanoseconds
+     * Handles a confirmed read index, which serves all rounds that started before its request. The
+     * reads complete once that index is applied.
      */
-    void confirm(ReadState state, long appliedIndex, long now) {
-        if (inFlightReads.isEmpty() || !belongsToCurrentRound(state.context())) {
-            return;
+    void confirm(ReadState state, long appliedIndex) {
+        if (state.context().length != Long.BYTES) return;
+        long requestId = ByteBuffer.wrap(state.context()).getLong();
+        if (lastRequestId - requestId < 0) return;
+        long now = nanoTime.getAsLong();
+        while (!inFlightRounds.isEmpty() && requestId - inFlightRounds.getFirst().requestId >= 0) {
+            Round round = inFlightRounds.removeFirst();
+            round.confirm(state.index(), now);
+            ticksWithoutResponse = 0;
+            if (round.index <= appliedIndex) {
+                round.complete();
+            } else if (round.completeConfirmations()) {
+                metrics.slowReadIndexes.increment();
+                confirmedRounds.add(round);
+            }
         }
-        Round round = new Round(state.index(), now, inFlightReads);
-        inFlightReads = List.of();
-        if (round.index <= appliedIndex) {
-            round.complete();
-        } else if (round.completeConfirmations()) {
-            metrics.slowReadIndexes.increment();
-            confirmedRounds.add(round);
-        }
+        tracker.update(now);
     }
 
     /** Completes the reads whose index has been applied. */
@@ -103,13 +109,29 @@ public final class ReadIndexQueue {
         }
     }
 
-    /** Retries the round in flight if it is overdue, and fails reads that have timed out. */
-    void tick(RawNode raft, long now) {
-        if (!inFlightReads.isEmpty() && ++ticksInFlight % RETRY_TICKS == 0) {
-            raft.readIndex(nextRequestContext());
-        }
+    /**
+     * Queues the confirmed reads again. A read index may cover entries that were never committed,
+     * so the log of a later leader may not reach it (ADR 46).
+     */
+    void onTermApplied() {
+        confirmedRounds.forEach(round -> queuedReads.addAll(round.waiters));
+        confirmedRounds.clear();
+    }
+
+    void onLeaderChanged() {
+        tracker.reset();
+    }
+
+    /** Retries the rounds in flight if they are overdue, and fails reads that have timed out. */
+    void tick(RawNode raft) {
+        long now = nanoTime.getAsLong();
+        tracker.tick();
+        if (++ticksWithoutResponse % RETRY_TICKS == 0) resend(raft);
         queuedReads = failExpired(queuedReads, now);
-        inFlightReads = failExpired(inFlightReads, now);
+        for (Round round : inFlightRounds) {
+            round.waiters = failExpired(round.waiters, now);
+        }
+        if (inFlightRounds.removeIf(round -> round.waiters.isEmpty())) tracker.abandon();
         for (Round round : confirmedRounds) {
             long waitedNanos = now - round.confirmedAt;
             round.waiters =
@@ -125,10 +147,8 @@ public final class ReadIndexQueue {
     /** Fails all reads with STOPPED. */
     void close() {
         fail(queuedReads, EtcdError.STOPPED);
-        fail(inFlightReads, EtcdError.STOPPED);
-        for (Round round : confirmedRounds) {
-            fail(round.waiters, EtcdError.STOPPED);
-        }
+        inFlightRounds.forEach(round -> fail(round.waiters, EtcdError.STOPPED));
+        confirmedRounds.forEach(round -> fail(round.waiters, EtcdError.STOPPED));
     }
 
     /**
@@ -137,12 +157,6 @@ public final class ReadIndexQueue {
      */
     private byte[] nextRequestContext() {
         return ByteBuffer.allocate(Long.BYTES).putLong(++lastRequestId).array();
-    }
-
-    private boolean belongsToCurrentRound(byte[] context) {
-        if (context.length != Long.BYTES) return false;
-        long attempt = ByteBuffer.wrap(context).getLong() - firstRequestId;
-        return attempt >= 0 && attempt <= lastRequestId - firstRequestId;
     }
 
     private List<Waiter> failExpired(List<Waiter> waiters, long now) {
@@ -184,14 +198,21 @@ public final class ReadIndexQueue {
     }
 
     private static final class Round {
-        private final long index;
-        private final long confirmedAt;
+        private final long requestId;
         private List<Waiter> waiters;
+        private boolean confirmed;
+        private long index;
+        private long confirmedAt;
 
-        private Round(long index, long confirmedAt, List<Waiter> waiters) {
-            this.index = index;
-            this.confirmedAt = confirmedAt;
+        private Round(long requestId, List<Waiter> waiters) {
+            this.requestId = requestId;
             this.waiters = waiters;
+        }
+
+        private void confirm(long readIndex, long now) {
+            confirmed = true;
+            index = readIndex;
+            confirmedAt = now;
         }
 
         /** Completes the waiters that need no applied state, and returns whether others remain. */

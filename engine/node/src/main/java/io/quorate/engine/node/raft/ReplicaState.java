@@ -7,7 +7,9 @@ import io.quorate.engine.raft.protocol.HardState;
 import io.quorate.spi.storage.LogPosition;
 
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 
 /**
@@ -16,9 +18,14 @@ import java.util.function.LongSupplier;
  * depend on them. Any thread may read it; each value is written by only one loop.
  */
 public final class ReplicaState {
+    /** Far above the size of any cluster; only bounds the effect of invented IDs. */
+    private static final int MAX_RESTARTED_PEERS = 1024;
+
     private final long memberId;
     private final NodeMetrics metrics;
     private final LongSupplier nanoTime;
+    // By member: the last term that it may have led before its latest restart.
+    private final Map<Long, Long> termBeforeRestart = new ConcurrentHashMap<>();
     private volatile View view;
     private volatile LogPosition applied;
     private volatile OptionalLong leaderChangedAt = OptionalLong.empty();
@@ -143,6 +150,27 @@ public final class ReplicaState {
         return logged.isAtLeast(installed) ? logged : installed;
     }
 
+    /**
+     * Records that a peer has restarted, and may have been rolled back. Messages that it sent before
+     * can still arrive, and announce entries as durable that it has lost (ADR 46). Once this
+     * returns, follower commit acts on those only up to {@link #lastEntry}, because the Raft loop
+     * publishes an entry before it checks {@link #hasTrustedLeader}. Any thread may call this.
+     */
+    public void onPeerRestarted(long peerId) {
+        long term = term();
+        termBeforeRestart.values().removeIf(earlierTerm -> earlierTerm < term);
+        if (termBeforeRestart.size() < MAX_RESTARTED_PEERS) {
+            termBeforeRestart.merge(peerId, term, Math::max);
+        }
+    }
+
+    /** Returns whether a leader is known, and has not restarted since its term began. */
+    boolean hasTrustedLeader() {
+        View current = view;
+        return current.leader != 0
+                && termBeforeRestart.getOrDefault(current.leader, 0L) < current.term;
+    }
+
     /** Records the last entry of the log. */
     public void setLastEntry(long term, long index) {
         lastEntry = new EntryId(term, index);
@@ -153,7 +181,7 @@ public final class ReplicaState {
         suspended = value;
     }
 
-    boolean isSuspended() {
+    public boolean isSuspended() {
         return suspended;
     }
 }

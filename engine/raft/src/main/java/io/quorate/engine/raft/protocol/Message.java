@@ -22,7 +22,7 @@ import java.util.List;
  * @param vote the vote to persist, in STORAGE_APPEND
  * @param snapshot the snapshot, or null
  * @param reject whether the request was rejected
- * @param rejectHint the index to try next after a rejection
+ * @param rejectHint the index to try next after a rejection; in an APP, see {@link #announcedIndex}
  * @param context opaque bytes that the response echoes
  * @param responses in storage messages, the messages to deliver when the work is done
  */
@@ -63,6 +63,39 @@ public record Message(
     public boolean isCommitNotice() {
         return type == MessageType.APP
                 && Arrays.equals(context, MessageFactory.COMMIT_NOTICE_CONTEXT);
+    }
+
+    /**
+     * Returns the index up to which the receiver of an APP may commit the entries that are durable
+     * in its own log, or 0 (ADR 46).
+     */
+    public long announcedIndex() {
+        return rejectHint;
+    }
+
+    /** Returns whether the sender of an APP_RESP acts on {@link #announcedIndex}. */
+    public boolean acceptsAnnouncements() {
+        return Arrays.equals(context, MessageFactory.ACCEPTS_ANNOUNCEMENTS_CONTEXT);
+    }
+
+    /** Returns a copy of this APP with the given {@link #announcedIndex}. */
+    public Message withAnnouncedIndex(long announcedIndex) {
+        if (announcedIndex == rejectHint) return this;
+        return new Message(
+                type,
+                to,
+                from,
+                term,
+                logTerm,
+                index,
+                entries,
+                commit,
+                vote,
+                snapshot,
+                reject,
+                announcedIndex,
+                context,
+                responses);
     }
 
     /** Returns a copy of this message with the given responses. */

@@ -7,6 +7,7 @@ import java.util.List;
 /** Creates each type of message with the fields that it uses. */
 public final class MessageFactory {
     static final byte[] COMMIT_NOTICE_CONTEXT = {1};
+    static final byte[] ACCEPTS_ANNOUNCEMENTS_CONTEXT = {1};
     private static final byte[] NO_CONTEXT = new byte[0];
 
     private MessageFactory() {}
@@ -52,19 +53,15 @@ public final class MessageFactory {
     }
 
     public static Message appendAccepted(long to, long from, long term, long index) {
+        return appendAccepted(to, from, term, index, false);
+    }
+
+    /** Returns an APP_RESP with the given {@link Message#acceptsAnnouncements}. */
+    public static Message appendAccepted(
+            long to, long from, long term, long index, boolean acceptsAnnouncements) {
+        byte[] context = acceptsAnnouncements ? ACCEPTS_ANNOUNCEMENTS_CONTEXT : NO_CONTEXT;
         return create(
-                MessageType.APP_RESP,
-                to,
-                from,
-                term,
-                0,
-                index,
-                List.of(),
-                0,
-                null,
-                false,
-                0,
-                NO_CONTEXT);
+                MessageType.APP_RESP, to, from, term, 0, index, List.of(), 0, null, false, 0, context);
     }
 
     public static Message appendRejected(long to, long from, long term, long index, EntryId hint) {

@@ -42,11 +42,13 @@ public final class Progress {
     private long match;
     private long next;
     private long pendingSnapshot;
-    // The highest commit index sent to the member. It is lowered when appends may have been lost.
+    // The highest commit index or announced index sent to the member. It is lowered when appends
+    // may have been lost.
     private long sentCommit;
     private boolean learner;
     private boolean recentlyActive;
     private boolean appendsPaused;
+    private boolean acceptsAnnouncements;
 
     /** Creates the progress of a member that is to be probed at {@code next}. */
     public Progress(long id, long next, Inflights inflights, boolean learner) {
@@ -68,6 +70,7 @@ public final class Progress {
         sentCommit = other.sentCommit;
         recentlyActive = other.recentlyActive;
         appendsPaused = other.appendsPaused;
+        acceptsAnnouncements = other.acceptsAnnouncements;
     }
 
     public State state() {
@@ -99,6 +102,15 @@ public final class Progress {
 
     public void setLearner(boolean learner) {
         this.learner = learner;
+    }
+
+    /** Returns whether the member's last acknowledgement said that it acts on announced indexes. */
+    public boolean acceptsAnnouncements() {
+        return acceptsAnnouncements;
+    }
+
+    public void setAcceptsAnnouncements(boolean accepts) {
+        acceptsAnnouncements = accepts;
     }
 
     public boolean isRecentlyActive() {
@@ -228,6 +240,7 @@ public final class Progress {
         next = newNext;
         match = newMatch;
         sentCommit = 0;
+        acceptsAnnouncements = false;
         recentlyActive = false;
     }
 

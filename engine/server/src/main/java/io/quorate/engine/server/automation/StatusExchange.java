@@ -16,6 +16,7 @@ import io.quorate.api.http.client.TlsLayer;
 import io.quorate.api.http.server.filter.PlainResponses;
 import io.quorate.api.tls.TlsContexts;
 import io.quorate.engine.node.automation.PeerStatus;
+import io.quorate.engine.node.automation.StatusRequest;
 
 import java.io.IOException;
 import java.security.GeneralSecurityException;
@@ -30,7 +31,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongFunction;
+import java.util.function.Function;
 
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
@@ -38,7 +39,7 @@ import javax.crypto.spec.SecretKeySpec;
 /**
  * Serves and fetches {@code GET /quorate/membership} on the peer URLs. Thread-safe.
  *
- * <p>A request changes nothing, so only responses need to be trusted. Peer TLS authenticates them.
+ * <p>A request can at most suspend follower commit, so only responses need to be trusted. Peer TLS authenticates them.
  * With a shared secret, a response also carries an HMAC-SHA256 of the request's random challenge
  * and the body. The body names its peer URL, so it can be neither replayed nor relayed.
  */
@@ -47,6 +48,7 @@ public final class StatusExchange implements AutoCloseable {
 
     private static final String PATH = "/quorate/membership";
     private static final String ASKER_HEADER = "X-Quorate-Member-ID";
+    private static final String RESTARTED_HEADER = "X-Quorate-Restarted";
     private static final String CHALLENGE_HEADER = "X-Quorate-Challenge";
     private static final String SIGNATURE_HEADER = "X-Quorate-Signature";
     private static final String ALGORITHM = "HmacSHA256";
@@ -88,9 +90,9 @@ public final class StatusExchange implements AutoCloseable {
     /**
      * Returns the endpoint.
      *
-     * @param statusForAsker returns this process's status for a member ID, if it has one
+     * @param statusForAsker returns this process's status for a request, if it has one
      */
-    public HttpService endpoint(LongFunction<Optional<PeerStatus>> statusForAsker) {
+    public HttpService endpoint(Function<StatusRequest, Optional<PeerStatus>> statusForAsker) {
         return rules ->
                 rules.get(PATH, (request, response) -> respond(request, response, statusForAsker));
     }
@@ -98,11 +100,12 @@ public final class StatusExchange implements AutoCloseable {
     private void respond(
             ServerRequest request,
             ServerResponse response,
-            LongFunction<Optional<PeerStatus>> statusForAsker) {
+            Function<StatusRequest, Optional<PeerStatus>> statusForAsker) {
         String asker = header(request, ASKER_HEADER);
         long askerId = asker.matches("[0-9a-f]{1,16}") ? Long.parseUnsignedLong(asker, 16) : 0;
+        boolean restarted = Boolean.parseBoolean(header(request, RESTARTED_HEADER));
         Optional<byte[]> body =
-                statusForAsker.apply(askerId).map(status -> AutomationJson.write(status, flags));
+                statusForAsker.apply(new StatusRequest(askerId, restarted)).map(status -> AutomationJson.write(status, flags));
         if (body.isEmpty()) {
             PlainResponses.sendError(request, response, Status.SERVICE_UNAVAILABLE_503, "starting");
             return;
@@ -135,7 +138,7 @@ public final class StatusExchange implements AutoCloseable {
      *
      * @param desiredUrls the peers whose failures are logged
      */
-    public Map<String, PeerStatus> ask(List<String> urls, List<String> desiredUrls, long askerId) {
+    public Map<String, PeerStatus> ask(List<String> urls, List<String> desiredUrls, StatusRequest asker) {
         Map<String, CompletableFuture<Optional<PeerStatus>>> requests = new HashMap<>();
         inFlight.values().removeIf(CompletableFuture::isDone);
         errors.keySet().retainAll(desiredUrls);
@@ -144,7 +147,7 @@ public final class StatusExchange implements AutoCloseable {
             if (inFlight.containsKey(url)) continue;
             var request =
                     CompletableFuture.supplyAsync(
-                            () -> tryFetch(url, askerId, desiredUrls.contains(url)),
+                            () -> tryFetch(url, asker, desiredUrls.contains(url)),
                             Thread.ofVirtual().name("membership-status")::start);
             inFlight.put(url, request);
             requests.put(
@@ -164,9 +167,9 @@ public final class StatusExchange implements AutoCloseable {
         return Map.copyOf(peerFlags.getOrDefault(flag, Map.of()));
     }
 
-    private Optional<PeerStatus> tryFetch(String url, long askerId, boolean logFailure) {
+    private Optional<PeerStatus> tryFetch(String url, StatusRequest asker, boolean logFailure) {
         try {
-            PeerStatus status = fetch(url, Long.toHexString(askerId));
+            PeerStatus status = fetch(url, asker);
             errors.remove(url);
             return Optional.of(status);
         } catch (IOException | RuntimeException e) {
@@ -181,13 +184,15 @@ public final class StatusExchange implements AutoCloseable {
         }
     }
 
-    private PeerStatus fetch(String url, String asker) throws IOException {
+    private PeerStatus fetch(String url, StatusRequest request) throws IOException {
+        String asker = Long.toHexString(request.askerId());
         String challenge = UUID.randomUUID().toString();
         Response response =
                 client.send(
                         MemberUrl.parse(url),
                         Request.of("GET", PATH, TIMEOUT)
                                 .withHeader(ASKER_HEADER, asker)
+                                .withHeader(RESTARTED_HEADER, String.valueOf(request.askerRestarted()))
                                 .withHeader(CHALLENGE_HEADER, challenge)
                                 .withMaxResponseBytes(MAX_RESPONSE_BYTES));
         if (response.status() != 200) {

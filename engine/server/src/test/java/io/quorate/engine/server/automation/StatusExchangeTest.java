@@ -15,6 +15,7 @@ import io.quorate.api.http.client.Response;
 import io.quorate.api.http.client.TlsLayer;
 import io.quorate.api.http.server.HttpListener;
 import io.quorate.engine.node.automation.PeerStatus;
+import io.quorate.engine.node.automation.StatusRequest;
 import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.raft.protocol.EntryId;
 import io.quorate.engine.server.ClusterTestBase;
@@ -40,7 +41,7 @@ class StatusExchangeTest {
     private static final String ASKER = "X-Quorate-Member-ID";
     private static final String CHALLENGE = "X-Quorate-Challenge";
     private static final String SIGNATURE = "X-Quorate-Signature";
-    private static final long ASKER_ID = -2;
+    private static final StatusRequest ASKER = new StatusRequest(-2, true);
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final List<AutoCloseable> resources = new ArrayList<>();
@@ -114,17 +115,17 @@ class StatusExchangeTest {
 
     /** Retries, because a request can time out on a loaded machine. */
     private void assertAccepted(StatusExchange exchange, String... urls) throws Exception {
-        var expected = Map.of(peerUrl, statusFor(ASKER_ID));
+        var expected = Map.of(peerUrl, statusFor(ASKER));
         ClusterTestBase.await(
-                () -> expected.equals(exchange.ask(List.of(urls), List.of(), ASKER_ID)));
+                () -> expected.equals(exchange.ask(List.of(urls), List.of(), ASKER)));
     }
 
     private static void assertIgnored(StatusExchange exchange, String url) {
-        assertEquals(Map.of(), exchange.ask(List.of(url), List.of(url), ASKER_ID));
+        assertEquals(Map.of(), exchange.ask(List.of(url), List.of(url), ASKER));
     }
 
     /** Every asker but the test's has been removed. */
-    private PeerStatus statusFor(long askerId) {
+    private PeerStatus statusFor(StatusRequest asker) {
         return new PeerStatus.Running(
                 peerUrl,
                 1,
@@ -133,7 +134,7 @@ class StatusExchangeTest {
                 1,
                 3,
                 Optional.empty(),
-                askerId != ASKER_ID,
+                !asker.equals(ASKER),
                 false,
                 new PeerStatus.LogState(1, new EntryId(1, 1), false),
                 Optional.empty());
@@ -153,10 +154,10 @@ class StatusExchangeTest {
     private String startPeer(String secret) {
         return listen(
                 exchange(secret)
-                        .endpoint(askerId ->
+                        .endpoint(asker ->
                                 peerUrl.isEmpty()
                                         ? Optional.empty()
-                                        : Optional.of(statusFor(askerId))));
+                                        : Optional.of(statusFor(asker))));
     }
 
     /** Starts a proxy that does not know the secret, and carries out the current attack. */

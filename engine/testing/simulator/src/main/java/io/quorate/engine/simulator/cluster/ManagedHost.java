@@ -6,6 +6,7 @@ import io.quorate.engine.node.automation.LocalMember;
 import io.quorate.engine.node.automation.MembershipController;
 import io.quorate.engine.node.automation.Origin;
 import io.quorate.engine.node.automation.PeerStatus;
+import io.quorate.engine.node.automation.StatusRequest;
 import io.quorate.engine.simulator.cluster.StepFault.Operation;
 import io.quorate.spi.discovery.DesiredMembership;
 
@@ -183,7 +184,7 @@ final class ManagedHost {
     private void askPeers(MembershipController process) {
         Optional<DesiredMembership> read =
                 Optional.of(desired).filter(_ -> !configurationUnreadable);
-        long askerId = process.memberId();
+        StatusRequest request = process.request();
         long duration = deployment.nemesis().randomDelay();
         Map<String, PeerStatus> statuses = new HashMap<>();
         for (String url : process.peersToAsk(read)) {
@@ -193,7 +194,7 @@ final class ManagedHost {
                     process,
                     random.nextLong(duration),
                     "asks " + peer,
-                    () -> peer.respond(this, askerId).ifPresent(s -> statuses.put(url, s)));
+                    () -> peer.respond(this, request).ifPresent(s -> statuses.put(url, s)));
         }
         Runnable decision =
                 () ->
@@ -206,7 +207,7 @@ final class ManagedHost {
     private void decide(
             MembershipController process, DesiredMembership read, Map<String, PeerStatus> others) {
         Map<String, PeerStatus> all = new HashMap<>(others);
-        process.status(0).ifPresent(own -> all.put(peerUrl(), own));
+        process.status().ifPresent(own -> all.put(peerUrl(), own));
         if (all.containsKey(peerUrl()) && deployment.checker().overlooksSurplusHost(read, all)) {
             return;
         }
@@ -214,7 +215,7 @@ final class ManagedHost {
         process.step(read, others);
     }
 
-    private Optional<PeerStatus> respond(ManagedHost asker, long askerId) {
+    private Optional<PeerStatus> respond(ManagedHost asker, StatusRequest request) {
         if (controller == null
                 || cluster.scheduler().now() < silentUntil
                 || cluster.network().isCut(asker.ordinal, ordinal)
@@ -222,7 +223,7 @@ final class ManagedHost {
                 || deployment.nemesis().losesStatus()) {
             return Optional.empty();
         }
-        return controller.status(askerId);
+        return controller.respond(request);
     }
 
     private void step(MembershipController process, Runnable step) {
