@@ -1,6 +1,7 @@
 /*
  * Raft with follower commit (ADR 46): elections, crashes that lose unsynced writes, one change of
- * voters, and reads. The script "check" sets the bounds and weakens the rules.
+ * voters, reads, and optionally one rolled-back disk (ADR 45). The script "check" sets the bounds and
+ * weakens the rules.
  *
  * Abstractions, none of which hides a violation:
  *
@@ -22,6 +23,10 @@
 #endif
 #ifndef NEW_VOTERS
 #define NEW_VOTERS OLD_VOTERS
+#endif
+
+#ifndef ROLLBACKS
+#define ROLLBACKS 0
 #endif
 
 /* A log holds the term of each entry in three bits. Indexes start at 1. */
@@ -66,6 +71,13 @@ short committed;
 /* The stale read: its leader's term, and the members that have confirmed that term since. */
 byte readTerm, readConfirmations;
 
+/* The member that was rolled back, plus 1, and the log below which it supports no candidate. */
+byte rolledBack;
+short floor;
+
+/* The term that it led, and up to which index each member still acts on its announcements. */
+byte fencedTerm, fence[MEMBERS];
+
 hidden byte i, j;
 
 inline commitTo(n, k) {
@@ -105,11 +117,12 @@ inline stepDown(n) {
     fi
 }
 
-#define GRANTS(n, m, votes) (!HAS(votes, m) || (m < MEMBERS && UP_TO_DATE(log[n], log[m % MEMBERS])))
+#define GRANTS(n, m, votes) (!HAS(votes, m) \
+    || (m < MEMBERS && UP_TO_DATE(log[n], log[m % MEMBERS]) && (rolledBack != m + 1 || UP_TO_DATE(log[n], floor))))
 
 #define ELECT(n, votes) \
     :: d_step { \
-        lastTerm < TERMS && !leads[n] && HAS(VOTERS(n), n) && HAS(votes, n) && IS_QUORUM(votes, n) \
+        !leads[n] && HAS(VOTERS(n), n) && HAS(votes, n) && IS_QUORUM(votes, n) \
             && ((votes) & ~VOTERS(n)) == 0 \
             && GRANTS(n, 0, votes) && GRANTS(n, 1, votes) && GRANTS(n, 2, votes) && GRANTS(n, 3, votes) -> \
         elect(n, votes) \
@@ -132,7 +145,8 @@ inline elect(n, votes) {
 /* Receives the first k entries of the leader of term t. */
 #define RECEIVE(n, t, k) \
     :: d_step { \
-        t <= lastTerm && term[n] <= t && sent[t].leader != n && k <= LENGTH(sent[t].entries) -> \
+        t <= lastTerm && term[n] <= t && sent[t].leader != n && k <= LENGTH(sent[t].entries) \
+            && (term[n] < t || PREFIX(log[n], k) != PREFIX(sent[t].entries, k)) -> \
         stepDown(n); \
         term[n] = t; \
         log[n] = (PREFIX(log[n], k) == PREFIX(sent[t].entries, k) -> log[n] : PREFIX(sent[t].entries, k)) \
@@ -194,10 +208,37 @@ inline elect(n, votes) {
 #define READ_INDEX(n) MAX(sent[term[n]].commit, sent[term[n]].announced)
 #endif
 
+/* A leader announces nothing to a member that has not acknowledged anything in its term. */
+#ifdef NO_FENCE
+#define FENCE(n) (term[n] < fencedTerm -> 0 : ENTRIES)
+#else
+#define FENCE(n) (LAST_TERM(log[n]) == fencedTerm -> LENGTH(log[n]) : 0)
+#endif
+
+/* Loses all but k entries. The other members report their logs at once, which is the worst case. */
+#define ROLL_BACK(n, k) \
+    :: d_step { \
+        ROLLBACKS && rolledBack == 0 && k < LENGTH(diskLog[n]) -> \
+        rollBack(n, k) \
+    }
+
+inline rollBack(n, k) {
+    rolledBack = n + 1;
+    fencedTerm = (sent[term[n]].leader == n -> term[n] : 0);
+    stepDown(n);
+    diskLog[n] = PREFIX(diskLog[n], k);
+    log[n] = diskLog[n];
+    for (i : 0 .. MEMBERS - 1) {
+        floor = (i != n && UP_TO_DATE(log[i], floor) -> log[i] : floor);
+        fence[i] = (fencedTerm > 0 -> FENCE(i) : 0)
+    }
+}
+
 #define FOLLOWER_COMMIT(n, k) \
     :: d_step { \
         term[n] > 0 && sent[term[n]].leader != n && IS_TOLD(n) \
-            && k <= ANNOUNCED(n) && IS_CURRENT(n, k) && IS_DURABLE(n, k) -> \
+            && k <= ANNOUNCED(n) && IS_CURRENT(n, k) && IS_DURABLE(n, k) \
+            && (term[n] != fencedTerm || k <= fence[n]) -> \
         commitTo(n, k) \
     }
 
@@ -207,7 +248,7 @@ end:
     /* The first leader is member 0, by symmetry. */
     :: d_step { lastTerm == 0 && _pid == 0 -> elect(_pid, 3) }
     :: atomic {
-        lastTerm > 0 ->
+        lastTerm > 0 && lastTerm < TERMS ->
         if
         ELECT(_pid, 3) ELECT(_pid, 5) ELECT(_pid, 6)
         ELECT(_pid, 7) ELECT(_pid, 11) ELECT(_pid, 13) ELECT(_pid, 14)
@@ -239,15 +280,17 @@ end:
     }
 
     RECEIVE_ANY(_pid, 1) RECEIVE_ANY(_pid, 2) RECEIVE_ANY(_pid, 3) RECEIVE_ANY(_pid, 4)
-    :: d_step { sync(_pid) }
+    :: d_step { diskTerm[_pid] != term[_pid] || diskLog[_pid] != log[_pid] -> sync(_pid) }
 
     /* Crashes and restarts. */
     :: d_step {
         stepDown(_pid);
         term[_pid] = diskTerm[_pid];
         log[_pid] = diskLog[_pid];
-        changed[_pid] = false
+        changed[_pid] = false;
+        fence[_pid] = 0
     }
+    ROLL_BACK(_pid, 0) ROLL_BACK(_pid, 1)
 
     LEADER_COMMIT(_pid, 1) LEADER_COMMIT(_pid, 2) LEADER_COMMIT(_pid, 3)
     :: d_step { leads[_pid] && MAY_ANNOUNCE(_pid) -> sent[term[_pid]].announced = DURABLE_INDEX(_pid) }

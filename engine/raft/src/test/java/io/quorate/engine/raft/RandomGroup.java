@@ -39,7 +39,7 @@ final class RandomGroup {
         private final Map<Long, Long> leaderByTerm = new HashMap<>();
         private final Map<EntryId, String> contentByEntryId = new HashMap<>();
         private final NavigableMap<Long, String> appliedContentByIndex = new TreeMap<>();
-        // The highest entry committed by the leader of each term.
+        // The highest entry committed in each term.
         private final NavigableMap<Long, EntryId> lastCommittedByTerm = new TreeMap<>();
         private long highestCommit;
 
@@ -126,6 +126,7 @@ final class RandomGroup {
         void start() {
             async = random.nextBoolean();
             node = new RawNode(config(this));
+            node.setFollowerCommit(random.nextInt(4) > 0);
             lastCommit = node.status().hardState().commit();
             wasLeader = false;
         }
@@ -611,9 +612,10 @@ final class RandomGroup {
         if (isLeader) {
             checker.checkElectionSafety(member.id, raft.term);
             if (!member.wasLeader) checker.checkLeaderCompleteness(member.node, raft.term);
-            if (commit > member.lastCommit) {
-                checker.recordCommit(raft.term, new EntryId(raft.log.term(commit), commit));
-            }
+        }
+        // A follower may be the first to commit an entry of the current term.
+        if (commit > member.lastCommit && (isLeader || raft.log.term(commit) == raft.term)) {
+            checker.recordCommit(raft.term, new EntryId(raft.log.term(commit), commit));
         }
         member.wasLeader = isLeader;
         member.lastCommit = commit;

@@ -46,6 +46,23 @@ enum InjectedBug {
             "raft/src/main/java/io/quorate/engine/raft/Leader.java",
             "return log.committed() >= firstIndexOfTerm;",
             "return true;"),
+    READ_AT_THE_COMMIT_INDEX(
+            "raft/src/main/java/io/quorate/engine/raft/Leader.java",
+            "long index = Math.max(log.committed(), announcedIndex);",
+            "long index = log.committed();"),
+    UNSYNCED_ENTRIES_ANNOUNCED(
+            "raft/src/main/java/io/quorate/engine/raft/Leader.java",
+            "        long lastIndex = log.append(entries);\n",
+            "        long lastIndex = log.append(entries);\n        announce(lastIndex);\n"),
+    ANNOUNCED_WITH_MORE_VOTERS("raft/src/main/java/io/quorate/engine/raft/Leader.java", " && voters.ids().size() <= 3", ""),
+    ANNOUNCED_TO_LEARNERS(
+            "raft/src/main/java/io/quorate/engine/raft/Leader.java",
+            " && !progress.isLearner() ? announcedIndex",
+            " ? announcedIndex"),
+    ANNOUNCED_ACROSS_A_MEMBERSHIP_CHANGE(
+            "raft/src/main/java/io/quorate/engine/raft/Leader.java", "anyPairIsQuorum && pendingConfIndex <= log.applied()", "anyPairIsQuorum"),
+    FOLLOWER_COMMITS_UNSYNCED_ENTRIES(
+            "raft/src/main/java/io/quorate/engine/raft/Follower.java", "raft.log.stableIndex()", "raft.log.lastIndex()"),
     READ_BEFORE_APPLY(
             "node/src/main/java/io/quorate/engine/node/raft/ReadIndexQueue.java",
             "if (round.index <= appliedIndex) {",
@@ -68,11 +85,11 @@ enum InjectedBug {
                     "MAX_MERGED_BYTES = 0;")),
     VOTE_FOR_AN_OLDER_LOG(
             "raft/src/main/java/io/quorate/engine/raft/Raft.java",
-            "if (canVote && log.isUpToDate(new EntryId(m.logTerm(), m.index()))) {",
-            "if (canVote) {"),
+            " && log.isUpToDate(new EntryId(m.logTerm(), m.index()))) {",
+            ") {"),
     APPLY_BEFORE_DURABLE(
             "raft/src/main/java/io/quorate/engine/raft/RaftLogView.java",
-            "return applyUnstable ? committed : Math.min(committed, unstable.offset() - 1);",
+            "return applyUnstable ? committed : Math.min(committed, stableIndex());",
             "return committed;"),
     TWO_MEMBERSHIP_CHANGES_AT_ONCE(
             "raft/src/main/java/io/quorate/engine/raft/Leader.java",
@@ -297,6 +314,10 @@ enum InjectedBug {
     InjectedBug(Scenario scenario, String source, String original, String mutated) {
         this.scenario = scenario;
         this.edits = List.of(new Mutant.Edit(source, original, mutated));
+    }
+
+    List<Mutant.Edit> edits() {
+        return edits;
     }
 
     Mutant inject(Path tempDir) throws IOException {

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 import java.io.IOException;
@@ -41,6 +42,7 @@ class InjectedBugTest {
             EnumSet.of(
                     InjectedBug.ACK_BEFORE_FSYNC,
                     InjectedBug.READ_BEFORE_APPLY,
+                    InjectedBug.READ_AT_THE_COMMIT_INDEX,
                     InjectedBug.RENEWAL_IGNORES_UNAPPLIED_REVOCATION,
                     InjectedBug.JOINER_REJECTS_ITS_EARLIER_STATE,
                     InjectedBug.SILENCE_COUNTS_AS_CONSENT,
@@ -74,6 +76,13 @@ class InjectedBugTest {
             }
         }
         assertFalse(violation.isEmpty(), "no seed detected " + bug);
+    }
+
+    /** Most bugs are injected only on request, so their edits could become stale unnoticed. */
+    @ParameterizedTest
+    @EnumSource
+    void editsApplyToTheSources(InjectedBug bug) throws IOException {
+        for (Mutant.Edit edit : bug.edits()) edit.mutatedSource();
     }
 
     private static void printDetectionRate(InjectedBug bug, Mutant mutant) {

@@ -36,7 +36,7 @@ final class Mutant {
      * @param mutated the replacement
      */
     record Edit(String source, String original, String mutated) {
-        private String mutatedSource() throws IOException {
+        String mutatedSource() throws IOException {
             String text = Files.readString(ENGINE_DIRECTORY.resolve(source));
             int offset = text.indexOf(original);
             if (offset < 0 || text.indexOf(original, offset + 1) >= 0) {

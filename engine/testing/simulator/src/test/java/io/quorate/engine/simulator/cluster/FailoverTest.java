@@ -24,20 +24,11 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /**
- * Tests early elections (ADR 36) under scripted faults. All times are simulated. {@code
+ * Tests early elections (ADR 36) under scripted faults. {@code
  * -Dsimulator.failoverSeeds=N} runs the seeds 1 to N.
  */
-class FailoverTest {
+class FailoverTest extends ScriptedClusterTest {
     private static final int SEEDS = Integer.getInteger("simulator.failoverSeeds", 10);
-    private static final long MILLI = 1_000_000;
-
-    // Keep a strong reference, or the logger and its level could be garbage-collected.
-    private static final Logger LOGGER = Logger.getLogger("io.quorate");
-
-    private SimulatedCluster cluster;
-    private long seed;
-    private Machine leader;
-    private List<Machine> followers;
 
     /** Faults that come and go, and never cut a majority off from the leader in both directions. */
     private enum LinkFault {
@@ -47,11 +38,6 @@ class FailoverTest {
         MINORITY_ONE_WAY,
         /** The links between the followers are rejected in both directions. */
         BETWEEN_FOLLOWERS
-    }
-
-    @BeforeAll
-    static void disableLogging() {
-        LOGGER.setLevel(Level.OFF);
     }
 
     @ParameterizedTest
@@ -329,54 +315,5 @@ class FailoverTest {
     private void cut(Machine from, Machine to, boolean rejects) {
         if (rejects) cluster.network().reject(from.id(), to.id());
         else cluster.network().cut(from.id(), to.id());
-    }
-
-    private void start(int members) {
-        cluster = new SimulatedCluster(members, seed);
-        cluster.machines().forEach(Machine::start);
-        await(
-                30_000,
-                () ->
-                        cluster.machines().stream()
-                                .allMatch(machine -> node(machine).ready().isDone()));
-        run(2_000);
-        awaitLeader();
-    }
-
-    private void awaitLeader() {
-        await(30_000, () -> cluster.leader() != null);
-        leader = cluster.leader();
-        followers = cluster.machines().stream().filter(machine -> machine != leader).toList();
-    }
-
-    private static Node node(Machine machine) {
-        return machine.incarnation().node();
-    }
-
-    private static CompletableFuture<?> put(Machine machine) {
-        var result =
-                node(machine)
-                        .kv()
-                        .propose(
-                                RegisterWorkload.putCommand(
-                                        RegisterWorkload.bytes("key"), "value"));
-        machine.incarnation().scheduleReadyLoops();
-        return result;
-    }
-
-    private void run(long millis) {
-        var elapsed = new CompletableFuture<Void>();
-        cluster.scheduler().schedule(millis * MILLI, () -> elapsed.complete(null));
-        await(millis, elapsed::isDone);
-    }
-
-    private void await(long timeoutMillis, BooleanSupplier condition) {
-        long deadline = cluster.scheduler().now() + timeoutMillis * MILLI;
-        while (!condition.getAsBoolean()) {
-            assertTrue(
-                    cluster.scheduler().now() <= deadline,
-                    () -> "seed %d: not within %d ms".formatted(seed, timeoutMillis));
-            cluster.step();
-        }
     }
 }
