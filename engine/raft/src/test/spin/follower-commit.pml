@@ -226,12 +226,12 @@ inline rollBack(n, k) {
     rolledBack = n + 1;
     fencedTerm = (sent[term[n]].leader == n -> term[n] : 0);
     stepDown(n);
-    diskLog[n] = PREFIX(diskLog[n], k);
-    log[n] = diskLog[n];
     for (i : 0 .. MEMBERS - 1) {
         floor = (i != n && UP_TO_DATE(log[i], floor) -> log[i] : floor);
         fence[i] = (fencedTerm > 0 -> FENCE(i) : 0)
     }
+    diskLog[n] = PREFIX(diskLog[n], k);
+    log[n] = diskLog[n];
 }
 
 #define FOLLOWER_COMMIT(n, k) \
