@@ -131,8 +131,6 @@
     <!-- Failsafe ignores -DskipTests since version 3.6. -->
     <skipTests>false</skipTests>
     <skipITs>${skipTests}</skipITs>
-    <!-- The java executable for build programs: the toolchain's, unless Maven's own JDK is new enough. -->
-    <build.java>java</build.java>
     <!-- JVM arguments that minimize the CPU time of short tests. For long runs, use the JVM's defaults with -Dtest.jvm= -->
     <test.jvm>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmn128m -XX:+UseTransparentHugePages
       -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jvm>
@@ -786,9 +784,6 @@
               -->
               <arg>-Xlint:all,-processing,-requires-automatic,-requires-transitive-automatic,-missing-explicit-ctor${lint.off}</arg>
               <arg>-Werror</arg>
-              <!-- Only used where Maven runs on an older JDK and forks a short-lived javac for each module. -->
-              <arg>-J-XX:TieredStopAtLevel=1</arg>
-              <arg>-J-XX:+UseSerialGC</arg>
             </compilerArgs>
           </configuration>
           <executions>
@@ -906,30 +901,10 @@
                   <version>[3.8.7,)</version>
                 </requireMavenVersion>
                 <requireJavaVersion>
-                  <!-- Enforcer cannot see the JDKs that the next plugin discovers, so it explains that plugin's error in advance. -->
-                  <level>WARN</level>
                   <version>[25,)</version>
-                  <message>Quorate needs JDK 25, and Maven runs on Java ${java.version}. The build now looks for an installed JDK 25. If it stops with "Cannot find matching toolchain", install one. To build faster, run .build/mvn instead of mvn.</message>
+                  <message>Quorate needs JDK 25, but Maven runs on Java ${java.version}. Run .build/mvn instead of mvn, or set JAVA_HOME to a JDK 25.</message>
                 </requireJavaVersion>
               </rules>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <!-- Selects a JDK 25 or newer automatically when Maven runs on an older one. -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-toolchains-plugin</artifactId>
-        <version>3.3.0</version>
-        <executions>
-          <execution>
-            <goals>
-              <goal>select-jdk-toolchain</goal>
-            </goals>
-            <configuration>
-              <version>[25,)</version>
-              <!-- Prefers Maven's own JDK if it is new enough, so that the compiler runs in-process and stays warm. -->
-              <useJdk>IfMatch</useJdk>
             </configuration>
           </execution>
         </executions>
@@ -975,10 +950,7 @@
         </executions>
       </plugin>
       <plugin>
-        <!--
-          .build/mvn -N spotless:apply formats all Java sources; the profile analysis checks them. Both need Maven to run on JDK 25,
-          because google-java-format parses with the compiler of the running JVM.
-        -->
+        <!-- .build/mvn -N spotless:apply formats all Java sources; the profile analysis checks them. -->
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
         <version>3.11.0</version>
@@ -1012,7 +984,7 @@
               <goal>exec</goal>
             </goals>
             <configuration>
-              <executable>${build.java}</executable>
+              <executable>${java.home}/bin/java</executable>
               <arguments>
                 <argument>${project.basedir}/.build/Compatibility.java</argument>
                 <argument>check</argument>
@@ -1110,50 +1082,6 @@
       </build>
     </profile>
     <profile>
-      <!-- Active when Maven itself runs on a JDK that can perform the whole build. -->
-      <id>current-jdk</id>
-      <activation>
-        <jdk>[25,)</jdk>
-      </activation>
-      <properties>
-        <build.java>${java.home}/bin/java</build.java>
-      </properties>
-    </profile>
-    <profile>
-      <!--
-        The jar plugin runs the jar tool of the JVM that runs Maven, and an older one rejects a module descriptor of class file
-        version 69. The format is the same in version 61 (Java 17), so this sets the eighth byte to 61, which is "=".
-      -->
-      <id>older-jdk</id>
-      <activation>
-        <jdk>(,25)</jdk>
-      </activation>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-antrun-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>module-info-as-17</id>
-                <phase>process-classes</phase>
-                <goals>
-                  <goal>run</goal>
-                </goals>
-                <configuration>
-                  <target>
-                    <replaceregexp match="^(.{7})." replace="\1=" flags="s" encoding="ISO-8859-1">
-                      <fileset dir="${project.build.outputDirectory}" includes="module-info.class" erroronmissingdir="false"/>
-                    </replaceregexp>
-                  </target>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <profile>
       <!-- -Dtest=NAME selects any test class, *IT included. Surefire runs it, and Failsafe runs nothing. -->
       <id>selected-tests</id>
       <activation>
@@ -1200,27 +1128,6 @@
       <id>analysis</id>
       <build>
         <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-enforcer-plugin</artifactId>
-            <inherited>false</inherited>
-            <executions>
-              <execution>
-                <id>analysis-jdk</id>
-                <goals>
-                  <goal>enforce</goal>
-                </goals>
-                <configuration>
-                  <rules>
-                    <requireJavaVersion>
-                      <version>[25,)</version>
-                      <message>The profile "analysis" needs Maven itself to run on JDK 25, not on Java ${java.version}. Run .build/mvn instead of mvn.</message>
-                    </requireJavaVersion>
-                  </rules>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
           <plugin>
             <groupId>com.diffplug.spotless</groupId>
             <artifactId>spotless-maven-plugin</artifactId>

@@ -151,7 +151,7 @@
               <goal>exec</goal>
             </goals>
             <configuration>
-              <executable>${build.java}</executable>
+              <executable>${java.home}/bin/java</executable>
               <arguments>
                 <argument>${project.basedir}/src/build/Assemble.java</argument>
                 <argument>${project.basedir}/src/home</argument>

@@ -1,3 +1,3 @@
-# The standard distribution: all modules, with etcd's defaults. `mvn package` builds it. The keys are described in
+# The standard distribution: all modules, with etcd's defaults. `.build/mvn package` builds it. The keys are described in
 # docs/extending/custom-distribution.md.
 name: quorate

@@ -23,7 +23,7 @@ public final class Binaries {
             throw new IllegalStateException(
                     "no unpacked tarball in \""
                             + home
-                            + "\"; build it with `mvn -pl distribution/packaging/tarball -am"
+                            + "\"; build it with `.build/mvn -pl distribution/packaging/tarball -am"
                             + " verify` or set -Dquorate.home=DIR");
         }
         return home;
