@@ -147,7 +147,9 @@
       -Djunit.jupiter.execution.timeout.default=${test.timeout}
       -Djunit.jupiter.execution.timeout.thread.mode.default=SEPARATE_THREAD
       -Djunit.jupiter.execution.timeout.mode=disabled_on_debug
-      ${test.jvm} ${test.jvm.args}</test.argLine>
+      --enable-native-access=ALL-UNNAMED ${test.jvm} ${test.jvm.args}</test.argLine>
+    <!-- The output of each test class goes to target/*-reports/CLASS-output.txt. .build/mvn prints it if the class fails. -->
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- Extra -Xlint keys of one module, for example ",-deprecation". -->
     <lint.off/>
   </properties>
@@ -1082,7 +1084,7 @@
       </build>
     </profile>
     <profile>
-      <!-- -Dtest=NAME selects any test class, *IT included. Surefire runs it, and Failsafe runs nothing. -->
+      <!-- -Dtest=NAME selects any test class, *IT included. Surefire runs it and shows its output, and Failsafe runs nothing. -->
       <id>selected-tests</id>
       <activation>
         <property>
@@ -1091,6 +1093,7 @@
       </activation>
       <properties>
         <skipITs>true</skipITs>
+        <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile>
         <aot>true</aot>
         <excludedGroups/>
       </properties>
