@@ -267,8 +267,8 @@ public final class ManagedServer implements Server {
                             .toList();
             var statuses =
                     exchange.ask(controller.peersToAsk(desired), expected, controller.memberId());
-            boolean isCandidate = controller.status(0).orElse(null) instanceof PeerStatus.Waiting;
-            if (isCandidate || !volume.recordsPlugins()) {
+            boolean isPendingMember = controller.status(0).orElse(null) instanceof PeerStatus.Waiting;
+            if (isPendingMember || !volume.recordsPlugins()) {
                 AutomationConfig.checkClusterFlags(config, exchange::peerValues);
             }
             return statuses;

@@ -41,9 +41,9 @@ public interface Backups {
      * @param history the result of {@link #check}
      * @return the state that the request denotes at present
      */
-    RestorePoint stage(List<Candidate> founders, Restore request, String history)
+    RestorePoint stage(List<PendingMember> founders, Restore request, String history)
             throws IOException;
 
     /** Stages the state that other founders have restored. */
-    void stage(List<Candidate> founders, RestorePoint point) throws IOException;
+    void stage(List<PendingMember> founders, RestorePoint point) throws IOException;
 }

@@ -15,13 +15,13 @@ import java.util.TreeMap;
  * @param founders in the order of the desired peer URLs, with distinct names
  * @param restorePoint the initial data; empty for an empty cluster
  */
-public record Formation(List<Candidate> founders, Optional<RestorePoint> restorePoint) {
+public record Formation(List<PendingMember> founders, Optional<RestorePoint> restorePoint) {
     public Formation {
         founders = List.copyOf(founders);
     }
 
     /** Returns the initial cluster. Its token, and therefore all IDs, derive from the nonces. */
-    public static InitialCluster initialCluster(List<Candidate> founders) {
+    public static InitialCluster initialCluster(List<PendingMember> founders) {
         SortedMap<String, List<String>> peerUrls = new TreeMap<>();
         founders.forEach(founder -> peerUrls.put(founder.name(), List.of(founder.peerUrl())));
         return new InitialCluster(
@@ -32,7 +32,7 @@ public record Formation(List<Candidate> founders, Optional<RestorePoint> restore
     }
 
     List<String> peerUrls() {
-        return founders.stream().map(Candidate::peerUrl).toList();
+        return founders.stream().map(PendingMember::peerUrl).toList();
     }
 
     /** Returns the ID of the restore, or 0 for an empty cluster. */

@@ -35,13 +35,13 @@ import java.util.stream.Stream;
  * state      event                                                   next state
  * ---------  ------------------------------------------------------  ----------
  * stopped    there is usable data, and its member runs nowhere else  running
- * stopped    there is none, it is corrupt or a copy of a running     candidate
- *            member, or it has stopped for a pending restore
- * running    the member is removed, another cluster has taken its    candidate
+ * stopped    there is none, it is corrupt or a copy of a running     pending
+ *            member, or it has stopped for a requested restore
+ * running    the member is removed, another cluster has taken its    pending
  *            place, or all members have accepted a restore
  * running    the member also runs at its registered URL              stopped
- * candidate  a cluster is formed with it, or has admitted it         running
- * candidate  the request for a restore is withdrawn                  stopped
+ * pending    a cluster is formed with it, or has admitted it         running
+ * pending    the request for a restore is withdrawn                  stopped
  * </pre>
  *
  * <p>Unusable data is set aside only when a new member takes its place. Until then it keeps the
@@ -67,7 +67,7 @@ public final class MembershipController {
 
     // At most one of these two is set.
     private volatile @Nullable Started started;
-    private volatile @Nullable Candidacy candidacy;
+    private volatile @Nullable ClusterJoiner joiner;
 
     private volatile int desiredSize;
 
@@ -122,7 +122,7 @@ public final class MembershipController {
     public Optional<PeerStatus> status(long askerId) {
         Started running = started;
         if (running != null) return Optional.of(statusOf(running, askerId));
-        return Optional.ofNullable(candidacy).map(Candidacy::status);
+        return Optional.ofNullable(joiner).map(ClusterJoiner::status);
     }
 
     private Running statusOf(Started running, long askerId) {
@@ -142,13 +142,13 @@ public final class MembershipController {
     }
 
     /**
-     * Returns the ID of the running member, that under which a candidate would join, or that of the
-     * data; else 0.
+     * Returns the ID of the running member, that under which a pending member would join, or that
+     * of the data; else 0.
      */
     public long memberId() {
         return switch (status(0).orElse(null)) {
             case Running running -> running.memberId();
-            case Waiting waiting -> waiting.candidate().joiningId();
+            case Waiting waiting -> waiting.pendingMember().joiningId();
             case null -> volume.location().map(Location::memberId).orElse(0L);
         };
     }
@@ -162,7 +162,7 @@ public final class MembershipController {
         Started running = started;
         Stream<String> desiredUrls =
                 desired.stream().flatMap(known -> known.desiredUrls().stream());
-        if (running == null && candidacy == null) {
+        if (running == null && joiner == null) {
             // Another process may run the same member, even at this URL.
             return volume.location()
                     .map(last ->
@@ -204,7 +204,7 @@ public final class MembershipController {
 
     /**
      * Takes a step while the desired membership is unknown: only starts existing data, unless a
-     * ticket shows that it may be waiting for a restore, and lets the member take part in Raft.
+     * join state shows that it may be waiting for a restore, and lets the member take part in Raft.
      */
     public void stepWithoutConfiguration(Map<String, PeerStatus> statuses) {
         desiredSize = 0;
@@ -223,13 +223,13 @@ public final class MembershipController {
     }
 
     private boolean hasStoppedForRestore() {
-        return volume.ticket().isPresent() && volume.origin().isPresent();
+        return volume.joinState().isPresent() && volume.origin().isPresent();
     }
 
     private void startIfUnique(List<String> desiredUrls, Map<String, PeerStatus> statuses) {
-        if (candidacy != null) {
-            // The peers were asked on behalf of the candidate.
-            candidacy = null;
+        if (joiner != null) {
+            // The peers were asked on behalf of the pending member.
+            joiner = null;
             return;
         }
         var peers = new Peers(new TreeMap<>(statuses));
@@ -290,10 +290,10 @@ public final class MembershipController {
     }
 
     private void start() {
-        candidacy = null;
+        joiner = null;
         restoreCheck.setRequest(Optional.empty());
         listener.accept(STARTING.because("opening the data directory"));
-        volume.deleteTicket();
+        volume.deleteJoinState();
         Optional<Origin> origin = volume.origin();
         unconfirmedCopy = volume.isCopy();
         Optional<LocalMember> member = starter.start(origin);
@@ -458,11 +458,11 @@ public final class MembershipController {
 
     private void standBy(DesiredMembership desired, Map<String, PeerStatus> statuses) {
         restoreCheck.setRequest(desired.restore());
-        Candidacy current = candidacy;
+        ClusterJoiner current = joiner;
         if (current == null) {
             // The peers have not been asked in this round.
-            candidacy =
-                    new Candidacy(
+            joiner =
+                    new ClusterJoiner(
                             name,
                             peerUrl,
                             desired,

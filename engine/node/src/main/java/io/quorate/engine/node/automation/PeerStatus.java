@@ -39,7 +39,7 @@ public sealed interface PeerStatus {
      * @param proposal the cluster that it agrees to found, if any
      */
     record Waiting(
-            Candidate candidate,
+            PendingMember pendingMember,
             boolean empty,
             long restoreId,
             Optional<Formation> proposal,
@@ -47,7 +47,7 @@ public sealed interface PeerStatus {
             implements PeerStatus {
         @Override
         public String peerUrl() {
-            return candidate.peerUrl();
+            return pendingMember.peerUrl();
         }
     }
 
@@ -88,10 +88,10 @@ public sealed interface PeerStatus {
             return origin.map(Origin::restoreId).orElse(0L);
         }
 
-        /** Returns the origin of this member if the candidate is a founder of its cluster. */
-        Optional<Origin.Founded> foundedWith(Candidate candidate) {
+        /** Returns the origin of this member if the pending member is a founder of its cluster. */
+        Optional<Origin.Founded> foundedWith(PendingMember pendingMember) {
             return origin.orElse(null) instanceof Origin.Founded founded
-                            && founded.formation().founders().contains(candidate)
+                            && founded.formation().founders().contains(pendingMember)
                     ? Optional.of(founded)
                     : Optional.empty();
         }

@@ -28,7 +28,7 @@ record Peers(SortedMap<String, PeerStatus> byUrl) {
         return byUrl.values().stream().filter(Waiting.class::isInstance).map(Waiting.class::cast);
     }
 
-    /** Returns the candidates among the URLs, in their order. */
+    /** Returns the pending members among the URLs, in their order. */
     List<Waiting> waitingAt(List<String> urls) {
         return urls.stream()
                 .map(byUrl::get)

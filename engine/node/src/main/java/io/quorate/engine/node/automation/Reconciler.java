@@ -38,10 +38,10 @@ import java.util.stream.Stream;
  * a member runs only at another, desired URL       update its URL, once that is free
  * there is a learner                               remove it if it has been superseded or is
  *                                                  not desired; promote it when it is ready
- * a candidate responds at a voter's URL            remove the voter
+ * a pending member responds at a voter's URL       remove the voter
  * all desired URLs respond, but a surplus voter    remove it
  * does not
- * a candidate responds at a desired URL            add it as a learner
+ * a pending member responds at a desired URL       add it as a learner
  * all desired members vote, and another remains    remove it
  * </pre>
  *
@@ -145,7 +145,7 @@ final class Reconciler {
                             members().filter(Member::learner).findFirst().map(this::planForLearner))
                     .or(this::removeSuperseded)
                     .or(() -> removeSurplus(false))
-                    .or(this::addCandidate)
+                    .or(this::addPendingMember)
                     .or(() -> removeSurplus(true))
                     .orElseGet(this::awaitPeers);
         }
@@ -214,20 +214,21 @@ final class Reconciler {
                     .map(voter -> remove(voter, "it has lost its data"));
         }
 
-        private Optional<Plan> addCandidate() {
-            return candidates()
-                    .filter(candidate -> !own.lists(candidate.joiningId()))
-                    .filter(candidate ->
+        private Optional<Plan> addPendingMember() {
+            return pendingMembers()
+                    .filter(pendingMember -> !own.lists(pendingMember.joiningId()))
+                    .filter(pendingMember ->
                             members()
                                     .noneMatch(member ->
-                                            member.peerUrls().contains(candidate.peerUrl())))
+                                            member.peerUrls().contains(pendingMember.peerUrl())))
                     .findFirst()
-                    .map(candidate ->
+                    .map(pendingMember ->
                             Plan.propose(
                                     ADDING_MEMBER.because(
                                             "adding learner %s"
-                                                    .formatted(describe(candidate.asLearner()))),
-                                    new Command.MemberAdd(candidate.asLearner())));
+                                                    .formatted(
+                                                            describe(pendingMember.asLearner()))),
+                                    new Command.MemberAdd(pendingMember.asLearner())));
         }
 
         /**
@@ -310,19 +311,19 @@ final class Reconciler {
         }
 
         /**
-         * Returns the candidates at desired URLs, except those that wait for a later restore, and
-         * late founders, which take their place by themselves.
+         * Returns the pending members at desired URLs, except those that wait for a later restore,
+         * and late founders, which take their place by themselves.
          */
-        private Stream<Candidate> candidates() {
+        private Stream<PendingMember> pendingMembers() {
             return peers.waiting()
                     .filter(peer -> isDesiredUrl(peer.peerUrl()))
                     .filter(peer -> peer.restoreId() <= own.restoreId())
-                    .map(Waiting::candidate)
-                    .filter(candidate -> !isFounder(candidate));
+                    .map(Waiting::pendingMember)
+                    .filter(pendingMember -> !isFounder(pendingMember));
         }
 
-        private boolean isFounder(Candidate candidate) {
-            return clusterPeers().anyMatch(peer -> peer.foundedWith(candidate).isPresent());
+        private boolean isFounder(PendingMember pendingMember) {
+            return clusterPeers().anyMatch(peer -> peer.foundedWith(pendingMember).isPresent());
         }
 
         private Optional<Running> statusOf(Member member) {
@@ -331,10 +332,10 @@ final class Reconciler {
 
         private boolean isSuperseded(Member member) {
             return statusOf(member).isEmpty()
-                    && candidates()
-                            .anyMatch(candidate ->
-                                    member.peerUrls().contains(candidate.peerUrl())
-                                            && member.id() != candidate.joiningId());
+                    && pendingMembers()
+                            .anyMatch(pendingMember ->
+                                    member.peerUrls().contains(pendingMember.peerUrl())
+                                            && member.id() != pendingMember.joiningId());
         }
 
         /** A silent member is not desired any more if another member has moved to its URL. */

@@ -15,8 +15,8 @@ import java.util.Optional;
 
 /**
  * Decides whether a restore may begin. Each process checks the request against the backup and
- * publishes its {@link RestorePlan}. No member stops, and no candidate restores, before all desired
- * processes have published the same. Any thread may call {@link #plan}.
+ * publishes its {@link RestorePlan}. No member stops, and no pending member restores, before all
+ * desired processes have published the same. Any thread may call {@link #plan}.
  */
 final class RestoreCheck {
     private static final int MAX_BACKOFF_ROUNDS = 64;

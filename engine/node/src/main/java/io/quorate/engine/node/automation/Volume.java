@@ -19,14 +19,14 @@ public interface Volume {
         return origin().map(Origin::restoreId).orElse(0L);
     }
 
-    /** Returns the ticket, if one is stored. */
-    Optional<Ticket> ticket();
+    /** Returns the join state, if one is stored. */
+    Optional<JoinState> joinState();
 
-    /** Stores or replaces the ticket. */
-    void saveTicket(Ticket ticket);
+    /** Stores or replaces the join state. */
+    void saveJoinState(JoinState joinState);
 
-    /** Deletes the ticket and any staged data. */
-    void deleteTicket();
+    /** Deletes the join state and any staged data. */
+    void deleteJoinState();
 
     /** Moves the data out of the way, and keeps it. */
     void setAside(Obsolescence reason);
@@ -59,15 +59,15 @@ public interface Volume {
     record Location(long memberId, String peerUrl) {}
 
     /**
-     * The durable part of a candidate, which lets it take its place among the founders after a
+     * The durable part of a pending member, which lets it take its place among the founders after a
      * crash.
      *
-     * @param nonce see {@link Candidate}
+     * @param nonce see {@link PendingMember}
      * @param proposedUrls the peer URLs of the only founders that the nonce is proposed with; empty
      *     before the first proposal
      */
-    record Ticket(long nonce, List<String> proposedUrls) {
-        public Ticket {
+    record JoinState(long nonce, List<String> proposedUrls) {
+        public JoinState {
             proposedUrls = List.copyOf(proposedUrls);
         }
     }

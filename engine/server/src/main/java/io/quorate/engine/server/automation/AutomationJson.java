@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.api.common.JsonReader;
 import io.quorate.api.common.JsonWriter;
-import io.quorate.engine.node.automation.Candidate;
+import io.quorate.engine.node.automation.PendingMember;
 import io.quorate.engine.node.automation.Formation;
 import io.quorate.engine.node.automation.Formation.RestorePoint;
 import io.quorate.engine.node.automation.Origin;
@@ -12,7 +12,7 @@ import io.quorate.engine.node.automation.PeerStatus;
 import io.quorate.engine.node.automation.PeerStatus.LogState;
 import io.quorate.engine.node.automation.PeerStatus.RestorePlan;
 import io.quorate.engine.node.automation.Volume.Location;
-import io.quorate.engine.node.automation.Volume.Ticket;
+import io.quorate.engine.node.automation.Volume.JoinState;
 import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.raft.protocol.EntryId;
 import io.quorate.engine.state.model.Member;
@@ -49,7 +49,7 @@ final class AutomationJson {
                     });
             switch (status) {
                 case PeerStatus.Waiting waiting -> {
-                    write(json.name("candidate"), waiting.candidate());
+                    write(json.name("candidate"), waiting.pendingMember());
                     json.name("empty").value(waiting.empty());
                     number(json, "restoreId", waiting.restoreId());
                     waiting.proposal()
@@ -87,7 +87,7 @@ final class AutomationJson {
                                         fields.string("request"), fields.string("history")));
         if (json.has("candidate")) {
             return new PeerStatus.Waiting(
-                    candidate(json.object("candidate")),
+                    pendingMember(json.object("candidate")),
                     json.get("empty", Boolean.class),
                     json.number("restoreId"),
                     json.optional("proposal").map(AutomationJson::formation),
@@ -139,16 +139,16 @@ final class AutomationJson {
         return origin(Fields.parse(bytes));
     }
 
-    static byte[] write(Ticket ticket) {
+    static byte[] write(JoinState joinState) {
         return object(json -> {
-            number(json, "nonce", ticket.nonce());
-            strings(json, "proposedUrls", ticket.proposedUrls());
+            number(json, "nonce", joinState.nonce());
+            strings(json, "proposedUrls", joinState.proposedUrls());
         });
     }
 
-    static Ticket readTicket(byte[] bytes) {
+    static JoinState readJoinState(byte[] bytes) {
         Fields json = Fields.parse(bytes);
-        return new Ticket(json.number("nonce"), json.strings("proposedUrls"));
+        return new JoinState(json.number("nonce"), json.strings("proposedUrls"));
     }
 
     private static void writeFields(JsonWriter json, Origin origin) {
@@ -189,7 +189,7 @@ final class AutomationJson {
 
     private static Formation formation(Fields json) {
         return new Formation(
-                json.objects("founders", AutomationJson::candidate),
+                json.objects("founders", AutomationJson::pendingMember),
                 json.optional("restorePoint")
                         .map(point ->
                                 new RestorePoint(
@@ -199,15 +199,15 @@ final class AutomationJson {
                                         point.number("revisionBump"))));
     }
 
-    private static void write(JsonWriter json, Candidate candidate) {
-        json.beginObject().name("name").value(candidate.name());
-        json.name("peerUrl").value(candidate.peerUrl());
-        number(json, "nonce", candidate.nonce());
+    private static void write(JsonWriter json, PendingMember pendingMember) {
+        json.beginObject().name("name").value(pendingMember.name());
+        json.name("peerUrl").value(pendingMember.peerUrl());
+        number(json, "nonce", pendingMember.nonce());
         json.endObject();
     }
 
-    private static Candidate candidate(Fields json) {
-        return new Candidate(json.string("name"), json.string("peerUrl"), json.number("nonce"));
+    private static PendingMember pendingMember(Fields json) {
+        return new PendingMember(json.string("name"), json.string("peerUrl"), json.number("nonce"));
     }
 
     private static void write(JsonWriter json, ExistingCluster cluster) {

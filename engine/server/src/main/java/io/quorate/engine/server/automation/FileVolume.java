@@ -33,7 +33,7 @@ import java.util.function.Function;
  * member/location             the {@link Location}, in JSON
  * membership/anchor           empty; a copy of it has another creation time
  * membership/anchor-created   the creation time of the original
- * membership/ticket           the {@link Ticket}, in JSON
+ * membership/ticket           the {@link JoinState}, in JSON
  * membership/staging/member/  the next member, until it is renamed into place
  * membership/corrupt-N/       data that was set aside, and is never deleted
  * membership/superseded-N/    the same
@@ -47,7 +47,7 @@ public final class FileVolume implements Volume {
 
     private final MemberLayout layout;
     private final Path directory;
-    private final Path ticketFile;
+    private final Path joinStateFile;
     private final Path locationFile;
     private final Path anchorFile;
     private final Path anchorTimeFile;
@@ -61,7 +61,7 @@ public final class FileVolume implements Volume {
     public FileVolume(MemberLayout layout) {
         this.layout = layout;
         this.directory = layout.dataDir().resolve(DataDirectory.AUTOMATION_DIR_NAME);
-        this.ticketFile = directory.resolve("ticket");
+        this.joinStateFile = directory.resolve("ticket");
         this.locationFile = layout.memberDir().resolve("location");
         this.anchorFile = directory.resolve("anchor");
         this.anchorTimeFile = directory.resolve("anchor-created");
@@ -130,8 +130,8 @@ public final class FileVolume implements Volume {
     }
 
     @Override
-    public Optional<Ticket> ticket() {
-        return read(ticketFile, AutomationJson::readTicket);
+    public Optional<JoinState> joinState() {
+        return read(joinStateFile, AutomationJson::readJoinState);
     }
 
     @Override
@@ -208,18 +208,18 @@ public final class FileVolume implements Volume {
     }
 
     @Override
-    public void saveTicket(Ticket ticket) {
+    public void saveJoinState(JoinState joinState) {
         change(() -> {
             DurableFiles.createDirectories(directory, DataDirectory.OWNER_ONLY);
-            DurableFiles.write(ticketFile, AutomationJson.write(ticket));
+            DurableFiles.write(joinStateFile, AutomationJson.write(joinState));
             if (!Files.exists(anchorTimeFile)) acceptCopy();
         });
     }
 
     @Override
-    public void deleteTicket() {
+    public void deleteJoinState() {
         change(() -> {
-            if (Files.deleteIfExists(ticketFile)) DurableFiles.syncDirectory(directory);
+            if (Files.deleteIfExists(joinStateFile)) DurableFiles.syncDirectory(directory);
             DurableFiles.deleteTree(stagingDir());
         });
     }

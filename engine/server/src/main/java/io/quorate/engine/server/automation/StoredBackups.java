@@ -15,7 +15,7 @@ import io.quorate.engine.backup.restore.HistorySelector;
 import io.quorate.engine.backup.restore.RestoreTarget;
 import io.quorate.engine.backup.restore.Verifier;
 import io.quorate.engine.node.automation.Backups;
-import io.quorate.engine.node.automation.Candidate;
+import io.quorate.engine.node.automation.PendingMember;
 import io.quorate.engine.node.automation.Formation;
 import io.quorate.engine.node.automation.Formation.RestorePoint;
 import io.quorate.engine.server.config.ServerConfig;
@@ -286,7 +286,7 @@ public final class StoredBackups implements Backups {
     }
 
     @Override
-    public RestorePoint stage(List<Candidate> founders, Restore request, String history)
+    public RestorePoint stage(List<PendingMember> founders, Restore request, String history)
             throws IOException {
         List<HistoryIndex> all = withBackups(Optional.empty(), OfflineBackups::list);
         HistoryIndex chosen = withBackups(Optional.of(history), OfflineBackups::list).getFirst();
@@ -310,7 +310,7 @@ public final class StoredBackups implements Backups {
     }
 
     @Override
-    public void stage(List<Candidate> founders, RestorePoint point) throws IOException {
+    public void stage(List<PendingMember> founders, RestorePoint point) throws IOException {
         restore(
                 founders,
                 point.history(),
@@ -319,7 +319,7 @@ public final class StoredBackups implements Backups {
     }
 
     /** Restores into the staging directory, and returns the last restored log index. */
-    private long restore(List<Candidate> founders, String history, RestoreTarget target, long bump)
+    private long restore(List<PendingMember> founders, String history, RestoreTarget target, long bump)
             throws IOException {
         InitialCluster cluster = Formation.initialCluster(founders);
         var member =

@@ -7,14 +7,14 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.quorate.engine.node.automation.Candidate;
+import io.quorate.engine.node.automation.PendingMember;
 import io.quorate.engine.node.automation.Formation;
 import io.quorate.engine.node.automation.Formation.RestorePoint;
 import io.quorate.engine.node.automation.Origin;
 import io.quorate.engine.node.automation.PeerStatus;
 import io.quorate.engine.node.automation.PeerStatus.LogState;
 import io.quorate.engine.node.automation.PeerStatus.RestorePlan;
-import io.quorate.engine.node.automation.Volume.Ticket;
+import io.quorate.engine.node.automation.Volume.JoinState;
 import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.raft.protocol.EntryId;
 import io.quorate.engine.state.model.Member;
@@ -31,14 +31,14 @@ import java.util.function.Function;
 
 /** Round trips and fuzz targets for the responses and files of automatic membership. */
 class AutomationJsonFuzzTest {
-    private static final Candidate CANDIDATE =
-            new Candidate("a\"é", "http://a:2380", Long.MIN_VALUE);
+    private static final PendingMember PENDING_MEMBER =
+            new PendingMember("a\"é", "http://a:2380", Long.MIN_VALUE);
     private static final Formation EMPTY =
             new Formation(
-                    List.of(CANDIDATE, new Candidate("b", "http://b:2380", 1)), Optional.empty());
+                    List.of(PENDING_MEMBER, new PendingMember("b", "http://b:2380", 1)), Optional.empty());
     private static final Formation RESTORED =
             new Formation(
-                    List.of(CANDIDATE),
+                    List.of(PENDING_MEMBER),
                     Optional.of(new RestorePoint(2, "history", Long.MAX_VALUE, 4)));
     private static final ExistingCluster CLUSTER =
             new ExistingCluster(
@@ -57,14 +57,14 @@ class AutomationJsonFuzzTest {
                     new Origin.Founded(RESTORED),
                     new Origin.Adopted(4),
                     new Origin.Joined(CLUSTER, 3));
-    private static final List<Ticket> TICKETS =
-            List.of(new Ticket(-5, List.of()), new Ticket(6, List.of("http://b:1", "http://a:1")));
+    private static final List<JoinState> JOIN_STATES =
+            List.of(new JoinState(-5, List.of()), new JoinState(6, List.of("http://b:1", "http://a:1")));
     private static final RestorePlan PLAN = new RestorePlan("2//0", "history");
     private static final List<PeerStatus> STATUSES =
             List.of(
-                    new PeerStatus.Waiting(CANDIDATE, true, 0, Optional.empty(), Optional.empty()),
+                    new PeerStatus.Waiting(PENDING_MEMBER, true, 0, Optional.empty(), Optional.empty()),
                     new PeerStatus.Waiting(
-                            CANDIDATE, false, 2, Optional.of(RESTORED), Optional.of(PLAN)),
+                            PENDING_MEMBER, false, 2, Optional.of(RESTORED), Optional.of(PLAN)),
                     new PeerStatus.Running(
                             "http://a:2380",
                             -2,
@@ -94,19 +94,19 @@ class AutomationJsonFuzzTest {
     void everyValueSurvivesARoundTrip() {
         assertEquals(STATUSES, statusSeeds().stream().map(AutomationJson::readStatus).toList());
         assertEquals(ORIGINS, originSeeds().stream().map(AutomationJson::readOrigin).toList());
-        assertEquals(TICKETS, ticketSeeds().stream().map(AutomationJson::readTicket).toList());
+        assertEquals(JOIN_STATES, joinStateSeeds().stream().map(AutomationJson::readJoinState).toList());
     }
 
     @Test
     void storedFormatIsReadAndUnknownFieldsAreIgnored() {
         assertEquals(
-                new Ticket(-1, List.of("u")),
-                AutomationJson.readTicket(
+                new JoinState(-1, List.of("u")),
+                AutomationJson.readJoinState(
                         json("{'nonce':'ffffffffffffffff','proposedUrls':['u'],'later':[{}]}")));
         assertEquals(
                 new Origin.Founded(
                         new Formation(
-                                List.of(new Candidate("a", "u", 16)),
+                                List.of(new PendingMember("a", "u", 16)),
                                 Optional.of(new RestorePoint(1, "h", 2, 3)))),
                 AutomationJson.readOrigin(
                         json(
@@ -151,7 +151,7 @@ class AutomationJsonFuzzTest {
     private static void assertRejectedByAllReaders(byte[] input) {
         assertThrows(IllegalArgumentException.class, () -> AutomationJson.readStatus(input));
         assertThrows(IllegalArgumentException.class, () -> AutomationJson.readOrigin(input));
-        assertThrows(IllegalArgumentException.class, () -> AutomationJson.readTicket(input));
+        assertThrows(IllegalArgumentException.class, () -> AutomationJson.readJoinState(input));
     }
 
     private static byte[] json(String singleQuoted) {
@@ -181,12 +181,12 @@ class AutomationJsonFuzzTest {
     }
 
     @FuzzTarget(allowedExceptions = IllegalArgumentException.class)
-    void ticket(byte[] input) {
-        assertStable(input, AutomationJson::readTicket, AutomationJson::write);
+    void joinState(byte[] input) {
+        assertStable(input, AutomationJson::readJoinState, AutomationJson::write);
     }
 
-    static List<byte[]> ticketSeeds() {
-        return TICKETS.stream().map(AutomationJson::write).toList();
+    static List<byte[]> joinStateSeeds() {
+        return JOIN_STATES.stream().map(AutomationJson::write).toList();
     }
 
     /** Asserts that whatever is accepted can be written and read again. */

@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.node.automation.Candidate;
+import io.quorate.engine.node.automation.PendingMember;
 import io.quorate.engine.node.automation.Formation;
 import io.quorate.engine.node.automation.Formation.RestorePoint;
 import io.quorate.engine.node.automation.Origin;
 import io.quorate.engine.node.automation.Volume.Obsolescence;
-import io.quorate.engine.node.automation.Volume.Ticket;
+import io.quorate.engine.node.automation.Volume.JoinState;
 import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.spi.storage.StorageException;
@@ -27,8 +27,8 @@ import java.util.List;
 import java.util.Optional;
 
 class FileVolumeTest {
-    private static final Ticket TICKET = new Ticket(1, List.of("http://a:2380"));
-    private static final List<Candidate> FOUNDERS = List.of(new Candidate("a", "http://a:2380", 1));
+    private static final JoinState JOIN_STATE = new JoinState(1, List.of("http://a:2380"));
+    private static final List<PendingMember> FOUNDERS = List.of(new PendingMember("a", "http://a:2380", 1));
     private static final Origin FOUNDED =
             new Origin.Founded(new Formation(FOUNDERS, Optional.empty()));
     private static final Origin RESTORED =
@@ -49,8 +49,8 @@ class FileVolumeTest {
     void missingDirectoryAndEmptyMountPointHaveNoData() throws IOException {
         assertFalse(volume().hasData());
         assertEquals(Optional.empty(), volume().origin());
-        assertEquals(Optional.empty(), volume().ticket());
-        volume().deleteTicket();
+        assertEquals(Optional.empty(), volume().joinState());
+        volume().deleteJoinState();
         assertFalse(Files.exists(path("")));
 
         Files.createDirectories(path("lost+found"));
@@ -62,10 +62,10 @@ class FileVolumeTest {
 
     @Test
     void recreatedAnchorMarksACopyUntilItIsAcceptedOrDeleted() throws IOException {
-        volume().saveTicket(TICKET);
+        volume().saveJoinState(JOIN_STATE);
         assertFalse(volume().isCopy());
         write("membership/anchor-created", "2001-01-01T00:00:00Z");
-        volume().saveTicket(TICKET);
+        volume().saveJoinState(JOIN_STATE);
         assertTrue(volume().isCopy());
         volume().acceptCopy();
         assertFalse(volume().isCopy());
@@ -76,23 +76,23 @@ class FileVolumeTest {
     }
 
     @Test
-    void ticketAndStagedFilesAreNotDataAndAreDeletedTogether() throws IOException {
-        volume().saveTicket(new Ticket(9, List.of()));
-        volume().saveTicket(TICKET);
+    void joinStateAndStagedFilesAreNotDataAndAreDeletedTogether() throws IOException {
+        volume().saveJoinState(new JoinState(9, List.of()));
+        volume().saveJoinState(JOIN_STATE);
         write(STAGED_FILE, "staged");
-        assertEquals(Optional.of(TICKET), volume().ticket());
+        assertEquals(Optional.of(JOIN_STATE), volume().joinState());
         assertFalse(volume().hasData());
 
-        volume().deleteTicket();
+        volume().deleteJoinState();
 
-        assertEquals(Optional.empty(), volume().ticket());
+        assertEquals(Optional.empty(), volume().joinState());
         assertFalse(Files.exists(volume().stagingDir()));
     }
 
     @Test
-    void malformedTicketCountsAsMissing() throws IOException {
+    void malformedJoinStateCountsAsMissing() throws IOException {
         write("membership/ticket", "{");
-        assertEquals(Optional.empty(), volume().ticket());
+        assertEquals(Optional.empty(), volume().joinState());
     }
 
     @Test

@@ -218,19 +218,19 @@ enum InjectedBug {
             """),
     UNUSABLE_DATA_CONSENTS(
             Scenario.AUTOMATION,
-            "node/src/main/java/io/quorate/engine/node/automation/Candidacy.java",
+            "node/src/main/java/io/quorate/engine/node/automation/ClusterJoiner.java",
             "boolean empty = ",
             "boolean empty = true || "),
     BACKUP_HISTORY_IGNORED(
             Scenario.AUTOMATION,
-            "node/src/main/java/io/quorate/engine/node/automation/Candidacy.java",
+            "node/src/main/java/io/quorate/engine/node/automation/ClusterJoiner.java",
             " && !backups.holdsHistory()",
             ""),
     NONCE_REUSED(
             Scenario.AUTOMATION,
-            "node/src/main/java/io/quorate/engine/node/automation/Candidacy.java",
-            "new Ticket(random.nextLong(), List.of())",
-            "new Ticket(peerUrl.hashCode(), List.of())"),
+            "node/src/main/java/io/quorate/engine/node/automation/ClusterJoiner.java",
+            "new JoinState(random.nextLong(), List.of())",
+            "new JoinState(peerUrl.hashCode(), List.of())"),
     CORRUPT_DATA_TREATED_AS_REMOVED(
             Scenario.AUTOMATION,
             "node/src/main/java/io/quorate/engine/node/automation/MembershipController.java",
@@ -244,7 +244,7 @@ enum InjectedBug {
     LATE_FOUNDER_REPLACED(
             Scenario.AUTOMATION,
             "node/src/main/java/io/quorate/engine/node/automation/Reconciler.java",
-            "!isFounder(candidate)",
+            "!isFounder(pendingMember)",
             "true"),
     LEARNER_NEVER_REPLACED(
             Scenario.AUTOMATION,
@@ -278,7 +278,7 @@ enum InjectedBug {
             """),
     LATE_FOUNDER_DOES_NOT_RESTORE(
             Scenario.AUTOMATION,
-            "node/src/main/java/io/quorate/engine/node/automation/Candidacy.java",
+            "node/src/main/java/io/quorate/engine/node/automation/ClusterJoiner.java",
             "if (point.isEmpty() || ",
             "if (true || ");
 

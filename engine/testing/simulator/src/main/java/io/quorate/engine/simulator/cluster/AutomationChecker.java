@@ -8,8 +8,8 @@ import io.quorate.engine.node.automation.PeerStatus;
 import io.quorate.engine.node.automation.PeerStatus.Running;
 import io.quorate.engine.node.automation.PeerStatus.Waiting;
 import io.quorate.engine.node.automation.Volume;
+import io.quorate.engine.node.automation.Volume.JoinState;
 import io.quorate.engine.node.automation.Volume.Obsolescence;
-import io.quorate.engine.node.automation.Volume.Ticket;
 import io.quorate.engine.simulator.cluster.SimulatedVolume.Image;
 import io.quorate.engine.simulator.trace.InvariantViolationError;
 import io.quorate.engine.state.model.Member;
@@ -153,9 +153,12 @@ final class AutomationChecker {
         image.data().ifPresent(data -> data.formedCluster().rolledBackIds().add(data.id()));
     }
 
-    /** A ticket is bound to its address, so only members and hosts without a proposal move. */
+    /** A join state is bound to its address, so only members and hosts without a proposal move. */
     boolean mayMove(ManagedHost host) {
-        return host.volume().ticket().filter(ticket -> !ticket.proposedUrls().isEmpty()).isEmpty();
+        return host.volume()
+                .joinState()
+                .filter(joinState -> !joinState.proposedUrls().isEmpty())
+                .isEmpty();
     }
 
     /** A moved member may be removed if its old address responds before its new one. */
@@ -163,16 +166,16 @@ final class AutomationChecker {
         host.volume().data().ifPresent(data -> removableIds.add(data.id()));
     }
 
-    void onTicketLost(Ticket ticket) {
-        lostNonces.add(ticket.nonce());
+    void onJoinStateLost(JoinState joinState) {
+        lostNonces.add(joinState.nonce());
     }
 
-    /** A restore may outdate a founder's ticket, and then be withdrawn. */
-    void onTicketReplaced(Ticket old, Ticket next) {
-        if (old.nonce() != next.nonce() && deployment.highestRestoreId() > 0) onTicketLost(old);
+    /** A restore may outdate a founder's join state, and then be withdrawn. */
+    void onJoinStateReplaced(JoinState old, JoinState next) {
+        if (old.nonce() != next.nonce() && deployment.highestRestoreId() > 0) onJoinStateLost(old);
     }
 
-    /** Tests whether a member has lost its data, or a founder its ticket before it had data. */
+    /** Tests whether a member has lost its data, or a founder its join state before it had data. */
     private boolean isLost(FormedCluster formed, Member member) {
         if (createdIds.contains(member.id())) return lostIds.contains(member.id());
         return formed.formation().founders().stream()
@@ -183,8 +186,8 @@ final class AutomationChecker {
     // ---- membership
 
     /**
-     * Tests whether a candidate's round is beyond a documented limit: the size has been lowered,
-     * all desired hosts are empty, and a silent surplus host has or may get data.
+     * Tests whether a pending member's round is beyond a documented limit: the size has been
+     * lowered, all desired hosts are empty, and a silent surplus host has or may get data.
      */
     boolean overlooksSurplusHost(DesiredMembership desired, Map<String, PeerStatus> statuses) {
         Predicate<String> consents =
@@ -203,7 +206,9 @@ final class AutomationChecker {
 
     private static boolean mayHoldCluster(Volume volume, long restoreId) {
         return volume.origin().filter(origin -> origin.restoreId() >= restoreId).isPresent()
-                || volume.ticket().filter(ticket -> !ticket.proposedUrls().isEmpty()).isPresent();
+                || volume.joinState()
+                        .filter(joinState -> !joinState.proposedUrls().isEmpty())
+                        .isPresent();
     }
 
     /** Notes the members whose removal a running member may rightly propose. */

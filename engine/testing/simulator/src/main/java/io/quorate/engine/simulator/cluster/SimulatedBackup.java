@@ -1,9 +1,9 @@
 package io.quorate.engine.simulator.cluster;
 
 import io.quorate.engine.node.automation.Backups;
-import io.quorate.engine.node.automation.Candidate;
 import io.quorate.engine.node.automation.Formation;
 import io.quorate.engine.node.automation.Formation.RestorePoint;
+import io.quorate.engine.node.automation.PendingMember;
 import io.quorate.spi.discovery.DesiredMembership.Restore;
 
 import java.io.IOException;
@@ -76,7 +76,7 @@ final class SimulatedBackup {
             }
 
             @Override
-            public RestorePoint stage(List<Candidate> founders, Restore request, String history)
+            public RestorePoint stage(List<PendingMember> founders, Restore request, String history)
                     throws IOException {
                 var point =
                         new RestorePoint(
@@ -93,7 +93,7 @@ final class SimulatedBackup {
             }
 
             @Override
-            public void stage(List<Candidate> founders, RestorePoint point) throws IOException {
+            public void stage(List<PendingMember> founders, RestorePoint point) throws IOException {
                 requireReachable();
                 host.volume().stage(new Formation(founders, Optional.of(point)));
             }

@@ -13,12 +13,12 @@ final class SimulatedVolume implements Volume {
     private final ManagedHost host;
     private final AutomationChecker checker;
     private Optional<ManagedMachine> data = Optional.empty();
-    private Optional<Ticket> ticket = Optional.empty();
+    private Optional<JoinState> joinState = Optional.empty();
     private Optional<Formation> staged = Optional.empty();
     private boolean copy;
 
     /** The content of a volume. */
-    record Image(Optional<ManagedMachine> data, Optional<Ticket> ticket, boolean copy) {}
+    record Image(Optional<ManagedMachine> data, Optional<JoinState> joinState, boolean copy) {}
 
     SimulatedVolume(ManagedHost host, AutomationChecker checker) {
         this.host = host;
@@ -35,23 +35,23 @@ final class SimulatedVolume implements Volume {
         data = newData;
         newData.ifPresent(machine -> machine.moveTo(host));
         copy = false;
-        dropTicket();
+        dropJoinState();
     }
 
     /** Returns a copy of what is durable now. */
     Image snapshot() {
-        return new Image(data.map(ManagedMachine::copy), ticket, true);
+        return new Image(data.map(ManagedMachine::copy), joinState, true);
     }
 
     /** Returns the content itself, in order to mount it elsewhere. */
     Image content() {
-        return new Image(data, ticket, copy);
+        return new Image(data, joinState, copy);
     }
 
     /** Holds other content from now on. The host must be down. */
     void mount(Image image) {
         data = image.data;
-        ticket = image.ticket;
+        joinState = image.joinState;
         copy = image.copy;
         data.ifPresent(machine -> machine.moveTo(host));
     }
@@ -102,28 +102,28 @@ final class SimulatedVolume implements Volume {
     }
 
     @Override
-    public Optional<Ticket> ticket() {
-        return ticket;
+    public Optional<JoinState> joinState() {
+        return joinState;
     }
 
     @Override
-    public void saveTicket(Ticket newTicket) {
+    public void saveJoinState(JoinState newJoinState) {
         host.perform(
-                Operation.SAVE_TICKET,
+                Operation.SAVE_JOIN_STATE,
                 () -> {
-                    ticket.ifPresent(old -> checker.onTicketReplaced(old, newTicket));
-                    ticket = Optional.of(newTicket);
+                    joinState.ifPresent(old -> checker.onJoinStateReplaced(old, newJoinState));
+                    joinState = Optional.of(newJoinState);
                 });
     }
 
     @Override
-    public void deleteTicket() {
-        host.perform(Operation.DELETE_TICKET, this::dropTicket);
+    public void deleteJoinState() {
+        host.perform(Operation.DELETE_JOIN_STATE, this::dropJoinState);
     }
 
-    private void dropTicket() {
-        ticket.ifPresent(checker::onTicketLost);
-        ticket = Optional.empty();
+    private void dropJoinState() {
+        joinState.ifPresent(checker::onJoinStateLost);
+        joinState = Optional.empty();
         staged = Optional.empty();
     }
 

@@ -18,8 +18,8 @@ record StepFault(Kind kind, Operation operation, boolean after) {
 
     /** What a controller does to its surroundings. */
     enum Operation {
-        SAVE_TICKET,
-        DELETE_TICKET,
+        SAVE_JOIN_STATE,
+        DELETE_JOIN_STATE,
         STAGE,
         SET_ASIDE,
         CREATE,
@@ -43,7 +43,7 @@ record StepFault(Kind kind, Operation operation, boolean after) {
     boolean needsRestore() {
         return switch (operation) {
             case STAGE, SET_ASIDE, STOP, RECORD_RESTORE -> true;
-            case SAVE_TICKET, DELETE_TICKET, CREATE, START -> false;
+            case SAVE_JOIN_STATE, DELETE_JOIN_STATE, CREATE, START -> false;
         };
     }
 }

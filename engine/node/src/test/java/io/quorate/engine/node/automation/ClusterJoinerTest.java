@@ -26,13 +26,13 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** Scripts the races that the simulator finds only once in thousands of seeds. */
-class CandidacyTest {
+class ClusterJoinerTest {
     private static final List<String> URLS = List.of("http://a:1", "http://b:1", "http://c:1");
 
     private final Random random = new Random(1);
     private final FixedBackups backups = new FixedBackups("h", 0);
-    private final List<Candidacy> candidates = URLS.stream().map(this::newCandidate).toList();
-    private final Candidacy first = candidates.getFirst();
+    private final List<ClusterJoiner> joiners = URLS.stream().map(this::newPendingMember).toList();
+    private final ClusterJoiner first = joiners.getFirst();
 
     @Test
     void lowerSizeWaitsWhilePeersCanStillFoundThePreviousProposal() {
@@ -40,23 +40,23 @@ class CandidacyTest {
         Map<String, PeerStatus> agreement = statuses();
         for (int round = 0; round < 10; round++) assertFalse(founds(first, 1));
         // The others read the proposals before the size was lowered, and are a quorum.
-        assertTrue(candidates.get(1).step(size(3), agreement).isPresent());
-        assertTrue(candidates.get(2).step(size(3), agreement).isPresent());
+        assertTrue(joiners.get(1).step(size(3), agreement).isPresent());
+        assertTrue(joiners.get(2).step(size(3), agreement).isPresent());
     }
 
     @Test
     void lowerSizeIsFoundedWithNewNonceOnceAllHaveWithdrawn() {
         proposeAll();
-        Candidate before = identity(first);
+        PendingMember before = identity(first);
         for (int round = 0; round < 3; round++) {
-            candidates.forEach(candidate -> assertFalse(founds(candidate, 1)));
+            joiners.forEach(joiner -> assertFalse(founds(joiner, 1)));
         }
         assertTrue(founds(first, 1));
         assertNotEquals(before, identity(first));
     }
 
     @Test
-    void candidateThatWasRemovedBeforeItJoinedGetsNewId() {
+    void pendingMemberThatWasRemovedBeforeItJoinedGetsNewId() {
         long before = identity(first).joiningId();
         first.step(size(3), leader(false));
         assertEquals(before, identity(first).joiningId());
@@ -68,11 +68,11 @@ class CandidacyTest {
     void noClusterIsFoundedUntilBackupIsWritable() {
         backups.writable = false;
         for (int round = 0; round < 5; round++) {
-            candidates.forEach(candidate -> assertFalse(founds(candidate, 3)));
+            joiners.forEach(joiner -> assertFalse(founds(joiner, 3)));
         }
         backups.writable = true;
-        // The candidates skip some rounds after a failure of the backup.
-        assertTrue(IntStream.range(0, 300).anyMatch(step -> founds(candidates.get(step % 3), 3)));
+        // The pending members skip some rounds after a failure of the backup.
+        assertTrue(IntStream.range(0, 300).anyMatch(step -> founds(joiners.get(step % 3), 3)));
     }
 
     @Test
@@ -103,16 +103,16 @@ class CandidacyTest {
 
     private void proposeAll() {
         Map<String, PeerStatus> initial = statuses();
-        candidates.forEach(candidate -> candidate.step(size(3), initial));
+        joiners.forEach(joiner -> joiner.step(size(3), initial));
     }
 
-    private boolean founds(Candidacy candidate, int size) {
-        return candidate.step(size(size), statuses()).isPresent();
+    private boolean founds(ClusterJoiner joiner, int size) {
+        return joiner.step(size(size), statuses()).isPresent();
     }
 
     private Map<String, PeerStatus> statuses() {
-        return candidates.stream()
-                .map(Candidacy::status)
+        return joiners.stream()
+                .map(ClusterJoiner::status)
                 .collect(Collectors.toMap(PeerStatus::peerUrl, status -> status));
     }
 
@@ -135,16 +135,16 @@ class CandidacyTest {
                         Optional.empty()));
     }
 
-    private static Candidate identity(Candidacy candidate) {
-        return ((Waiting) candidate.status()).candidate();
+    private static PendingMember identity(ClusterJoiner joiner) {
+        return ((Waiting) joiner.status()).pendingMember();
     }
 
     private static DesiredMembership size(int size) {
         return new DesiredMembership(URLS, size, Optional.empty());
     }
 
-    private Candidacy newCandidate(String url) {
-        return new Candidacy(
+    private ClusterJoiner newPendingMember(String url) {
+        return new ClusterJoiner(
                 url,
                 url,
                 size(3),
@@ -156,20 +156,21 @@ class CandidacyTest {
     }
 
     /**
-     * Runs a restore with one backup for each candidate, and returns the clusters that they found.
+     * Runs a restore with one backup for each pending member, and returns the clusters that they
+     * found.
      */
     private List<Origin> restore(FixedBackups... backups) {
         var request =
                 Optional.of(
                         new Restore(1, Optional.empty(), OptionalLong.empty(), Optional.empty()));
         var desired = new DesiredMembership(URLS, 3, request);
-        List<Candidacy> all = new ArrayList<>();
+        List<ClusterJoiner> all = new ArrayList<>();
         for (String url : URLS) {
             FixedBackups own = backups[all.size()];
             var check = new RestoreCheck(own);
             check.setRequest(request);
             all.add(
-                    new Candidacy(
+                    new ClusterJoiner(
                             url,
                             url,
                             desired,
@@ -183,9 +184,9 @@ class CandidacyTest {
         for (int round = 0; round < 1000 && founded.isEmpty(); round++) {
             Map<String, PeerStatus> statuses =
                     all.stream()
-                            .map(Candidacy::status)
+                            .map(ClusterJoiner::status)
                             .collect(Collectors.toMap(PeerStatus::peerUrl, status -> status));
-            all.forEach(candidate -> candidate.step(desired, statuses).ifPresent(founded::add));
+            all.forEach(joiner -> joiner.step(desired, statuses).ifPresent(founded::add));
         }
         return founded;
     }
@@ -202,15 +203,15 @@ class CandidacyTest {
         }
 
         @Override
-        public Optional<Ticket> ticket() {
+        public Optional<JoinState> joinState() {
             return Optional.empty();
         }
 
         @Override
-        public void saveTicket(Ticket ticket) {}
+        public void saveJoinState(JoinState joinState) {}
 
         @Override
-        public void deleteTicket() {}
+        public void deleteJoinState() {}
 
         @Override
         public void setAside(Obsolescence reason) {}
@@ -275,13 +276,13 @@ class CandidacyTest {
         }
 
         @Override
-        public RestorePoint stage(List<Candidate> founders, Restore request, String chosen) {
+        public RestorePoint stage(List<PendingMember> founders, Restore request, String chosen) {
             restoreCount++;
             return new RestorePoint(request.id(), chosen, lastIndex, 1);
         }
 
         @Override
-        public void stage(List<Candidate> founders, RestorePoint point) throws IOException {
+        public void stage(List<PendingMember> founders, RestorePoint point) throws IOException {
             restoreCount++;
             if (point.index() > lastIndex) throw new IOException("the backup ends earlier");
         }

@@ -11,8 +11,8 @@ import java.util.List;
  * @param nonce random, and never used again once the process has become a member. No two data
  *     directories therefore get the same member ID
  */
-public record Candidate(String name, String peerUrl, long nonce) {
-    /** Returns the ID under which a running cluster admits this candidate. */
+public record PendingMember(String name, String peerUrl, long nonce) {
+    /** Returns the ID under which a running cluster admits this pending member. */
     long joiningId() {
         return MemberIds.memberId(List.of(peerUrl), Long.toHexString(nonce));
     }

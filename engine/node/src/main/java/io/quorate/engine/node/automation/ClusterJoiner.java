@@ -12,7 +12,7 @@ import io.quorate.engine.node.automation.Formation.RestorePoint;
 import io.quorate.engine.node.automation.PeerStatus.RestorePlan;
 import io.quorate.engine.node.automation.PeerStatus.Running;
 import io.quorate.engine.node.automation.PeerStatus.Waiting;
-import io.quorate.engine.node.automation.Volume.Ticket;
+import io.quorate.engine.node.automation.Volume.JoinState;
 import io.quorate.spi.discovery.DesiredMembership;
 import io.quorate.spi.discovery.DesiredMembership.Restore;
 
@@ -32,19 +32,20 @@ import java.util.random.RandomGenerator;
  *
  * <p>It <em>joins</em> a running cluster once the leader has added it, or takes its place in one
  * that was formed with it. Otherwise it <em>proposes</em> a {@link Formation} of all desired
- * members, if each of them responds as a candidate and no peer runs a member. It <em>founds</em>
- * that cluster when, in a later round, all founders propose the same.
+ * members, if each of them responds as a pending member and no peer runs a member. It
+ * <em>founds</em> that cluster when, in a later round, all founders propose the same.
  *
- * <p>Safety (ADR 45) rests on an order: a candidate publishes, and only then reads. It founds what
- * it has been proposing since before it read the others' proposals, and proposes nothing else
+ * <p>Safety (ADR 45) rests on an order: a pending member publishes, and only then reads. It founds
+ * what it has been proposing since before it read the others' proposals, and proposes nothing else
  * afterwards, so two founders never act on different proposals. Before it proposes another list of
  * peer URLs, it withdraws its proposal, and then reads that no peer proposes or runs the previous
  * one, which therefore cannot be founded any more. A peer that is no longer desired need not
- * respond, and may have founded it; the candidate takes a new nonce so as not to be part of both.
+ * respond, and may have founded it; the pending member takes a new nonce so as not to be part of
+ * both.
  *
  * <p>Any thread may call {@link #status}.
  */
-final class Candidacy {
+final class ClusterJoiner {
     /** About 100 seconds, so that a restore that keeps failing does not run in a loop. */
     private static final int MAX_BACKOFF_ROUNDS = 512;
 
@@ -66,7 +67,7 @@ final class Candidacy {
 
     private Progress lastFailure = WAITING_FOR_BACKUP.because("");
 
-    private Ticket ticket;
+    private JoinState joinState;
     private volatile Waiting status;
 
     /** The last formation that passed the checks of the backup. Its data, if any, is staged. */
@@ -74,7 +75,7 @@ final class Candidacy {
 
     private record Prepared(Formation formation, Optional<Restore> request) {}
 
-    Candidacy(
+    ClusterJoiner(
             String name,
             String peerUrl,
             DesiredMembership desired,
@@ -88,8 +89,9 @@ final class Candidacy {
         this.restoreCheck = restoreCheck;
         this.random = random;
         this.listener = listener;
-        this.ticket = volume.ticket().orElseGet(() -> new Ticket(random.nextLong(), List.of()));
-        volume.saveTicket(ticket);
+        this.joinState =
+                volume.joinState().orElseGet(() -> new JoinState(random.nextLong(), List.of()));
+        volume.saveJoinState(joinState);
         this.status = statusOf(name, peerUrl, desired, Optional.empty());
     }
 
@@ -104,7 +106,7 @@ final class Candidacy {
         lastRequest = desired.restore();
         if (peers.running().anyMatch(Running::askerRemoved)) {
             // It was added and removed before it could join, and an ID is admitted only once.
-            saveTicket(random.nextLong(), List.of());
+            saveJoinState(random.nextLong(), List.of());
             return withdraw(desired);
         }
         if (dissents(status, desired)) return withdraw(desired);
@@ -124,26 +126,26 @@ final class Candidacy {
         return Optional.empty();
     }
 
-    private void saveTicket(long nonce, List<String> proposedUrls) {
-        ticket = new Ticket(nonce, proposedUrls);
-        volume.saveTicket(ticket);
+    private void saveJoinState(long nonce, List<String> proposedUrls) {
+        joinState = new JoinState(nonce, proposedUrls);
+        volume.saveJoinState(joinState);
     }
 
     private void publish(DesiredMembership desired, Optional<Formation> proposal) {
-        status = statusOf(status.candidate().name(), status.peerUrl(), desired, proposal);
+        status = statusOf(status.pendingMember().name(), status.peerUrl(), desired, proposal);
     }
 
     private Waiting statusOf(
             String name, String peerUrl, DesiredMembership desired, Optional<Formation> proposal) {
         boolean empty = !volume.hasData() || volume.restoreId() < desired.restoreId();
-        var self = new Candidate(name, peerUrl, ticket.nonce());
+        var self = new PendingMember(name, peerUrl, joinState.nonce());
         return new Waiting(self, empty, desired.restoreId(), proposal, restoreCheck.plan());
     }
 
-    /** Looks for a running cluster that has a place for this candidate. */
+    /** Looks for a running cluster that has a place for this pending member. */
     private Optional<Origin> findCluster(DesiredMembership desired, Peers peers)
             throws IOException {
-        Candidate self = status.candidate();
+        PendingMember self = status.pendingMember();
         List<Running> running =
                 peers.running().filter(peer -> peer.restoreId() >= desired.restoreId()).toList();
         for (Running peer : running) {
@@ -191,14 +193,14 @@ final class Candidacy {
             return withdraw(desired);
         }
         List<String> urls = desired.desiredUrls();
-        if (!ticket.proposedUrls().equals(urls)) {
-            boolean used = !ticket.proposedUrls().isEmpty();
-            saveTicket(used ? random.nextLong() : ticket.nonce(), urls);
+        if (!joinState.proposedUrls().equals(urls)) {
+            boolean used = !joinState.proposedUrls().isEmpty();
+            saveJoinState(used ? random.nextLong() : joinState.nonce(), urls);
             if (used) return withdraw(desired);
         }
-        // These include this candidate's own status from before the round.
+        // These include this pending member's own status from before the round.
         List<Waiting> members = peers.waitingAt(urls);
-        List<Candidate> founders = members.stream().map(Waiting::candidate).toList();
+        List<PendingMember> founders = members.stream().map(Waiting::pendingMember).toList();
         Optional<Formation> furthest = findFurthestRestore(members, founders);
         if (prepared == null
                 || !isCurrent(prepared, founders, desired)
@@ -275,7 +277,7 @@ final class Candidacy {
                                     .formatted(silent)));
         }
         List<String> names =
-                peers.waitingAt(urls).stream().map(peer -> peer.candidate().name()).toList();
+                peers.waitingAt(urls).stream().map(peer -> peer.pendingMember().name()).toList();
         return Set.copyOf(names).size() == names.size()
                 ? Optional.empty()
                 : Optional.of(
@@ -283,7 +285,7 @@ final class Candidacy {
                                 "several members have the same name; give each its own --name"));
     }
 
-    /** Tests whether a candidate acts on another configuration. */
+    /** Tests whether a pending member acts on another configuration. */
     private static boolean dissents(Waiting peer, DesiredMembership desired) {
         return peer.restoreId() != desired.restoreId()
                 || peer.proposal()
@@ -293,11 +295,10 @@ final class Candidacy {
 
     /** Tests whether a prepared formation still matches the founders and the request. */
     private boolean isCurrent(
-            Prepared candidate, List<Candidate> founders, DesiredMembership desired) {
-        return candidate.formation.founders().equals(founders)
-                && candidate.request.equals(desired.restore())
-                && candidate
-                        .formation
+            Prepared previous, List<PendingMember> founders, DesiredMembership desired) {
+        return previous.formation.founders().equals(founders)
+                && previous.request.equals(desired.restore())
+                && previous.formation
                         .restorePoint()
                         .map(RestorePoint::history)
                         .equals(restoreCheck.plan().map(RestorePlan::history));
@@ -308,7 +309,7 @@ final class Candidacy {
      * late upload has extended the backup in between, and all adopt this one.
      */
     private Optional<Formation> findFurthestRestore(
-            List<Waiting> members, List<Candidate> founders) {
+            List<Waiting> members, List<PendingMember> founders) {
         return members.stream()
                 .filter(peer -> peer.restorePlan().equals(restoreCheck.plan()))
                 .flatMap(peer -> peer.proposal().stream())
@@ -319,7 +320,9 @@ final class Candidacy {
 
     /** Checks that the backup allows the new cluster, and stages its data if it has any. */
     private Optional<RestorePoint> prepareData(
-            List<Candidate> founders, Optional<Restore> request, Optional<RestorePoint> proposed)
+            List<PendingMember> founders,
+            Optional<Restore> request,
+            Optional<RestorePoint> proposed)
             throws IOException {
         if (request.isEmpty() && !backups.holdsHistory()) {
             // Once it has formed, a cluster serves regardless, and only the metrics show the fault.
