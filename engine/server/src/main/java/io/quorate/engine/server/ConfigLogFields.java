@@ -34,6 +34,7 @@ import io.quorate.engine.node.maintenance.CorruptCheck;
 import io.quorate.engine.node.settings.Setting;
 import io.quorate.engine.server.bootstrap.InitialMembership;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.storage.MemberLayout;
 
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -75,7 +76,7 @@ final class ConfigLogFields {
         put(fields, config, NAME);
         fields.put("data-dir", config.dataDir());
         fields.put("wal-dir", config.get(WAL_DIR).map(Object::toString).orElse(""));
-        fields.put("member-dir", config.memberDir());
+        fields.put("member-dir", MemberLayout.of(config).memberDir());
         put(fields, config, STORAGE_LOG, STORAGE_STATE, STORAGE_DECORATOR, HEARTBEAT_INTERVAL);
         // Raft counts the election timeout in whole heartbeat intervals.
         Duration tick = config.get(HEARTBEAT_INTERVAL);

@@ -14,6 +14,7 @@ import io.quorate.engine.server.bootstrap.InitialMembership;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.network.ServerTls;
 import io.quorate.engine.server.plugin.PluginRegistry;
+import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.spi.storage.LogIdentity;
 import io.quorate.spi.storage.StorageException;
 
@@ -56,7 +57,8 @@ record ManagedStart(
             }
             case null, default ->
                     throw new StorageException.CorruptionException(
-                            config.memberDir() + " holds neither a member's data nor its origin",
+                            MemberLayout.of(config).memberDir()
+                                    + " holds neither a member's data nor its origin",
                             null);
         };
     }
@@ -65,7 +67,7 @@ record ManagedStart(
     private void requireUnmoved(boolean matchesOrigin) {
         if (matchesOrigin) return;
         throw new StorageException.CorruptionException(
-                config.memberDir()
+                MemberLayout.of(config).memberDir()
                         + " was created for another name or peer URL, and has no data yet",
                 null);
     }

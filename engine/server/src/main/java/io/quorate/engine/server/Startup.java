@@ -155,8 +155,17 @@ final class Startup {
         var authentication =
                 open(() -> AuthenticationPluginsFactory.open(config, plugins, auxiliaryBytes));
         var admission = open(() -> AdmissionChainFactory.open(config, plugins, metrics));
+        var layout = MemberLayout.of(config);
+        var dataDirs =
+                List.of(
+                        layout.dataDir(),
+                        layout.memberDir(),
+                        layout.stateDir(),
+                        layout.configuredLogDir());
         var backup =
-                open(() -> ContinuousBackupFactory.open(config, plugins, auxiliaryBytes, metrics));
+                open(() ->
+                        ContinuousBackupFactory.open(
+                                config, dataDirs, plugins, auxiliaryBytes, metrics));
         var tracer =
                 open(() ->
                         config.tracing()
@@ -340,7 +349,9 @@ final class Startup {
                     new ClusterEnvironment(
                             Optional.of(network),
                             cluster.existing,
-                            isDurable() ? new IdentityFile(config.memberDir()) : IdentityStore.NONE,
+                            isDurable()
+                                    ? new IdentityFile(MemberLayout.of(config).memberDir())
+                                    : IdentityStore.NONE,
                             mode.isAutomatic());
             return Node.start(
                     nodeConfig(cluster),

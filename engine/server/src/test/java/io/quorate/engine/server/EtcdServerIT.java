@@ -19,6 +19,7 @@ import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.storage.MemberLayout;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -66,7 +67,11 @@ class EtcdServerIT {
             server.ready().get(60, TimeUnit.SECONDS);
             put(server, "a", "b");
         }
-        for (Path path : List.of(config.dataDir(), config.logDir(), config.stateDir())) {
+        for (Path path :
+                List.of(
+                        config.dataDir(),
+                        MemberLayout.of(config).configuredLogDir(),
+                        MemberLayout.of(config).stateDir())) {
             assertEquals(
                     "rwx------",
                     PosixFilePermissions.toString(Files.getPosixFilePermissions(path)));
@@ -156,10 +161,10 @@ class EtcdServerIT {
     @Test
     void etcdDataWithoutWalIsRejectedUnmodified() throws IOException {
         ServerConfig config = config("file", ANY_PORT);
-        Path snapDir = Files.createDirectories(config.memberDir().resolve("snap"));
+        Path snapDir = Files.createDirectories(MemberLayout.of(config).memberDir().resolve("snap"));
         Files.createFile(snapDir.resolve("0000000000000002-0000000000000009.snap"));
         assertTrue(startError(config).contains("use the same --wal-dir as etcd"));
-        assertFalse(Files.exists(config.logDir()));
+        assertFalse(Files.exists(MemberLayout.of(config).configuredLogDir()));
     }
 
     @Test
@@ -167,7 +172,7 @@ class EtcdServerIT {
     void proxyDataDirectoryIsRejected() throws IOException {
         ServerConfig config = config("file", ANY_PORT);
         Files.createDirectories(config.dataDir().resolve("proxy"));
-        Files.createDirectories(config.memberDir());
+        Files.createDirectories(MemberLayout.of(config).memberDir());
         assertEquals(
                 "invalid datadir; both member and proxy directories exist", startError(config));
     }

@@ -26,7 +26,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Iterator;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
@@ -40,7 +39,7 @@ public final class LiveMember implements AutoCloseable {
 
     /** Starts a member on a data directory and waits until it is ready. */
     public LiveMember(Path dataDir, String storagePlugin) throws Exception {
-        this(new MemberLayout(dataDir, Optional.empty()), ServerConfig.Storage.of(storagePlugin));
+        this(MemberLayout.of(dataDir), ServerConfig.Storage.of(storagePlugin));
     }
 
     public LiveMember(MemberLayout layout, ServerConfig.Storage storage) throws Exception {

@@ -4,15 +4,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.api.common.JsonReader;
 import io.quorate.api.common.JsonWriter;
-import io.quorate.engine.node.automation.PendingMember;
 import io.quorate.engine.node.automation.Formation;
 import io.quorate.engine.node.automation.Formation.RestorePoint;
 import io.quorate.engine.node.automation.Origin;
 import io.quorate.engine.node.automation.PeerStatus;
 import io.quorate.engine.node.automation.PeerStatus.LogState;
 import io.quorate.engine.node.automation.PeerStatus.RestorePlan;
-import io.quorate.engine.node.automation.Volume.Location;
+import io.quorate.engine.node.automation.PendingMember;
 import io.quorate.engine.node.automation.Volume.JoinState;
+import io.quorate.engine.node.automation.Volume.Location;
 import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.raft.protocol.EntryId;
 import io.quorate.engine.state.model.Member;

@@ -25,33 +25,14 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * A data directory with automatic membership. Not thread-safe.
- *
- * <pre>
- * member/origin               the {@link Origin}, in JSON
- * member/corrupt              the error with which the member has last stopped, if it was corruption
- * member/location             the {@link Location}, in JSON
- * membership/anchor           empty; a copy of it has another creation time
- * membership/anchor-created   the creation time of the original
- * membership/ticket           the {@link JoinState}, in JSON
- * membership/staging/member/  the next member, until it is renamed into place
- * membership/corrupt-N/       data that was set aside, and is never deleted
- * membership/superseded-N/    the same
- * membership/removed/         the data of the member that was removed last
- * </pre>
+ * A data directory with automatic membership. {@link MemberLayout} lists its files. Not
+ * thread-safe.
  */
 public final class FileVolume implements Volume {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
 
-    private static final String ORIGIN_FILE_NAME = "origin";
-
     private final MemberLayout layout;
     private final Path directory;
-    private final Path joinStateFile;
-    private final Path locationFile;
-    private final Path anchorFile;
-    private final Path anchorTimeFile;
-    private final Path corruptionFile;
 
     private interface Change {
         void run() throws IOException;
@@ -60,17 +41,12 @@ public final class FileVolume implements Volume {
     /** Opens nothing. The layout must not have a separate WAL directory. */
     public FileVolume(MemberLayout layout) {
         this.layout = layout;
-        this.directory = layout.dataDir().resolve(DataDirectory.AUTOMATION_DIR_NAME);
-        this.joinStateFile = directory.resolve("ticket");
-        this.locationFile = layout.memberDir().resolve("location");
-        this.anchorFile = directory.resolve("anchor");
-        this.anchorTimeFile = directory.resolve("anchor-created");
-        this.corruptionFile = layout.memberDir().resolve("corrupt");
+        this.directory = layout.automationDir();
     }
 
     /** Returns the data directory in which the next member is prepared. */
     Path stagingDir() {
-        return directory.resolve("staging");
+        return layout.nextMember().dataDir();
     }
 
     @Override
@@ -85,15 +61,15 @@ public final class FileVolume implements Volume {
      * @throws StorageException.CorruptionException if there is any
      */
     public void checkIntegrity() {
-        Path originFile = layout.memberDir().resolve(ORIGIN_FILE_NAME);
-        if (Files.exists(corruptionFile)) {
+        Path originFile = layout.originFile();
+        if (Files.exists(layout.corruptionFile())) {
             throw corruption(
                     "the member has stopped because of the error in %s; delete that file and restart to try the data again"
-                            .formatted(corruptionFile));
+                            .formatted(layout.corruptionFile()));
         }
         boolean hasOrigin = origin().isPresent();
         if (!hasOrigin && Files.exists(originFile)) throw corruption(originFile + " is corrupt");
-        boolean hasIdentity = Files.exists(layout.memberDir().resolve("identity"));
+        boolean hasIdentity = Files.exists(layout.identityFile());
         // The descriptor is written after the identity. Peers would ignore a new identity.
         if (hasDescriptor() && hasOrigin && !hasIdentity) {
             throw corruption("the identity is missing from " + layout.memberDir());
@@ -121,36 +97,33 @@ public final class FileVolume implements Volume {
 
     /** Makes {@link #checkIntegrity} fail from now on. */
     public void markCorrupt(Throwable cause) {
-        change(() -> DurableFiles.write(corruptionFile, (cause + "\n").getBytes(UTF_8)));
+        change(() -> DurableFiles.write(layout.corruptionFile(), (cause + "\n").getBytes(UTF_8)));
     }
 
     @Override
     public Optional<Origin> origin() {
-        return read(layout.memberDir().resolve(ORIGIN_FILE_NAME), AutomationJson::readOrigin);
+        return read(layout.originFile(), AutomationJson::readOrigin);
     }
 
     @Override
     public Optional<JoinState> joinState() {
-        return read(joinStateFile, AutomationJson::readJoinState);
+        return read(layout.joinStateFile(), AutomationJson::readJoinState);
     }
 
     @Override
     public void adopt(Origin.Adopted origin) {
-        change(() ->
-                DurableFiles.write(
-                        layout.memberDir().resolve(ORIGIN_FILE_NAME),
-                        AutomationJson.write(origin)));
+        change(() -> DurableFiles.write(layout.originFile(), AutomationJson.write(origin)));
     }
 
     @Override
     public Optional<Location> location() {
-        return read(locationFile, AutomationJson::readLocation);
+        return read(layout.locationFile(), AutomationJson::readLocation);
     }
 
     @Override
     public void saveLocation(Location location) {
         if (location().equals(Optional.of(location))) return;
-        change(() -> DurableFiles.write(locationFile, AutomationJson.write(location)));
+        change(() -> DurableFiles.write(layout.locationFile(), AutomationJson.write(location)));
     }
 
     /**
@@ -168,32 +141,34 @@ public final class FileVolume implements Volume {
         if (anchorTime().isPresent() && anchorTime().equals(recordedAnchorTime())) return;
         change(() -> {
             DurableFiles.createDirectories(directory, DataDirectory.OWNER_ONLY);
-            if (Files.deleteIfExists(anchorTimeFile)) DurableFiles.syncDirectory(directory);
-            DurableFiles.write(anchorFile, new byte[0]);
-            DurableFiles.write(anchorTimeFile, anchorTime().orElse("").getBytes(UTF_8));
+            if (Files.deleteIfExists(layout.anchorTimeFile())) {
+                DurableFiles.syncDirectory(directory);
+            }
+            DurableFiles.write(layout.anchorFile(), new byte[0]);
+            DurableFiles.write(layout.anchorTimeFile(), anchorTime().orElse("").getBytes(UTF_8));
         });
     }
 
     private Optional<String> recordedAnchorTime() {
-        return read(anchorTimeFile, bytes -> new String(bytes, UTF_8));
+        return read(layout.anchorTimeFile(), bytes -> new String(bytes, UTF_8));
     }
 
     private Optional<String> anchorTime() {
         try {
             return Optional.of(
-                    Files.readAttributes(anchorFile, BasicFileAttributes.class)
+                    Files.readAttributes(layout.anchorFile(), BasicFileAttributes.class)
                             .creationTime()
                             .toString());
         } catch (NoSuchFileException e) {
             return Optional.empty();
         } catch (IOException e) {
-            throw StorageException.of("cannot read " + anchorFile, e);
+            throw StorageException.of("cannot read " + layout.anchorFile(), e);
         }
     }
 
     /** Returns whether there is data that records its plugins. */
     public boolean recordsPlugins() {
-        return Files.exists(layout.memberDir().resolve("descriptor"));
+        return Files.exists(layout.descriptorFile());
     }
 
     /** Returns empty if the file is missing or malformed. */
@@ -211,15 +186,15 @@ public final class FileVolume implements Volume {
     public void saveJoinState(JoinState joinState) {
         change(() -> {
             DurableFiles.createDirectories(directory, DataDirectory.OWNER_ONLY);
-            DurableFiles.write(joinStateFile, AutomationJson.write(joinState));
-            if (!Files.exists(anchorTimeFile)) acceptCopy();
+            DurableFiles.write(layout.joinStateFile(), AutomationJson.write(joinState));
+            if (!Files.exists(layout.anchorTimeFile())) acceptCopy();
         });
     }
 
     @Override
     public void deleteJoinState() {
         change(() -> {
-            if (Files.deleteIfExists(joinStateFile)) DurableFiles.syncDirectory(directory);
+            if (Files.deleteIfExists(layout.joinStateFile())) DurableFiles.syncDirectory(directory);
             DurableFiles.deleteTree(stagingDir());
         });
     }
@@ -250,13 +225,13 @@ public final class FileVolume implements Volume {
 
     @Override
     public void create(Origin origin) {
-        Path staged = stagingDir().resolve("member");
+        Path staged = layout.nextMember().memberDir();
         change(() -> {
             if (!(origin instanceof Origin.Founded && origin.restoreId() > 0)) {
                 DurableFiles.deleteTree(stagingDir());
                 DurableFiles.createDirectories(staged, DataDirectory.OWNER_ONLY);
             }
-            DurableFiles.write(staged.resolve(ORIGIN_FILE_NAME), AutomationJson.write(origin));
+            DurableFiles.write(layout.nextMember().originFile(), AutomationJson.write(origin));
             Files.move(staged, layout.memberDir(), StandardCopyOption.ATOMIC_MOVE);
             DurableFiles.syncDirectory(layout.dataDir());
         });

@@ -15,9 +15,9 @@ import io.quorate.engine.backup.restore.HistorySelector;
 import io.quorate.engine.backup.restore.RestoreTarget;
 import io.quorate.engine.backup.restore.Verifier;
 import io.quorate.engine.node.automation.Backups;
-import io.quorate.engine.node.automation.PendingMember;
 import io.quorate.engine.node.automation.Formation;
 import io.quorate.engine.node.automation.Formation.RestorePoint;
+import io.quorate.engine.node.automation.PendingMember;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.offline.OfflineBackups;
 import io.quorate.engine.server.offline.RestoredMember;
@@ -319,7 +319,8 @@ public final class StoredBackups implements Backups {
     }
 
     /** Restores into the staging directory, and returns the last restored log index. */
-    private long restore(List<PendingMember> founders, String history, RestoreTarget target, long bump)
+    private long restore(
+            List<PendingMember> founders, String history, RestoreTarget target, long bump)
             throws IOException {
         InitialCluster cluster = Formation.initialCluster(founders);
         var member =

@@ -7,7 +7,6 @@ import static io.quorate.engine.node.settings.MemberSettings.DATA_DIR;
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_HTTP_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
-import static io.quorate.engine.node.settings.MemberSettings.WAL_DIR;
 import static io.quorate.engine.node.settings.ObservabilitySettings.DISTRIBUTED_TRACING_ADDRESS;
 import static io.quorate.engine.node.settings.ObservabilitySettings.DISTRIBUTED_TRACING_INSTANCE_ID;
 import static io.quorate.engine.node.settings.ObservabilitySettings.DISTRIBUTED_TRACING_SAMPLING_RATE;
@@ -85,29 +84,6 @@ public record ServerConfig(Configuration settings, Launch launch) {
 
     public Path dataDir() {
         return get(DATA_DIR).orElseGet(() -> Path.of(get(NAME) + ".etcd"));
-    }
-
-    /** Returns the directory that contains the member's state and, by default, its log. */
-    public Path memberDir() {
-        return dataDir().resolve("member");
-    }
-
-    public Path logDir() {
-        return get(WAL_DIR).orElseGet(() -> logDir(dataDir()));
-    }
-
-    public Path stateDir() {
-        return stateDir(dataDir());
-    }
-
-    /** Returns the default log directory within a data directory. */
-    public static Path logDir(Path dataDir) {
-        return dataDir.resolve("member").resolve("log");
-    }
-
-    /** Returns the state directory within a data directory. */
-    public static Path stateDir(Path dataDir) {
-        return dataDir.resolve("member").resolve("state");
     }
 
     /** Returns the URLs of all client listeners, whether gRPC, HTTP or both. */

@@ -17,6 +17,7 @@ import io.quorate.api.tls.SelfSignedCertificates;
 import io.quorate.api.tls.TlsConfig;
 import io.quorate.api.tls.TlsContexts;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.spi.transport.TransportTls;
 
 import java.io.IOException;
@@ -133,7 +134,7 @@ public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer
             LOG.log(WARNING, "ignoring " + group.name + " auto TLS since certs given");
             return group.configuredTls;
         }
-        Path directory = config.dataDir().resolve("fixtures").resolve(group.name);
+        Path directory = MemberLayout.of(config).fixturesDir().resolve(group.name);
         List<String> hosts =
                 group.listenUrls.stream()
                         .filter(url -> !url.isUnixSocket())

@@ -200,7 +200,7 @@ public final class MemberRollback {
     private void export(LogIdentity identity, RaftLog log, ReadView view, Path snapDir, Path walDir)
             throws IOException {
         LogPosition applied = view.applied();
-        Path databaseFile = snapDir.resolve("db");
+        Path databaseFile = snapDir.resolve(MemberLayout.ETCD_DATABASE);
         BoltWriter database = EtcdSnapshotFormat.planDatabase(view);
         byte[] v2Store = new EtcdSnapshotFormat(databaseFile, MemoryBudget.ofMaxHeap()).data(view);
         long logBytes = 0;

@@ -6,6 +6,7 @@ import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.plugin.PluginRegistry.StoragePlugin;
 import io.quorate.engine.server.plugin.StorageName;
 import io.quorate.engine.server.storage.DataDirectory;
+import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.spi.storage.FormatMarker;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
@@ -34,7 +35,7 @@ public final class OfflineState implements AutoCloseable {
 
     /** Returns the state directory within a data directory. */
     public static Path directory(Path dataDir) {
-        return ServerConfig.stateDir(dataDir);
+        return MemberLayout.of(dataDir).stateDir();
     }
 
     /**

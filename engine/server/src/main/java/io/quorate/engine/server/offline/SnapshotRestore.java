@@ -89,7 +89,7 @@ public final class SnapshotRestore {
     private void run() throws IOException {
         var target = new RestoredMemberWriter(member, log);
         if (Files.isDirectory(request.snapshot)
-                && new MemberLayout(request.snapshot, Optional.empty()).hasQuorateData()) {
+                && MemberLayout.of(request.snapshot).hasQuorateData()) {
             throw new ConfigException(
                     ("%s is a data directory, not a snapshot; copy it with \"etcdutl backup"
                                     + " --with-v3 --data-dir %1$s --backup-dir %s\"")
@@ -120,9 +120,10 @@ public final class SnapshotRestore {
      */
     private static Optional<Path> dataDirWithoutDatabase(Path path) {
         Path file = path.toAbsolutePath();
-        if (!file.endsWith("member/snap/db") || Files.exists(file)) return Optional.empty();
-        return Optional.of(file.resolve("../../..").normalize())
-                .filter(dataDir -> Files.isDirectory(ServerConfig.stateDir(dataDir)));
+        if (Files.exists(file)) return Optional.empty();
+        return MemberLayout.ofEtcdDatabase(file)
+                .filter(layout -> Files.isDirectory(layout.stateDir()))
+                .map(MemberLayout::dataDir);
     }
 
     /** Returns a snapshot of a stopped member, including the entries it has not applied. */
@@ -155,7 +156,7 @@ public final class SnapshotRestore {
     private void restoreFromEtcdDirectory(
             PluginRegistry plugins, StagedDataDirectory staging, RestoredMemberWriter target)
             throws IOException {
-        Path database = request.snapshot.resolve("member").resolve("snap").resolve("db");
+        Path database = MemberLayout.of(request.snapshot).etcdDatabase();
         boolean hasDatabase = Files.exists(database);
         Path databasePath = hasDatabase ? database : createEmptyDatabase();
         try (BoltFile file = BoltFile.open(databasePath)) {
@@ -259,10 +260,10 @@ public final class SnapshotRestore {
                         "path",
                         request.snapshot,
                         "wal-dir",
-                        member.walDir().orElseGet(() -> ServerConfig.logDir(member.dataDir())),
+                        new MemberLayout(member.dataDir(), member.walDir()).configuredLogDir(),
                         "data-dir",
                         member.dataDir(),
                         "snap-dir",
-                        ServerConfig.stateDir(member.dataDir())));
+                        MemberLayout.of(member.dataDir()).stateDir()));
     }
 }

@@ -1,7 +1,6 @@
 package io.quorate.engine.server.offline;
 
 import io.quorate.api.common.ConfigException;
-import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry.StoragePlugin;
 import io.quorate.engine.server.storage.DataDirectory;
 import io.quorate.engine.server.storage.MemberLayout;
@@ -38,7 +37,7 @@ record StoppedMember(
         DataDirectory.requireQuorateFormat(dataDir);
         var layout = new MemberLayout(dataDir, walDir);
         Path logDir = layout.logDir();
-        Path stateDir = ServerConfig.stateDir(dataDir);
+        Path stateDir = layout.stateDir();
         StoragePlugin logPlugin = stores.detectPlugin(logDir, Part.LOG);
         StoragePlugin statePlugin = stores.detectPlugin(stateDir, Part.STATE);
         try {

@@ -30,7 +30,7 @@ public final class UnappliedEntries {
      */
     public static Optional<String> findWarning(
             Path dataDir, StateStore state, ServerConfig.Storage storage) throws IOException {
-        var layout = new MemberLayout(dataDir, Optional.empty());
+        var layout = MemberLayout.of(dataDir);
         long count;
         try (ReadView view = state.view()) {
             if (MemberLayout.pluginOf(layout.logDir()).isEmpty()) {

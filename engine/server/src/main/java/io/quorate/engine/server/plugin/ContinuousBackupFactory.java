@@ -17,6 +17,7 @@ import io.quorate.spi.backup.BackupStore;
 import io.quorate.spi.storage.BackupDecorator;
 import io.quorate.spi.storage.StorageProvider.Part;
 
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
@@ -29,12 +30,17 @@ public final class ContinuousBackupFactory {
     /**
      * Opens the store without accessing it. The caller must close the result.
      *
+     * @param dataDirs the directories of the member, which must not contain the backup
      * @return empty if no backup is configured
      * @throws ConfigException if the URL or a setting is invalid, the URL is in the data directory,
      *     a plugin is missing, or the member's storage decorator does not support backups
      */
     public static Optional<ContinuousBackup> open(
-            ServerConfig config, PluginRegistry plugins, long memoryBytes, MetricRegistry metrics) {
+            ServerConfig config,
+            List<Path> dataDirs,
+            PluginRegistry plugins,
+            long memoryBytes,
+            MetricRegistry metrics) {
         String url = config.get(BACKUP_URL);
         if (url.isEmpty()) return Optional.empty();
         var policy =
@@ -50,13 +56,7 @@ public final class ContinuousBackupFactory {
         BackupStore store =
                 BackupPlugins.openStore(plugins, url, config.get(BACKUP_SETTING).byPlugin());
         try {
-            BackupLocation.requireOutside(
-                    BackupPlugins.parseUrl(url),
-                    List.of(
-                            config.dataDir(),
-                            config.memberDir(),
-                            config.stateDir(),
-                            config.logDir()));
+            BackupLocation.requireOutside(BackupPlugins.parseUrl(url), dataDirs);
         } catch (ConfigException e) {
             store.close();
             throw e;

@@ -1,5 +1,10 @@
 package io.quorate.engine.server.storage;
 
+import static io.quorate.engine.server.storage.MemberLayout.AUTOMATION_DIR;
+import static io.quorate.engine.server.storage.MemberLayout.INCOMPLETE_MEMBER_DIR;
+import static io.quorate.engine.server.storage.MemberLayout.MEMBER_DIR;
+import static io.quorate.engine.server.storage.MemberLayout.PROXY_DIR;
+
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.DurableFiles;
 import io.quorate.api.common.LogFields;
@@ -22,7 +27,6 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -37,12 +41,6 @@ public final class DataDirectory {
     /** Permissions of every directory that holds data. */
     public static final FileAttribute<?> OWNER_ONLY =
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
-
-    /** The subdirectory for the files of automatic membership. */
-    public static final String AUTOMATION_DIR_NAME = "membership";
-
-    private static final String MEMBER_DIR_NAME = "member";
-    private static final String PROXY_DIR_NAME = "proxy";
 
     private final Path dataDir;
     private final Path log;
@@ -69,12 +67,12 @@ public final class DataDirectory {
     public static DataDirectory inspect(ServerConfig config) {
         MemberLayout layout = MemberLayout.of(config);
         Path dataDir = config.dataDir();
-        requireSeparateLogDir(dataDir, config.logDir());
+        requireSeparateLogDir(dataDir, layout.configuredLogDir());
         Set<String> names = listNames(dataDir);
         requireComplete(dataDir);
-        boolean hasMember = names.contains(MEMBER_DIR_NAME);
+        boolean hasMember = names.contains(MEMBER_DIR);
         for (String name : names) {
-            if (Set.of(MEMBER_DIR_NAME, PROXY_DIR_NAME, AUTOMATION_DIR_NAME).contains(name)) {
+            if (Set.of(MEMBER_DIR, PROXY_DIR, AUTOMATION_DIR).contains(name)) {
                 continue;
             }
             LOG.log(
@@ -82,7 +80,7 @@ public final class DataDirectory {
                     "found invalid file under data directory",
                     LogFields.of("filename", name, "data-dir", dataDir));
         }
-        if (names.contains(PROXY_DIR_NAME)) {
+        if (names.contains(PROXY_DIR)) {
             throw new ConfigException(
                     hasMember
                             ? "invalid datadir; both member and proxy directories exist"
@@ -90,8 +88,7 @@ public final class DataDirectory {
         }
         requireSingleFormat(layout);
         Map<String, Object> fields =
-                LogFields.of(
-                        "data-dir", dataDir, "dir-type", hasMember ? MEMBER_DIR_NAME : "empty");
+                LogFields.of("data-dir", dataDir, "dir-type", hasMember ? "member" : "empty");
         LOG.log(
                 System.Logger.Level.INFO,
                 hasMember
@@ -116,7 +113,7 @@ public final class DataDirectory {
 
     /** Returns the path of the temporary file for a snapshot received from upstream etcd. */
     public Path incomingSnapshotFile() {
-        return dataDir.resolve(MEMBER_DIR_NAME).resolve("incoming.db");
+        return MemberLayout.of(dataDir).incomingSnapshotFile();
     }
 
     /** Creates missing directories, and warns about existing ones that other users can access. */
@@ -162,7 +159,7 @@ public final class DataDirectory {
      */
     public static void requireQuorateFormat(Path dataDir) {
         requireComplete(dataDir);
-        MemberLayout layout = new MemberLayout(dataDir, Optional.empty());
+        MemberLayout layout = MemberLayout.of(dataDir);
         if (MemberReplacement.isPending(layout)) {
             throw new ConfigException(
                     "a conversion of %s is running or was interrupted; start the member to complete it"
@@ -182,14 +179,15 @@ public final class DataDirectory {
      */
     static void requireSeparateLogDir(Path dataDir, Path logDir) {
         Path data = dataDir.toAbsolutePath().normalize();
+        MemberLayout layout = MemberLayout.of(data);
         Path log = logDir.toAbsolutePath().normalize();
         if (Stream.of(
-                        "member/state",
-                        "member/index",
-                        "member/snap",
-                        PROXY_DIR_NAME,
-                        StagedDataDirectory.STAGING_DIR_NAME)
-                .anyMatch(reserved -> log.startsWith(data.resolve(reserved)))) {
+                        layout.stateDir(),
+                        layout.indexDir(),
+                        layout.snapDir(),
+                        data.resolve(PROXY_DIR),
+                        data.resolve(INCOMPLETE_MEMBER_DIR))
+                .anyMatch(log::startsWith)) {
             throw new ConfigException(
                     "the WAL directory %s overlaps the data in %s; use a separate directory"
                             .formatted(logDir, dataDir));
@@ -203,7 +201,7 @@ public final class DataDirectory {
                         + " is incomplete: the \"snapshot restore\", \"migrate --into\" or"
                         + " \"backup\" that writes it has failed, was interrupted, or is still"
                         + " running; run that command again, or remove "
-                        + dataDir.resolve(StagedDataDirectory.STAGING_DIR_NAME)
+                        + dataDir.resolve(INCOMPLETE_MEMBER_DIR)
                         + " to start without its data");
     }
 
@@ -219,14 +217,14 @@ public final class DataDirectory {
                                 layout.dataDir(),
                                 layout.snapDir(),
                                 layout.walDir(),
-                                MemberDescriptor.file(layout.memberDir()),
+                                layout.descriptorFile(),
                                 layout.stateDir(),
                                 layout.logDir()));
     }
 
     /** If only the WAL has an {@link EtcdGuard}, etcd creates an empty database and exits. */
     private static boolean hasUsedEtcdDatabase(MemberLayout layout) {
-        Path database = layout.snapDir().resolve("db");
+        Path database = layout.etcdDatabase();
         if (database.toFile().length() == 0) return false;
         byte[] keyBucket = Keyspaces.KEY.name().getBytes(StandardCharsets.UTF_8);
         try (BoltFile file = BoltFile.open(database)) {
@@ -243,7 +241,7 @@ public final class DataDirectory {
     public static void guardAgainstEtcd(MemberLayout layout) {
         try {
             EtcdGuard.install(layout);
-            if (!hasUsedEtcdDatabase(layout)) Files.deleteIfExists(layout.snapDir().resolve("db"));
+            if (!hasUsedEtcdDatabase(layout)) Files.deleteIfExists(layout.etcdDatabase());
         } catch (IOException e) {
             throw StorageException.of(
                     "cannot write to " + layout.snapDir() + " or " + layout.walDir(), e);

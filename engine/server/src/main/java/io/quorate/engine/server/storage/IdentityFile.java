@@ -66,6 +66,6 @@ public record IdentityFile(Path memberDir) implements IdentityStore {
     }
 
     private Path path() {
-        return memberDir.resolve("identity");
+        return memberDir.resolve(MemberLayout.IDENTITY_FILE);
     }
 }

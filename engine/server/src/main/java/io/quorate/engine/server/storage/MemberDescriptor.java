@@ -118,7 +118,7 @@ public record MemberDescriptor(String log, String state, String transport) {
         try {
             write(layout.memberDir());
         } catch (IOException e) {
-            throw StorageException.of("cannot write " + file(layout.memberDir()), e);
+            throw StorageException.of("cannot write " + layout.descriptorFile(), e);
         }
     }
 
@@ -132,16 +132,14 @@ public record MemberDescriptor(String log, String state, String transport) {
         fields.putAll(extraFields);
         StringBuilder text = new StringBuilder(FORMAT_KEY + "=" + FORMAT + "\n");
         fields.forEach((key, value) -> text.append(key).append('=').append(value).append('\n'));
-        DurableFiles.write(file(memberDir), text.toString().getBytes(StandardCharsets.UTF_8));
-    }
-
-    static Path file(Path memberDir) {
-        return memberDir.resolve("descriptor");
+        DurableFiles.write(
+                memberDir.resolve(MemberLayout.DESCRIPTOR_FILE),
+                text.toString().getBytes(StandardCharsets.UTF_8));
     }
 
     /** Returns all fields after checking the format version, or none if there is no descriptor. */
     static Map<String, String> readFields(MemberLayout layout) {
-        Path file = file(layout.memberDir());
+        Path file = layout.descriptorFile();
         Map<String, String> fields = new LinkedHashMap<>();
         if (!Files.exists(file)) return fields;
         try (var in = Files.newInputStream(file)) {
@@ -176,7 +174,7 @@ public record MemberDescriptor(String log, String state, String transport) {
         return new CorruptDescriptorException(
                 ("%s is corrupt: it has no valid \"%s\"; delete the file, and start the member"
                                 + " with its --transport")
-                        .formatted(file(layout.memberDir()), key));
+                        .formatted(layout.descriptorFile(), key));
     }
 
     /** Thrown if the descriptor is corrupt, as opposed to unreadable or of a newer format. */

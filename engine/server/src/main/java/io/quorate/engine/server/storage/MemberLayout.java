@@ -22,32 +22,84 @@ import java.util.regex.Pattern;
  * The locations of a member's files, in Quorate's format and in etcd's. Immutable.
  *
  * <pre>
- * member/descriptor   Quorate: {@link MemberDescriptor}
- * member/identity     Quorate: {@link IdentityFile}
- * member/state/       Quorate: the state store
- * member/index/       Quorate: {@link IndexCheckpoints}
- * member/log/         Quorate: the Raft log, unless it is in the WAL directory
- * member/snap/        etcd's database and snapshot files, or {@link EtcdGuard}
- * member/wal/         the default WAL directory: etcd's WAL, or {@link EtcdGuard}
- * member/backup-X-N/  the files that a {@link MemberReplacement} has replaced
+ * member/descriptor           Quorate: {@link MemberDescriptor}
+ * member/identity             Quorate: {@link IdentityFile}
+ * member/member.lock          Quorate: {@link MemberLock}
+ * member/state/               Quorate: the state store
+ * member/index/               Quorate: {@link IndexCheckpoints}
+ * member/log/                 Quorate: the Raft log, unless it is in the WAL directory
+ * member/incoming.db          Quorate: a snapshot that is being received from etcd
+ * member/snap/                etcd's database and snapshot files, or {@link EtcdGuard}
+ * member/wal/                 the default WAL directory: etcd's WAL, or {@link EtcdGuard}
+ * member/backup-X-N/          the files that a {@link MemberReplacement} has replaced
+ * member.incomplete/          the member that a {@link StagedDataDirectory} is writing
+ * fixtures/                   self-signed certificates
+ * proxy/                      the data of etcd's v2 proxy, which is rejected
  * </pre>
+ *
+ * <p>Automatic membership adds these:
+ *
+ * <pre>
+ * member/origin               how the member came into being, in JSON
+ * member/location             the member's ID and the peer URL at which it has last run, in JSON
+ * member/corrupt              the error with which the member has last stopped, if it was corruption
+ * membership/anchor           empty; a copy of it has another creation time
+ * membership/anchor-created   the creation time of the original
+ * membership/ticket           the join state of a pending member, in JSON
+ * membership/staging/member/  the next member, until it is renamed into place
+ * membership/corrupt-N/       data that was set aside, and is never deleted
+ * membership/superseded-N/    the same
+ * membership/removed/         the data of the member that was removed last
+ * </pre>
+ *
+ * <p>A class that writes temporary or marker files inside one of these directories names them
+ * itself.
  *
  * @param dataDir {@code --data-dir}
  * @param configuredWalDir {@code --wal-dir}, if given
  */
 public record MemberLayout(Path dataDir, Optional<Path> configuredWalDir) {
+    // The entries of the data directory.
+    static final String MEMBER_DIR = "member";
+    static final String INCOMPLETE_MEMBER_DIR = "member.incomplete";
+    static final String AUTOMATION_DIR = "membership";
+    static final String PROXY_DIR = "proxy";
+
+    // The entries of the member directory that are also created in a staged one.
+    static final String DESCRIPTOR_FILE = "descriptor";
+    static final String IDENTITY_FILE = "identity";
+    static final String STATE_DIR = "state";
+    static final String SNAP_DIR = "snap";
+    static final String DEFAULT_WAL_DIR = "wal";
+
+    /** The name of etcd's database in its snapshot directory. */
+    public static final String ETCD_DATABASE = "db";
+
     private static final Pattern ETCD_SEGMENT = Pattern.compile("[0-9a-f]{16}-[0-9a-f]{16}\\.wal");
 
     public static MemberLayout of(ServerConfig config) {
         return new MemberLayout(config.dataDir(), config.get(WAL_DIR));
     }
 
+    /** Returns the layout of a data directory without {@code --wal-dir}. */
+    public static MemberLayout of(Path dataDir) {
+        return new MemberLayout(dataDir, Optional.empty());
+    }
+
+    /** Returns the layout in which a path is the {@link #etcdDatabase}, if there is one. */
+    public static Optional<MemberLayout> ofEtcdDatabase(Path file) {
+        Path relative = of(Path.of("")).etcdDatabase();
+        return file.endsWith(relative)
+                ? Optional.of(of(file.resolve("../".repeat(relative.getNameCount())).normalize()))
+                : Optional.empty();
+    }
+
     public Path memberDir() {
-        return dataDir.resolve("member");
+        return dataDir.resolve(MEMBER_DIR);
     }
 
     public Path stateDir() {
-        return ServerConfig.stateDir(dataDir);
+        return memberDir().resolve(STATE_DIR);
     }
 
     public Path indexDir() {
@@ -55,7 +107,64 @@ public record MemberLayout(Path dataDir, Optional<Path> configuredWalDir) {
     }
 
     public Path snapDir() {
-        return memberDir().resolve("snap");
+        return memberDir().resolve(SNAP_DIR);
+    }
+
+    public Path etcdDatabase() {
+        return snapDir().resolve(ETCD_DATABASE);
+    }
+
+    public Path descriptorFile() {
+        return memberDir().resolve(DESCRIPTOR_FILE);
+    }
+
+    public Path identityFile() {
+        return memberDir().resolve(IDENTITY_FILE);
+    }
+
+    Path lockFile() {
+        return memberDir().resolve("member.lock");
+    }
+
+    Path incomingSnapshotFile() {
+        return memberDir().resolve("incoming.db");
+    }
+
+    public Path fixturesDir() {
+        return dataDir.resolve("fixtures");
+    }
+
+    public Path originFile() {
+        return memberDir().resolve("origin");
+    }
+
+    public Path locationFile() {
+        return memberDir().resolve("location");
+    }
+
+    public Path corruptionFile() {
+        return memberDir().resolve("corrupt");
+    }
+
+    public Path automationDir() {
+        return dataDir.resolve(AUTOMATION_DIR);
+    }
+
+    public Path anchorFile() {
+        return automationDir().resolve("anchor");
+    }
+
+    public Path anchorTimeFile() {
+        return automationDir().resolve("anchor-created");
+    }
+
+    public Path joinStateFile() {
+        return automationDir().resolve("ticket");
+    }
+
+    /** Returns the data directory in which automatic membership prepares the next member. */
+    public MemberLayout nextMember() {
+        return of(automationDir().resolve("staging"));
     }
 
     /** Returns the directory in which etcd looks for its WAL. */
@@ -64,7 +173,16 @@ public record MemberLayout(Path dataDir, Optional<Path> configuredWalDir) {
     }
 
     Path defaultWalDir() {
-        return memberDir().resolve("wal");
+        return memberDir().resolve(DEFAULT_WAL_DIR);
+    }
+
+    Path defaultLogDir() {
+        return memberDir().resolve("log");
+    }
+
+    /** Returns the log directory that the flags name. Unlike {@link #logDir}, reads no files. */
+    public Path configuredLogDir() {
+        return configuredWalDir.orElseGet(this::defaultLogDir);
     }
 
     /**
@@ -75,7 +193,7 @@ public record MemberLayout(Path dataDir, Optional<Path> configuredWalDir) {
     public Path logDir() {
         Path wal = walDir();
         if (!canonical(wal).equals(canonical(defaultWalDir()))) return wal;
-        Path log = ServerConfig.logDir(dataDir);
+        Path log = defaultLogDir();
         if (!listData(log).isEmpty()) return log;
         boolean useWalDir =
                 configuredWalDir.isPresent() || pluginOf(wal).isPresent() || isSeparateVolume(wal);
@@ -92,9 +210,9 @@ public record MemberLayout(Path dataDir, Optional<Path> configuredWalDir) {
 
     /** Returns whether there is any data in Quorate's format, even if it is incomplete. */
     public boolean hasQuorateData() {
-        return Files.exists(MemberDescriptor.file(memberDir()))
+        return Files.exists(descriptorFile())
                 || !listData(stateDir()).isEmpty()
-                || !listData(ServerConfig.logDir(dataDir)).isEmpty()
+                || !listData(defaultLogDir()).isEmpty()
                 || pluginOf(walDir()).isPresent();
     }
 

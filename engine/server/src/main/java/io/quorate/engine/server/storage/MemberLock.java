@@ -39,7 +39,7 @@ public final class MemberLock implements AutoCloseable {
      * @throws ConfigException if the directory is inaccessible or of a newer format
      */
     public static MemberLock acquire(MemberLayout layout) {
-        Path file = layout.memberDir().resolve("member.lock");
+        Path file = layout.lockFile();
         if (!Files.isDirectory(layout.memberDir())) return new MemberLock(file, null);
         MemberLock lock;
         try {

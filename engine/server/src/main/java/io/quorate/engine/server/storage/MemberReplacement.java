@@ -5,7 +5,6 @@ import static io.quorate.engine.server.storage.MemberLayout.canonical;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.DurableFiles;
 import io.quorate.api.common.LogFields;
-import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.spi.storage.StorageException;
 
 import java.io.IOException;
@@ -165,7 +164,7 @@ public final class MemberReplacement implements AutoCloseable {
                         KIND_KEY, kind.name(),
                         BACKUP_KEY, backup,
                         DIRECTORIES_KEY, String.valueOf(directories.size())));
-        layout.inheritOwner(MemberDescriptor.file(layout.memberDir()));
+        layout.inheritOwner(layout.descriptorFile());
         afterStep.run();
         install(descriptor, backup);
         cleanUp(layout, afterStep);
@@ -202,11 +201,11 @@ public final class MemberReplacement implements AutoCloseable {
         // The new state store refers to no checkpoint, and may be encrypted differently.
         DurableFiles.deleteTree(layout.indexDir());
         if (kind == Kind.ROLLBACK) {
-            Files.delete(MemberDescriptor.file(layout.memberDir()));
+            Files.delete(layout.descriptorFile());
             DurableFiles.syncDirectory(layout.memberDir());
         } else {
             descriptor.write(layout.memberDir());
-            layout.inheritOwner(MemberDescriptor.file(layout.memberDir()));
+            layout.inheritOwner(layout.descriptorFile());
         }
         afterStep.run();
     }
@@ -328,7 +327,7 @@ public final class MemberReplacement implements AutoCloseable {
     }
 
     static List<Path> directories(MemberLayout layout) {
-        Path log = ServerConfig.logDir(layout.dataDir());
+        Path log = layout.defaultLogDir();
         return Stream.of(layout.snapDir(), layout.walDir(), log, layout.stateDir())
                 .map(MemberLayout::canonical)
                 .distinct()

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.DurableFiles;
-import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.spi.storage.DirectoryLock;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.toolkit.NioFileIo;
@@ -30,9 +29,6 @@ import java.util.UUID;
  * deleted.
  */
 public final class StagedDataDirectory implements AutoCloseable {
-    /** Name of the staging directory in the data directory. */
-    static final String STAGING_DIR_NAME = "member.incomplete";
-
     private static final String LOCK_FILE_NAME = "LOCK";
     private static final String WORK_DIR_NAME = "work";
     private static final String TOKEN_FILE_PREFIX = "incomplete-";
@@ -54,9 +50,9 @@ public final class StagedDataDirectory implements AutoCloseable {
 
     private StagedDataDirectory(Path dataDir, Optional<Path> walDir) {
         this.dataDir = dataDir.toAbsolutePath();
-        this.memberDir = this.dataDir.resolve("member");
-        this.stagingDir = this.dataDir.resolve(STAGING_DIR_NAME);
-        Path log = walDir.orElseGet(() -> ServerConfig.logDir(dataDir)).toAbsolutePath();
+        this.memberDir = MemberLayout.of(this.dataDir).memberDir();
+        this.stagingDir = this.dataDir.resolve(MemberLayout.INCOMPLETE_MEMBER_DIR);
+        Path log = new MemberLayout(dataDir, walDir).configuredLogDir().toAbsolutePath();
         this.hasSeparateLogDir = !log.normalize().startsWith(memberDir.normalize());
         this.logDir =
                 hasSeparateLogDir
@@ -74,7 +70,7 @@ public final class StagedDataDirectory implements AutoCloseable {
 
     /** Returns whether a command began to create this data directory and has not finished. */
     public static boolean isIncomplete(Path dataDir) {
-        return Files.exists(dataDir.resolve(STAGING_DIR_NAME));
+        return Files.exists(dataDir.resolve(MemberLayout.INCOMPLETE_MEMBER_DIR));
     }
 
     /**
@@ -137,7 +133,8 @@ public final class StagedDataDirectory implements AutoCloseable {
             // The WAL directory may lie inside the data directory; it is checked separately.
             boolean containsLogDir =
                     logDir.normalize().startsWith(dataDir.resolve(name).normalize());
-            if (!name.equals(STAGING_DIR_NAME) && !(writingStarted && containsLogDir)) return true;
+            if (!name.equals(MemberLayout.INCOMPLETE_MEMBER_DIR)
+                    && !(writingStarted && containsLogDir)) return true;
         }
         return false;
     }
@@ -188,7 +185,8 @@ public final class StagedDataDirectory implements AutoCloseable {
             createTokenFile(logDir);
         }
         DataDirectory directory =
-                DataDirectory.ofNewMember(dataDir, logDir, stagingDir.resolve("state"));
+                DataDirectory.ofNewMember(
+                        dataDir, logDir, stagingDir.resolve(MemberLayout.STATE_DIR));
         directory.createDirectories();
         return directory;
     }
@@ -214,8 +212,8 @@ public final class StagedDataDirectory implements AutoCloseable {
     /** Publishes the data directory atomically and durably. Both stores must be closed. */
     public void commit() throws IOException {
         deleteWorkDirectory();
-        EtcdGuard.create(stagingDir.resolve("snap").resolve(EtcdGuard.SNAP_NAME));
-        EtcdGuard.create(stagingDir.resolve("wal").resolve(EtcdGuard.NAME));
+        EtcdGuard.create(stagingDir.resolve(MemberLayout.SNAP_DIR).resolve(EtcdGuard.SNAP_NAME));
+        EtcdGuard.create(stagingDir.resolve(MemberLayout.DEFAULT_WAL_DIR).resolve(EtcdGuard.NAME));
         if (hasSeparateLogDir) EtcdGuard.create(logDir.resolve(EtcdGuard.NAME));
         DurableFiles.publish(stagingDir, memberDir);
         committed = true;

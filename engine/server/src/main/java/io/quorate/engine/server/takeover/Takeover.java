@@ -57,7 +57,7 @@ public final class Takeover {
         this.plugins = plugins;
         this.storageBytes = storageBytes;
         this.layout = MemberLayout.of(config);
-        this.database = layout.snapDir().resolve("db");
+        this.database = layout.etcdDatabase();
     }
 
     /**

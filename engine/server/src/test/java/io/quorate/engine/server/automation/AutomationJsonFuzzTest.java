@@ -7,13 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.quorate.engine.node.automation.PendingMember;
 import io.quorate.engine.node.automation.Formation;
 import io.quorate.engine.node.automation.Formation.RestorePoint;
 import io.quorate.engine.node.automation.Origin;
 import io.quorate.engine.node.automation.PeerStatus;
 import io.quorate.engine.node.automation.PeerStatus.LogState;
 import io.quorate.engine.node.automation.PeerStatus.RestorePlan;
+import io.quorate.engine.node.automation.PendingMember;
 import io.quorate.engine.node.automation.Volume.JoinState;
 import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.raft.protocol.EntryId;
@@ -35,7 +35,8 @@ class AutomationJsonFuzzTest {
             new PendingMember("a\"é", "http://a:2380", Long.MIN_VALUE);
     private static final Formation EMPTY =
             new Formation(
-                    List.of(PENDING_MEMBER, new PendingMember("b", "http://b:2380", 1)), Optional.empty());
+                    List.of(PENDING_MEMBER, new PendingMember("b", "http://b:2380", 1)),
+                    Optional.empty());
     private static final Formation RESTORED =
             new Formation(
                     List.of(PENDING_MEMBER),
@@ -58,11 +59,14 @@ class AutomationJsonFuzzTest {
                     new Origin.Adopted(4),
                     new Origin.Joined(CLUSTER, 3));
     private static final List<JoinState> JOIN_STATES =
-            List.of(new JoinState(-5, List.of()), new JoinState(6, List.of("http://b:1", "http://a:1")));
+            List.of(
+                    new JoinState(-5, List.of()),
+                    new JoinState(6, List.of("http://b:1", "http://a:1")));
     private static final RestorePlan PLAN = new RestorePlan("2//0", "history");
     private static final List<PeerStatus> STATUSES =
             List.of(
-                    new PeerStatus.Waiting(PENDING_MEMBER, true, 0, Optional.empty(), Optional.empty()),
+                    new PeerStatus.Waiting(
+                            PENDING_MEMBER, true, 0, Optional.empty(), Optional.empty()),
                     new PeerStatus.Waiting(
                             PENDING_MEMBER, false, 2, Optional.of(RESTORED), Optional.of(PLAN)),
                     new PeerStatus.Running(
@@ -94,7 +98,8 @@ class AutomationJsonFuzzTest {
     void everyValueSurvivesARoundTrip() {
         assertEquals(STATUSES, statusSeeds().stream().map(AutomationJson::readStatus).toList());
         assertEquals(ORIGINS, originSeeds().stream().map(AutomationJson::readOrigin).toList());
-        assertEquals(JOIN_STATES, joinStateSeeds().stream().map(AutomationJson::readJoinState).toList());
+        assertEquals(
+                JOIN_STATES, joinStateSeeds().stream().map(AutomationJson::readJoinState).toList());
     }
 
     @Test

@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.node.automation.PendingMember;
 import io.quorate.engine.node.automation.Formation;
 import io.quorate.engine.node.automation.Formation.RestorePoint;
 import io.quorate.engine.node.automation.Origin;
-import io.quorate.engine.node.automation.Volume.Obsolescence;
+import io.quorate.engine.node.automation.PendingMember;
 import io.quorate.engine.node.automation.Volume.JoinState;
+import io.quorate.engine.node.automation.Volume.Obsolescence;
 import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.spi.storage.StorageException;
@@ -28,7 +28,8 @@ import java.util.Optional;
 
 class FileVolumeTest {
     private static final JoinState JOIN_STATE = new JoinState(1, List.of("http://a:2380"));
-    private static final List<PendingMember> FOUNDERS = List.of(new PendingMember("a", "http://a:2380", 1));
+    private static final List<PendingMember> FOUNDERS =
+            List.of(new PendingMember("a", "http://a:2380", 1));
     private static final Origin FOUNDED =
             new Origin.Founded(new Formation(FOUNDERS, Optional.empty()));
     private static final Origin RESTORED =

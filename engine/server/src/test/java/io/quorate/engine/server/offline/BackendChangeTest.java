@@ -40,7 +40,7 @@ class BackendChangeTest {
             assertEquals("value19", member.get("key19"));
             assertEquals(hash, member.hashKv());
         }
-        MemberLayout layout = new MemberLayout(dataDir, Optional.empty());
+        MemberLayout layout = MemberLayout.of(dataDir);
         assertPlugins(layout, "xodus", "xodus");
         assertFalse(Files.exists(layout.memberDir().resolve("backup-quorate-1")));
     }
@@ -63,7 +63,7 @@ class BackendChangeTest {
 
     @Test
     void rejectedConfigurationChangesNothing() throws Exception {
-        MemberLayout layout = new MemberLayout(directory, Optional.empty());
+        MemberLayout layout = MemberLayout.of(directory);
         try (LiveMember member = new LiveMember(directory, "file")) {
             member.put("key", "value");
         }

@@ -12,6 +12,7 @@ import io.quorate.engine.server.TestPluginBuilder;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.storage.IdentityFile;
+import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.engine.server.storage.Stores;
 import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.Keyspace;
@@ -62,7 +63,12 @@ class StorageMigrationTest {
     }
 
     private void writeMemberData(Path dataDir, String plugin) throws IOException {
-        RaftLog log = openStore(ServerConfig.logDir(dataDir), plugin, Part.LOG, RaftLog.class);
+        RaftLog log =
+                openStore(
+                        MemberLayout.of(dataDir).configuredLogDir(),
+                        plugin,
+                        Part.LOG,
+                        RaftLog.class);
         log.initialize(new LogIdentity(7, 8));
         for (long i = 1; i <= 40; i++) {
             byte[] data = new byte[(int) (1 + i * 5000 % 90_000)];
@@ -73,7 +79,8 @@ class StorageMigrationTest {
         log.compact(12);
         log.close();
         StateStore state =
-                openStore(ServerConfig.stateDir(dataDir), plugin, Part.STATE, StateStore.class);
+                openStore(
+                        MemberLayout.of(dataDir).stateDir(), plugin, Part.STATE, StateStore.class);
         for (int i = 0; i < 300; i++) {
             WriteBatch batch = new WriteBatch();
             byte[] key = "k%04d".formatted(i).getBytes();
@@ -111,14 +118,23 @@ class StorageMigrationTest {
         assertEquals(28, firstResult.entries());
         assertEquals(firstResult, secondResult);
         assertEquals(identity, new IdentityFile(finalDir.resolve("member")).read());
-        RaftLog log = openStore(ServerConfig.logDir(finalDir), "file", Part.LOG, RaftLog.class);
+        RaftLog log =
+                openStore(
+                        MemberLayout.of(finalDir).configuredLogDir(),
+                        "file",
+                        Part.LOG,
+                        RaftLog.class);
         assertEquals(new LogIdentity(7, 8), log.identity());
         assertEquals(12, log.baseIndex());
         assertEquals(new HardState(3, 8, 40), log.hardState());
         assertEquals(3, log.term(40));
         log.close();
         StateStore state =
-                openStore(ServerConfig.stateDir(finalDir), "xodus", Part.STATE, StateStore.class);
+                openStore(
+                        MemberLayout.of(finalDir).stateDir(),
+                        "xodus",
+                        Part.STATE,
+                        StateStore.class);
         assertEquals(new LogPosition(301, 2), state.applied());
         try (ReadView view = state.view()) {
             assertArrayEquals(new byte[2990], view.get(KEYS, "k0299".getBytes()));
@@ -137,7 +153,11 @@ class StorageMigrationTest {
                         directory.resolve("b"),
                         storageConfig("xodus", "file"));
         RaftLog lockedLog =
-                openStore(ServerConfig.logDir(sourceDir), "file", Part.LOG, RaftLog.class);
+                openStore(
+                        MemberLayout.of(sourceDir).configuredLogDir(),
+                        "file",
+                        Part.LOG,
+                        RaftLog.class);
         assertThrows(StorageException.LockedException.class, () -> StorageMigration.run(request));
         lockedLog.close();
         StorageMigration.run(request);

@@ -23,7 +23,6 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
@@ -77,10 +76,10 @@ class DataDirectoryFormatTest {
     void unusableDescriptorIsRejectedByServerAndTools(String content, String expected)
             throws IOException {
         MemberLayout layout = unpackWithoutGuard();
-        Files.writeString(MemberDescriptor.file(layout.memberDir()), content);
+        Files.writeString(layout.descriptorFile(), content);
         assertRejected(expected);
         assertThrows(ConfigException.class, () -> DataDirectory.requireQuorateFormat(directory));
-        assertEquals(content, Files.readString(MemberDescriptor.file(layout.memberDir())));
+        assertEquals(content, Files.readString(layout.descriptorFile()));
         assertFalse(Files.exists(layout.walDir()));
     }
 
@@ -120,6 +119,6 @@ class DataDirectoryFormatTest {
                 else Files.copy(zip, path);
             }
         }
-        return new MemberLayout(directory, Optional.empty());
+        return MemberLayout.of(directory);
     }
 }

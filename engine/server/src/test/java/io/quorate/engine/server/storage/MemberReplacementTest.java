@@ -96,7 +96,7 @@ class MemberReplacementTest {
         Path root = directory.resolve("root");
         MemberLayout layout = layout(root, "wal");
         createMember(layout, Kind.TAKEOVER);
-        Path crash = crashWhen(root, "wal", MemberDescriptor.file(layout.memberDir()));
+        Path crash = crashWhen(root, "wal", layout.descriptorFile());
         Map<String, String> before = files(crash);
         String message =
                 assertThrows(ConfigException.class, () -> MemberLock.acquire(layout(crash, null)))
@@ -172,7 +172,7 @@ class MemberReplacementTest {
 
     private static void createMember(MemberLayout layout, Kind kind) throws IOException {
         if (kind == Kind.TAKEOVER) {
-            write(layout.snapDir().resolve("db"), "old");
+            write(layout.etcdDatabase(), "old");
             write(layout.walDir().resolve(SEGMENT), "old");
         } else {
             write(layout.logDir().resolve("entries"), "old");

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.DurableFiles;
 import io.quorate.engine.server.LiveMember;
-import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.StorageName;
 import io.quorate.spi.storage.FormatMarker;
 import io.quorate.spi.storage.StorageException;
@@ -44,7 +43,9 @@ class MissingFilesTest {
             member.copyAsCrashed(dataDir);
         }
         for (Path partDirectory :
-                List.of(ServerConfig.logDir(dataDir), ServerConfig.stateDir(dataDir))) {
+                List.of(
+                        MemberLayout.of(dataDir).configuredLogDir(),
+                        MemberLayout.of(dataDir).stateDir())) {
             List<Path> files =
                     DataDirectory.listNames(partDirectory).stream()
                             .map(partDirectory::resolve)
@@ -66,7 +67,7 @@ class MissingFilesTest {
     @CsvSource({"'', acme", "acme, file"})
     void dataOfAMissingPluginIsRejected(String decorator, String backend) throws Exception {
         new LiveMember(directory, "file").close();
-        Path state = ServerConfig.stateDir(directory);
+        Path state = MemberLayout.of(directory).stateDir();
         Files.delete(state.resolve("STAMP"));
         new FormatMarker(new StorageName(decorator, backend).toString(), Part.STATE, 1)
                 .verifyOrCreate(new NioFileIo(), state);

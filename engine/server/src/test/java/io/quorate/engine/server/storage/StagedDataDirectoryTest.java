@@ -9,7 +9,6 @@ import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.DurableFiles;
 import io.quorate.engine.server.LiveMember;
 import io.quorate.engine.server.StartException;
-import io.quorate.engine.server.config.ServerConfig;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -48,7 +47,7 @@ class StagedDataDirectoryTest {
         assertFalse(StagedDataDirectory.isIncomplete(dataDir()));
         assertEquals(Set.of("new"), MemberLayout.listData(wal));
         assertTrue(Files.exists(dataDir().resolve("member/wal").resolve(EtcdGuard.NAME)));
-        assertEquals(Set.of("new"), DataDirectory.listNames(ServerConfig.stateDir(dataDir())));
+        assertEquals(Set.of("new"), DataDirectory.listNames(MemberLayout.of(dataDir()).stateDir()));
     }
 
     @Test
@@ -85,7 +84,7 @@ class StagedDataDirectoryTest {
         try (var target = StagedDataDirectory.acquire(dataDir(), Optional.empty())) {
             target.begin();
         }
-        Path staging = dataDir().resolve(StagedDataDirectory.STAGING_DIR_NAME);
+        Path staging = dataDir().resolve(MemberLayout.INCOMPLETE_MEMBER_DIR);
         String message =
                 assertThrows(StartException.class, () -> new LiveMember(dataDir(), "file").close())
                         .getMessage();
