@@ -15,6 +15,8 @@
   <properties>
     <!-- Most other modules wait for these tests, so they run in two JVMs. -->
     <forkCount>2</forkCount>
+    <!-- The public constructors by which the packages are wired together take types that only this module needs. -->
+    <lint.off>,-exports</lint.off>
     <!-- Tests capture the output of System.Logger, and count allocated bytes. -->
     <test.jvm.args>--add-modules java.logging,jdk.management --add-reads io.quorate.engine.node=java.logging,java.management,jdk.management</test.jvm.args>
   </properties>

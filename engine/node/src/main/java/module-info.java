@@ -5,6 +5,7 @@ import org.jspecify.annotations.NullMarked;
  * and authenticates users.
  */
 @NullMarked
+@SuppressWarnings("module") // The targets of the qualified exports are compiled later.
 module io.quorate.engine.node {
     requires static transitive org.jspecify;
     requires transitive com.google.protobuf;
@@ -26,17 +27,22 @@ module io.quorate.engine.node {
     exports io.quorate.engine.node.automation;
     exports io.quorate.engine.node.codec;
     exports io.quorate.engine.node.config;
-    exports io.quorate.engine.node.lease;
     exports io.quorate.engine.node.maintenance;
     exports io.quorate.engine.node.membership;
     exports io.quorate.engine.node.metrics;
     exports io.quorate.engine.node.peer;
     exports io.quorate.engine.node.proposal;
-    exports io.quorate.engine.node.protocol;
     exports io.quorate.engine.node.raft;
-    exports io.quorate.engine.node.runtime;
     exports io.quorate.engine.node.settings;
     exports io.quorate.engine.node.snapshot;
-    exports io.quorate.engine.node.storage;
     exports io.quorate.engine.auth;
+
+    // The simulator replaces the clocks and threads. The tests of the services replace the clock.
+    exports io.quorate.engine.node.runtime to
+            io.quorate.engine.simulator,
+            io.quorate.engine.service;
+
+    // For the tests that forward lease requests over HTTP.
+    exports io.quorate.engine.node.lease to
+            io.quorate.engine.service;
 }
