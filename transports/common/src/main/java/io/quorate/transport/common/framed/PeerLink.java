@@ -6,7 +6,6 @@ import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.MemberUrl;
 import io.quorate.spi.transport.Peer;
-import io.quorate.spi.transport.RejectionReason;
 import io.quorate.spi.transport.TransportEnv;
 import io.quorate.spi.transport.TransportHandler;
 import io.quorate.transport.common.MessageQueue;
@@ -289,9 +288,6 @@ final class PeerLink {
             readPongs(newConnection, () -> onResponse.accept(url));
             return true;
         } catch (PeerRejectedException e) {
-            if (e.reason() == RejectionReason.MEMBER_ID_MISMATCH) {
-                logDialFailure(url, consecutiveFailures, e);
-            }
             handler.onRejected(peer.memberId(), e.reason(), e.getMessage());
         } catch (IOException | RuntimeException | Error e) {
             if (!closed) logDialFailure(url, consecutiveFailures, e);
