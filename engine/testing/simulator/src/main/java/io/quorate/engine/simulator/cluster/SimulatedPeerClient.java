@@ -16,6 +16,8 @@ import io.quorate.engine.v2store.V2StoreHash;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -37,6 +39,8 @@ final class SimulatedPeerClient implements PeerClient {
     private final Duration timeout;
     private final boolean supportsBatches;
     private final Map<CompletableFuture<?>, LeaseRequest> leaseRequests = new LinkedHashMap<>();
+    private final Set<CompletableFuture<?>> pendingRequests = new LinkedHashSet<>();
+    private boolean closed;
 
     private static final class LeaseRequest {
         private final long leaderId;
@@ -127,7 +131,10 @@ final class SimulatedPeerClient implements PeerClient {
 
     @Override
     public void close() {
-        // A stopped incarnation is crashed next, and then receives no events.
+        closed = true;
+        for (CompletableFuture<?> request : List.copyOf(pendingRequests)) {
+            request.completeExceptionally(new IOException("the client is closed"));
+        }
     }
 
     /** Checks that no lease waits for a former leader, which may never respond. */
@@ -158,11 +165,14 @@ final class SimulatedPeerClient implements PeerClient {
             String name,
             Set<EtcdError> passedErrors,
             Function<Node, CompletableFuture<T>> handler) {
+        if (closed) return CompletableFuture.failedFuture(new IOException("the client is closed"));
         // A crash can strike in the middle of an event.
         if (!machine.isUp()) return new CompletableFuture<>();
         NodeIncarnation sender = machine.incarnation();
         SimulatedNetwork network = cluster.network();
         var future = new CompletableFuture<T>();
+        pendingRequests.add(future);
+        future.whenComplete((_, _) -> pendingRequests.remove(future));
         sender.executeAfter(
                 timeout.toNanos(),
                 name + " times out",
