@@ -169,19 +169,19 @@ public final class HttpPeerClient implements PeerClient {
         byte[] body = ("{\"revision\":" + revision + "}").getBytes(StandardCharsets.UTF_8);
         Request request =
                 hashRequest(PeerStatusEndpoints.HASH_KV_PATH).withBody("application/json", body);
-        return call(() -> StatusCodec.parseKvHash(pool.exchange(peer, request).text(), revision));
+        return call(() -> StatusCodec.parseKvHash(pool.query(peer, request).text(), revision));
     }
 
     @Override
     public CompletableFuture<V2StoreHash> hashV2(Member peer, long index) {
         Request request = hashRequest(PeerStatusEndpoints.HASH_V2_PATH + "?index=" + index);
-        return call(() -> StatusCodec.parseV2Hash(pool.exchange(peer, request).text()));
+        return call(() -> StatusCodec.parseV2Hash(pool.query(peer, request).text()));
     }
 
     @Override
     public CompletableFuture<PeerProgress> progress(Member peer) {
         Request request = statusRequest(PeerStatusEndpoints.PROGRESS_PATH, PROGRESS_TIMEOUT);
-        return call(() -> StatusCodec.parseProgress(pool.exchange(peer, request).text()));
+        return call(() -> StatusCodec.parseProgress(pool.query(peer, request).text()));
     }
 
     private Request hashRequest(String path) {

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntPredicate;
 
 import javax.net.ssl.SSLSocketFactory;
 
@@ -94,16 +95,35 @@ final class PeerConnectionPool implements AutoCloseable {
      * @throws IOException if no URL responds
      */
     Response exchange(Member member, Request request) throws IOException {
+        return exchange(member, request, _ -> true);
+    }
+
+    /**
+     * Like {@link #exchange(Member, Request)}, but also tries the next URL after an error status
+     * other than 404, because a URL may lead to a member of another cluster.
+     */
+    Response query(Member member, Request request) throws IOException {
+        return exchange(member, request, status -> status == 404);
+    }
+
+    private Response exchange(Member member, Request request, IntPredicate isFinalStatus)
+            throws IOException {
         List<String> urls = new ArrayList<>(member.peerUrls());
         String preferredUrl = preferredUrls.get(member.id());
         if (urls.remove(preferredUrl)) urls.addFirst(preferredUrl);
         IOException lastError = new IOException("the member has no peer URL");
         for (int i = 0; i < urls.size() && !Thread.currentThread().isInterrupted(); i++) {
-            if (i > 0) preferredUrls.put(member.id(), urls.get(i));
+            // A URL that has responded with an error is given up only for one that succeeds.
+            if (i > 0 && !(lastError instanceof HttpStatusException)) {
+                preferredUrls.put(member.id(), urls.get(i));
+            }
             try {
-                return exchange(urls.get(i), request);
+                Response response = exchange(urls.get(i), request);
+                if (i > 0) preferredUrls.put(member.id(), urls.get(i));
+                return response;
             } catch (HttpStatusException e) {
-                throw e;
+                if (isFinalStatus.test(e.status())) throw e;
+                lastError = e;
             } catch (IOException e) {
                 lastError = e;
             }

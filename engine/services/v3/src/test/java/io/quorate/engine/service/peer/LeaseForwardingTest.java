@@ -179,6 +179,14 @@ class LeaseForwardingTest {
     }
 
     @Test
+    void hashRequestTriesNextPeerUrlAfterErrorStatus() throws IOException {
+        String otherClusterUrl = serve((path, body) -> new Reply(412, new byte[0]));
+        byte[] hash = "{\"header\":{\"revision\":3},\"hash\":7}".getBytes(ISO_8859_1);
+        String workingUrl = serve((path, body) -> new Reply(200, hash));
+        assertEquals(7, client.hashKv(member(1, otherClusterUrl, workingUrl), 3).join().hash());
+    }
+
+    @Test
     void malformedBatchResponseCausesTimeoutInsteadOfLeaseNotFound() throws IOException {
         leader = member(1, serve((path, body) -> new Reply(200, new byte[0])));
         var ttl = forwarder.renew(7);

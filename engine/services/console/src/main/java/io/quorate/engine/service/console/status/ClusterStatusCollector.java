@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Collects the cluster status. Polls the other members on their peer URLs at most once per second,
@@ -28,6 +29,9 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class ClusterStatusCollector {
     private static final long CACHE_TTL_NANOS = Duration.ofSeconds(1).toNanos();
+
+    /** A report waits for the version of each etcd member. */
+    private static final long VERSION_TIMEOUT_SECONDS = 2;
 
     private final Cluster cluster;
     private final Maintenance maintenance;
@@ -162,6 +166,7 @@ public final class ClusterStatusCollector {
                 .exceptionallyCompose(thrown ->
                         thrown.getCause() instanceof UnsupportedRequestException
                                 ? client.version(member)
+                                        .orTimeout(VERSION_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                                         .thenApply(version ->
                                                 new PeerResponse(
                                                         0, "etcd " + version, "", Optional.empty()))
