@@ -49,7 +49,7 @@ import java.util.function.Consumer;
  * UNAVAILABLE may therefore have been applied.
  */
 public final class Client implements AutoCloseable {
-    private static final Metadata.Key<String> TOKEN_KEY =
+    static final Metadata.Key<String> TOKEN_KEY =
             Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
     private static final Metadata.Key<String> REQUIRE_LEADER_KEY =
             Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);

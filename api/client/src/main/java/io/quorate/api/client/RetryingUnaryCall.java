@@ -180,10 +180,14 @@ final class RetryingUnaryCall<ReqT, RespT> {
         }
     }
 
-    /** This also happens to clients that authenticate with a certificate, and have no token. */
+    /**
+     * This also happens to clients that authenticate with a certificate, and have no token. A fixed
+     * token, or one that a proxy forwards, cannot be renewed and would be rejected again.
+     */
     private boolean hasRacedWithAuthChange(Status status) {
         return AUTH_REVISION_OLD.equals(status.getDescription())
-                && client.config().authToken().isEmpty();
+                && client.config().authToken().isEmpty()
+                && !extraMetadata.containsKey(Client.TOKEN_KEY);
     }
 
     private boolean isTokenRejected(Status status) {

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.grpc.CallOptions;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -303,6 +304,32 @@ final class ClientTest {
         assertEquals(stale.getCode(), failureCodeOf(() -> withFixedToken.kv().put("a", "1")));
         assertEquals(2, newClient(config).kv().put("a", "1").getHeader().getRevision());
         assertEquals(3, rejections.get());
+    }
+
+    @Test
+    void requestWithOutdatedForwardedTokenIsNotRetried() throws IOException {
+        var member = cluster.startMember();
+        Status stale =
+                Status.INVALID_ARGUMENT.withDescription(
+                        "etcdserver: revision of auth store is old");
+        AtomicInteger rejections = new AtomicInteger();
+        member.putFault =
+                Optional.of(response -> {
+                    rejections.incrementAndGet();
+                    response.onError(stale.asRuntimeException());
+                });
+        var metadata = new Metadata();
+        metadata.put(FakeCluster.TOKEN_KEY, "outdated");
+        var put =
+                newClient(configFor(member.endpoint()))
+                        .callAsync(
+                                KVGrpc.getPutMethod(),
+                                PutRequest.getDefaultInstance(),
+                                RetryPolicy.NON_IDEMPOTENT,
+                                metadata,
+                                CallOptions.DEFAULT);
+        assertEquals(stale.getCode(), failureCodeOf(() -> Client.await(put)));
+        assertEquals(1, rejections.get());
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.quorate.e2e.security;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -525,7 +526,9 @@ final class SecurityIT {
                     fillRequiredFields(((Message) marshaller.getMessagePrototype()).toBuilder());
             call.sendMessage(marshaller.getMessageClass().cast(request));
             if (method.getType().clientSendsOneMessage()) call.halfClose();
-            return String.valueOf(results.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS));
+            String result = results.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            assertNotNull(result, method.getFullMethodName() + " did not respond");
+            return result;
         }
 
         private static Message fillRequiredFields(Message.Builder request) {
