@@ -20,6 +20,10 @@ import java.util.zip.CRC32C;
  * sectors. A torn write can affect only the slot being written, which leaves the previous
  * checkpoint intact, and a corrupt copy leaves the other copy in its slot.
  *
+ * <p>The second copy <em>confirms</em> a checkpoint: it is written only after the data that the
+ * checkpoint covers is durable. The first copy may be written earlier, so a checkpoint that has
+ * only its first copy is <em>tentative</em>, and its data may be torn.
+ *
  * @param sequence the number of this checkpoint, starting at 1
  * @param fileBytes the size of the environment's log files, which never changes
  * @param pageBytes the page size, which never changes
@@ -41,6 +45,16 @@ record Checkpoint(
     private static final int RECORD_BYTES = 8 + 8 + 8 + 4 + 8 + 4;
     private static final int EXTENDED_RECORD_BYTES = RECORD_BYTES + 4 + 4;
     private static final long MAGIC = 0x7175_6f72_786f_6431L;
+
+    /**
+     * The content of a checkpoint file.
+     *
+     * @param latest the valid checkpoint with the highest sequence number
+     * @param confirmed whether the second copy of {@code latest} is valid
+     * @param previous the checkpoint directly before {@code latest}, or null if it has no valid
+     *     copy
+     */
+    record Slots(Checkpoint latest, boolean confirmed, @Nullable Checkpoint previous) {}
 
     Checkpoint next(long newHighAddress, int newTailCrc, int newFullFileCount) {
         return new Checkpoint(
@@ -66,13 +80,28 @@ record Checkpoint(
         return slot.rewind();
     }
 
+    /** Writes the first copy, which makes this checkpoint tentative. Does not sync. */
+    void writeTentative(FileIo.Channel channel) throws IOException {
+        channel.write(encodeSlot().slice(0, SECTOR_BYTES), slotOffset());
+    }
+
+    /** Writes the second copy. The data must be durable. Does not sync. */
+    void writeConfirmation(FileIo.Channel channel) throws IOException {
+        channel.write(encodeSlot().slice(SECTOR_BYTES, SECTOR_BYTES), slotOffset() + SECTOR_BYTES);
+    }
+
+    /** Erases this tentative checkpoint, so that the previous one is the latest. Does not sync. */
+    void eraseTentative(FileIo.Channel channel) throws IOException {
+        channel.write(ByteBuffer.allocate(SECTOR_BYTES), slotOffset());
+    }
+
     /**
-     * Reads the latest checkpoint of a file.
+     * Reads the checkpoints of a file.
      *
      * @throws StorageException.CorruptionException if there is no valid checkpoint, or if the file
      *     is truncated and may have lost the latest one
      */
-    static Checkpoint read(FileIo.Channel channel, Path path) throws IOException {
+    static Slots read(FileIo.Channel channel, Path path) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(FILE_BYTES);
         while (bytes.hasRemaining() && channel.read(bytes, bytes.position()) > 0) continue;
         Checkpoint latest = null;
@@ -86,7 +115,17 @@ record Checkpoint(
             throw new StorageException.CorruptionException(
                     path + " is corrupt; restore the member from its peers or from a backup", null);
         }
-        return latest;
+        Checkpoint secondCopy = decode(bytes.array(), (int) latest.slotOffset() + SECTOR_BYTES);
+        boolean confirmed = secondCopy != null && secondCopy.sequence == latest.sequence;
+        return new Slots(latest, confirmed, find(bytes.array(), latest.sequence - 1));
+    }
+
+    private static @Nullable Checkpoint find(byte[] bytes, long sequence) {
+        for (int offset = 0; offset < FILE_BYTES; offset += SECTOR_BYTES) {
+            Checkpoint copy = decode(bytes, offset);
+            if (copy != null && copy.sequence == sequence && copy.hasValidFields()) return copy;
+        }
+        return null;
     }
 
     private boolean hasValidFields() {

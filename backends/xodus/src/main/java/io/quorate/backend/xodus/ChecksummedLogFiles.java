@@ -1,6 +1,7 @@
 package io.quorate.backend.xodus;
 
 import io.quorate.spi.storage.FileIo;
+import io.quorate.spi.storage.IoThread;
 import io.quorate.spi.storage.StorageException;
 
 import jetbrains.exodus.io.Block;
@@ -11,13 +12,16 @@ import jetbrains.exodus.io.RemoveBlockType;
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
@@ -29,8 +33,10 @@ import java.util.concurrent.locks.ReentrantLock;
  *   <li>Xodus never receives data from a page whose checksum does not match.
  *   <li>After opening, the log ends exactly at the last {@link Checkpoint}. Data after it was never
  *       acknowledged, and data before it is complete.
- *   <li>A file that Xodus removes is kept until a checkpoint covers the transaction that moved its
- *       content.
+ *   <li>Opening discards a checkpoint only if it is tentative and its last file does not match it.
+ *       The previous checkpoint is never discarded.
+ *   <li>A file that Xodus removes is kept until a durably confirmed checkpoint covers the
+ *       transaction that moved its content.
  *   <li>Writes by Xodus go to a heap buffer, which {@link #flush} writes to disk. A full disk is
  *       therefore detected between transactions; Xodus cannot recover from one inside a
  *       transaction.
@@ -54,6 +60,9 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
             new ConcurrentSkipListMap<>();
 
     private volatile Checkpoint checkpoint;
+
+    /** Whether the second copy of {@link #checkpoint} may not be durable yet. */
+    private volatile boolean confirmationPending;
 
     // Guarded by Xodus' commit lock.
     private @Nullable ChecksummedFile currentFile; // null when no file is open for appending
@@ -140,7 +149,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
 
     /**
      * Opens an environment's files as of its last checkpoint, and deletes files that were created
-     * after it.
+     * after it. A tentative checkpoint is first confirmed or discarded.
      */
     static ChecksummedLogFiles open(
             FileIo io,
@@ -154,12 +163,13 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
         FileIo.Channel channel = io.open(checkpointPath, FileIo.Mode.READ_WRITE);
         ChecksummedLogFiles files = null;
         try {
-            Checkpoint checkpoint = Checkpoint.read(channel, checkpointPath);
+            Checkpoint.Slots slots = Checkpoint.read(channel, checkpointPath);
             // A killed process may have left the checkpoint in the page cache only.
             channel.sync(false);
             files =
                     new ChecksummedLogFiles(
-                            io, directory, prefix, channel, checkpoint, settings, failureLatch);
+                            io, directory, prefix, channel, slots.latest(), settings, failureLatch);
+            if (!slots.confirmed()) files.recoverTentativeCheckpoint(slots.previous());
             files.openLogFiles();
             return files;
         } catch (IOException | RuntimeException e) {
@@ -167,6 +177,52 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
             else files.closeAll();
             throw e;
         }
+    }
+
+    /**
+     * Confirms the tentative checkpoint if its data is complete, and otherwise reverts to the
+     * previous one. Only the last file can be torn: the other files and all directory entries were
+     * synced before the checkpoint was written.
+     */
+    private void recoverTentativeCheckpoint(@Nullable Checkpoint previous) throws IOException {
+        requireTailExists(checkpoint);
+        try {
+            verifyAndSyncTail(checkpoint);
+        } catch (StorageException.CorruptionException e) {
+            if (previous == null) throw e;
+            requireTailExists(previous);
+            verifyAndSyncTail(previous);
+            // Later writes reuse the discarded addresses, and could match the checksum again.
+            checkpoint.eraseTentative(checkpointChannel);
+            checkpoint = previous;
+        }
+        confirmDurably();
+    }
+
+    private void requireTailExists(Checkpoint candidate) throws IOException {
+        Path path = path(tailAddress(candidate.highAddress()));
+        if (!io.exists(path)) throw corruptionError(path + " is missing");
+    }
+
+    private void verifyAndSyncTail(Checkpoint candidate) throws IOException {
+        ChecksummedFile tail = openTail(candidate);
+        try {
+            // A killed process may have left the data in the page cache only.
+            tail.sync();
+        } finally {
+            tail.close();
+        }
+    }
+
+    private ChecksummedFile openTail(Checkpoint candidate) throws IOException {
+        long address = tailAddress(candidate.highAddress());
+        return ChecksummedFile.openTail(
+                io,
+                path(address),
+                checkpoint.fileBytes(),
+                checkpoint.pageBytes(),
+                candidate.highAddress() - address,
+                candidate.tailCrc());
     }
 
     private void openLogFiles() throws IOException {
@@ -183,18 +239,10 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
             ChecksummedFile file =
                     address < tailAddress
                             ? ChecksummedFile.openFull(io, path, fileBytes, pageBytes)
-                            : ChecksummedFile.openTail(
-                                    io,
-                                    path,
-                                    fileBytes,
-                                    pageBytes,
-                                    checkpoint.highAddress() - address,
-                                    checkpoint.tailCrc());
+                            : openTail(checkpoint);
             files.put(address, file);
         }
-        if (checkpoint.highAddress() > 0 && !files.containsKey(tailAddress)) {
-            throw corruptionError(path(tailAddress) + " is missing");
-        }
+        if (checkpoint.highAddress() > 0) requireTailExists(checkpoint);
         int fullFileCount = countFullFilesBefore(tailAddress);
         if (fullFileCount >= checkpoint.fullFileCount()) return;
         for (Map.Entry<Long, ChecksummedFile> file : files.entrySet()) {
@@ -268,9 +316,12 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
      * and the calling thread must not be interrupted.
      *
      * @param triggerSync makes Xodus call {@link #sync()} between two transactions
+     * @param checkpointSyncer syncs the checkpoint file while the caller syncs the data, on a
+     *     thread that is never interrupted. If it is null, or if there are files to delete, the two
+     *     fsyncs run in sequence, and the checkpoint's confirmation is also durable on return
      * @throws StorageException.NoSpaceException if the disk is full; a later call retries
      */
-    void makeDurable(Runnable triggerSync) {
+    void makeDurable(Runnable triggerSync, @Nullable Executor checkpointSyncer) {
         requireUsable();
         LogCapture capturedState;
         synchronized (checkpointLock) {
@@ -286,21 +337,98 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
         try {
             dropUnflushed(capturedState.garbageFiles);
             flushAll();
+            // The previous checkpoint needs the garbage files, so it must not remain a fallback.
+            Executor syncer = capturedState.garbageFiles.isEmpty() ? checkpointSyncer : null;
             if (capturedState.highAddress != checkpoint.highAddress()
                     || capturedState.fullFileCount != checkpoint.fullFileCount()) {
-                Objects.requireNonNull(capturedState.tail).sync();
+                ChecksummedFile tail = Objects.requireNonNull(capturedState.tail);
                 Checkpoint nextCheckpoint =
                         checkpoint.next(
                                 capturedState.highAddress,
                                 capturedState.tailCrc,
                                 capturedState.fullFileCount);
-                checkpointChannel.write(nextCheckpoint.encodeSlot(), nextCheckpoint.slotOffset());
-                checkpointChannel.sync(false);
-                checkpoint = nextCheckpoint;
+                if (syncer == null) commitSequentially(nextCheckpoint, tail);
+                else commitConcurrently(nextCheckpoint, tail, syncer);
+            } else if (syncer == null && confirmationPending) {
+                confirmDurably();
             }
             deleteGarbage(capturedState.garbageFiles);
         } catch (IOException e) {
             throw toStorageException("cannot sync the Xodus environment in " + directory, e);
+        }
+    }
+
+    private void commitSequentially(Checkpoint next, ChecksummedFile tail) throws IOException {
+        tail.sync();
+        checkpointChannel.write(next.encodeSlot(), next.slotOffset());
+        checkpointChannel.sync(false);
+        checkpoint = next;
+        confirmationPending = false;
+    }
+
+    /**
+     * Syncs the data and a tentative checkpoint at the same time. The confirmation that follows
+     * becomes durable with the next checkpoint.
+     */
+    private void commitConcurrently(Checkpoint next, ChecksummedFile tail, Executor syncer)
+            throws IOException {
+        next.writeTentative(checkpointChannel);
+        try {
+            syncConcurrently(tail, syncer);
+        } catch (IOException e) {
+            // After a failed fsync, the page cache can hold data that will never reach the disk.
+            // The next open must not accept the checkpoint on the basis of that data.
+            try {
+                next.eraseTentative(checkpointChannel);
+            } catch (IOException eraseFailure) {
+                e.addSuppressed(eraseFailure);
+            }
+            throw e;
+        }
+        checkpoint = next;
+        confirmationPending = true;
+        tryWriteConfirmation();
+    }
+
+    /** Syncs a data file and the checkpoint file. Waits for both, even if one of them fails. */
+    private void syncConcurrently(ChecksummedFile tail, Executor syncer) throws IOException {
+        CompletableFuture<Void> checkpointSync =
+                CompletableFuture.runAsync(this::syncCheckpointFile, syncer);
+        try {
+            tail.sync();
+        } finally {
+            checkpointSync.exceptionally(_ -> null).join();
+        }
+        try {
+            IoThread.await(checkpointSync);
+        } catch (UncheckedIOException e) {
+            throw Objects.requireNonNull(e.getCause());
+        }
+    }
+
+    private void syncCheckpointFile() {
+        try {
+            checkpointChannel.sync(false);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private void confirmDurably() throws IOException {
+        confirmationPending = !tryWriteConfirmation();
+        checkpointChannel.sync(false);
+    }
+
+    /**
+     * Returns false if the disk is full, which can fail an overwrite on a copy-on-write file
+     * system. The checkpoint is durable without its confirmation.
+     */
+    private boolean tryWriteConfirmation() throws IOException {
+        try {
+            checkpoint.writeConfirmation(checkpointChannel);
+            return true;
+        } catch (FileIo.DiskFullException e) {
+            return false;
         }
     }
 

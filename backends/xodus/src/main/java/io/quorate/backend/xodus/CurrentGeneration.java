@@ -120,8 +120,8 @@ final class CurrentGeneration {
             hasDataFiles |= isDataFile(path);
             if (!path.getFileName().toString().endsWith(".mark")) continue;
             try (FileIo.Channel channel = io.open(path, FileIo.Mode.READ)) {
-                checkpointCount =
-                        Math.max(checkpointCount, Checkpoint.read(channel, path).sequence());
+                Checkpoint latest = Checkpoint.read(channel, path).latest();
+                checkpointCount = Math.max(checkpointCount, latest.sequence());
             } catch (StorageException.CorruptionException e) {
                 // The first write of the checkpoint file was torn. That write precedes all data
                 // files, so no data was lost.

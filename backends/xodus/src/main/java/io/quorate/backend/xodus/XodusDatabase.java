@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -238,11 +239,21 @@ final class XodusDatabase implements AutoCloseable {
     }
 
     /**
-     * Makes all committed transactions durable. Must be called from a single thread that is never
-     * interrupted.
+     * Makes all committed transactions durable, with a confirmed {@link Checkpoint}. This takes two
+     * fsyncs in sequence. Must be called from a single thread that is never interrupted.
      */
     void sync() {
-        files.makeDurable(environment::flushAndSync);
+        files.makeDurable(environment::flushAndSync, null);
+    }
+
+    /**
+     * Like {@link #sync}, but takes the time of one fsync. The checkpoint's confirmation is durable
+     * only after the next sync.
+     *
+     * @param checkpointSyncer runs the fsync of the checkpoint file, and is never interrupted
+     */
+    void syncConcurrently(Executor checkpointSyncer) {
+        files.makeDurable(environment::flushAndSync, checkpointSyncer);
     }
 
     /**

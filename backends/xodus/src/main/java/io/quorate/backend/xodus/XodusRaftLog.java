@@ -21,13 +21,15 @@ import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 
 /**
  * A {@link RaftLog} in a Xodus environment. An append updates the in-memory metadata immediately. A
  * writer thread takes all queued batches, writes them in one transaction, syncs it with a
  * checkpoint and completes their futures (group commit). Entries that are not in Xodus yet are read
- * from the heap.
+ * from the heap. A second thread syncs the checkpoint while the writer syncs the data, so that an
+ * append takes the time of one fsync.
  *
  * <p>If the disk is full, the metadata reverts to the last sync and all queued batches fail. If the
  * sync itself ran out of space, the environment is reopened at its last checkpoint, because Xodus
@@ -50,6 +52,8 @@ final class XodusRaftLog implements RaftLog {
     private final AutoCloseable directoryLock;
     private final FailureLatch failureLatch;
     private final IoThread writer = new IoThread("quorate-log-write");
+    private final IoThread syncer = new IoThread("quorate-log-sync");
+    private final Executor checkpointSyncer;
 
     /** The read lock is held to read the environment, and the write lock to reopen it. */
     private final ReentrantReadWriteLock environmentLock = new ReentrantReadWriteLock();
@@ -93,8 +97,10 @@ final class XodusRaftLog implements RaftLog {
             XodusSettings settings,
             AutoCloseable directoryLock,
             FailureLatch failureLatch,
-            XodusDatabase database) {
+            XodusDatabase database,
+            boolean concurrentSyncs) {
         this.env = env;
+        this.checkpointSyncer = concurrentSyncs ? syncer::execute : Runnable::run;
         this.maxGroupBytes = Math.clamp(env.memoryBudgetBytes() / 4, 64L << 10, 32L << 20);
         this.settings = settings;
         this.directoryLock = directoryLock;
@@ -103,14 +109,20 @@ final class XodusRaftLog implements RaftLog {
         loadMetadata();
     }
 
-    /** Opens and recovers the log in a directory, or creates a new one. */
-    static XodusRaftLog open(StorageEnv env) {
+    /**
+     * Opens and recovers the log in a directory, or creates a new one.
+     *
+     * @param concurrentSyncs see {@link XodusStorageProvider#XodusStorageProvider(boolean)}
+     */
+    static XodusRaftLog open(StorageEnv env, boolean concurrentSyncs) {
         XodusSettings settings = XodusSettings.forLog(env);
         AutoCloseable directoryLock = DirectoryLock.acquire(env);
         boolean opened = false;
         IoThread openerThread = new IoThread("quorate-log-open");
         try {
-            XodusRaftLog log = openerThread.call(() -> openLocked(env, settings, directoryLock));
+            XodusRaftLog log =
+                    openerThread.call(
+                            () -> openLocked(env, settings, directoryLock, concurrentSyncs));
             opened = true;
             GcTimer.start(log.writer, log::reclaimSpace);
             return log;
@@ -121,13 +133,17 @@ final class XodusRaftLog implements RaftLog {
     }
 
     private static XodusRaftLog openLocked(
-            StorageEnv env, XodusSettings settings, AutoCloseable directoryLock) {
+            StorageEnv env,
+            XodusSettings settings,
+            AutoCloseable directoryLock,
+            boolean concurrentSyncs) {
         FailureLatch failureLatch = new FailureLatch(env);
         try {
             XodusDatabase database =
                     CurrentGeneration.openCurrent(
                             env, StorageProvider.Part.LOG, settings, failureLatch);
-            return new XodusRaftLog(env, settings, directoryLock, failureLatch, database);
+            return new XodusRaftLog(
+                    env, settings, directoryLock, failureLatch, database, concurrentSyncs);
         } catch (IOException e) {
             throw StorageException.of("cannot open the log in " + env.directory(), e);
         }
@@ -398,7 +414,7 @@ final class XodusRaftLog implements RaftLog {
 
     private void syncOrReopen() {
         try {
-            database.sync();
+            database.syncConcurrently(checkpointSyncer);
         } catch (StorageException.NoSpaceException e) {
             if (!reopenAtLastCheckpoint()) throw e;
         }
@@ -641,8 +657,9 @@ final class XodusRaftLog implements RaftLog {
             if (closed) return;
             closed = true;
         }
-        writer.call(this::syncCompaction);
+        writer.call(this::syncBeforeClose);
         writer.shutdown();
+        syncer.shutdown();
         environmentLock.writeLock().lock();
         try {
             database.close();
@@ -653,10 +670,10 @@ final class XodusRaftLog implements RaftLog {
     }
 
     /**
-     * Syncs the deletion of compacted entries. They may reappear after a crash, but should not
-     * after a clean close.
+     * Syncs the confirmation of the last checkpoint and the deletion of compacted entries. The
+     * entries may reappear after a crash, but should not after a clean close.
      */
-    private Void syncCompaction() {
+    private Void syncBeforeClose() {
         try {
             if (!failureLatch.hasFailed()) database.sync();
         } catch (StorageException e) {

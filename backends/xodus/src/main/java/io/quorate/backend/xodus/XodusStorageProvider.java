@@ -20,6 +20,24 @@ public final class XodusStorageProvider implements StorageProvider {
     private static final int MAX_KEY_BYTES = 32 << 10;
     private static final int MAX_VALUE_BYTES = 128 << 20;
 
+    private final boolean concurrentSyncs;
+
+    /** Creates the provider. Called by {@link java.util.ServiceLoader}. */
+    public XodusStorageProvider() {
+        this(true);
+    }
+
+    /**
+     * Creates a provider for tests.
+     *
+     * @param concurrentSyncs false to run both fsyncs of a log append on the writer thread, which
+     *     makes the order of disk operations reproducible. Both writes still precede both fsyncs,
+     *     so a power loss can leave the same states
+     */
+    XodusStorageProvider(boolean concurrentSyncs) {
+        this.concurrentSyncs = concurrentSyncs;
+    }
+
     @Override
     public String name() {
         return NAME;
@@ -52,7 +70,7 @@ public final class XodusStorageProvider implements StorageProvider {
 
     @Override
     public RaftLog openLog(StorageEnv env) {
-        return XodusRaftLog.open(env);
+        return XodusRaftLog.open(env, concurrentSyncs);
     }
 
     @Override

@@ -8,7 +8,8 @@ import java.util.Map;
 class XodusFaultIT extends FaultContract {
     @Override
     protected StorageProvider provider() {
-        return new XodusStorageProvider();
+        // A seed must determine which fsync fails. LogCommitTest covers their concurrency.
+        return new XodusStorageProvider(/* concurrentSyncs= */ false);
     }
 
     @Override
