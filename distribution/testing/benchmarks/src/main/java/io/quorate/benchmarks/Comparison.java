@@ -35,6 +35,27 @@ final class Comparison {
 
     private record Row(String label, String operation, Report.Metric metric) {}
 
+    private static final String XODUS =
+            "--server-flag --storage-log=xodus --server-flag --storage-state=xodus";
+
+    private static final String SLOW_FSYNC = "latency --rtt-ms 2 --fsync-ms 2";
+
+    private static final List<Row> LATENCY_ROWS =
+            List.of(
+                    new Row("Put through the leader", "put through the leader", P50),
+                    new Row("Put through a follower", "put through a follower", P50),
+                    new Row("Get on the leader", "get on the leader", P50),
+                    new Row("Get on a follower", "get on a follower", P50),
+                    new Row(
+                            "Put until the event on a follower",
+                            "put until the event on a follower",
+                            P50),
+                    new Row(
+                            "Lock and unlock through a follower",
+                            "lock and unlock through a follower",
+                            P50),
+                    new Row("Renewal through a follower", "renewal through a follower", P50));
+
     private static final List<Part> PARTS =
             List.of(
                     new Part(
@@ -56,7 +77,7 @@ final class Comparison {
                     new Part(
                             "Kubernetes workload on xodus",
                             "production",
-                            "--server-flag --storage-log=xodus --server-flag --storage-state=xodus",
+                            XODUS,
                             new Row("60,000 creates", "create", MILLIS),
                             new Row("30,000 updates", "read-modify-write", MILLIS),
                             new Row("30,000 gets", "get", MILLIS),
@@ -69,6 +90,13 @@ final class Comparison {
                             new Row("Put latency, p99", "put", P99),
                             new Row("CPU time per put", "put", CPU_PER_REQUEST),
                             new Row("RSS of three members", "put", RSS)),
+                    new Part("20 ms RTT", "latency --rtt-ms 20", "", LATENCY_ROWS),
+                    new Part("2 ms RTT, slow fsync", SLOW_FSYNC, "", LATENCY_ROWS),
+                    new Part(
+                            "2 ms RTT, slow fsync, on xodus",
+                            SLOW_FSYNC,
+                            XODUS,
+                            LATENCY_ROWS.getFirst()),
                     new Part(
                             "Failover",
                             "failover --kills 1",

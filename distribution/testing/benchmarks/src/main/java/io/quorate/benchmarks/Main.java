@@ -4,6 +4,7 @@ import io.quorate.benchmarks.config.BenchmarkOptions;
 import io.quorate.benchmarks.report.Publication;
 import io.quorate.benchmarks.report.Report;
 import io.quorate.benchmarks.scenario.FailoverScenario;
+import io.quorate.benchmarks.scenario.LatencyScenario;
 import io.quorate.benchmarks.scenario.LoadScenario;
 import io.quorate.benchmarks.scenario.OverloadScenario;
 import io.quorate.benchmarks.scenario.ProductionScenario;
@@ -48,6 +49,10 @@ load        throughput and latency of unary requests
   --target WHICH      members that receive requests: all or leader (all)
   --warm-up SECONDS   unmeasured time before the measurement (5)
   --duration SECONDS  measurement window (10)
+latency     latency of puts, gets, events, locks and renewals with a delay between the
+            members, for --duration (15) after --warm-up (14); requires go
+  --rtt-ms N          round-trip time between any two members (20)
+  --fsync-ms N        time added to every fsync; requires strace (none)
 failover    time from killing the leader to the next successful request; requires openssl
   --kills N           leader kills per round, without and with peer TLS (5)
 overload    large lists, deletes, puts, watches and v2 requests at once, on --keys (1000000)
@@ -66,6 +71,8 @@ Options of all scenarios:
   --rounds N          times each server is started (5 for compare, 1 for failover and
                       overload, otherwise 3)
   --server-flag FLAG  flag passed to every server, such as --memory-limit=512MiB; repeatable
+  --first-server-flag FLAG
+                      the same for the first server only, such as --storage-log=xodus
   --dir DIR           parent of the data directories (the system's temporary directory)
   --json FILE         also write the results as JSON
 """;
@@ -119,6 +126,7 @@ Options of all scenarios:
         switch (options.scenario()) {
             case PRODUCTION -> ProductionScenario.measure(options, server, report);
             case LOAD -> LoadScenario.measure(options, server, report);
+            case LATENCY -> LatencyScenario.measure(options, server, report);
             case FAILOVER -> FailoverScenario.measure(options, server, report);
             case OVERLOAD -> OverloadScenario.measure(options, server, report);
             case SCALE -> ScaleScenario.measure(options, server, report);

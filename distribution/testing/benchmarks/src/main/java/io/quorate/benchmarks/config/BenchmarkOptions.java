@@ -22,7 +22,8 @@ public final class BenchmarkOptions {
         LOAD(3, 1, 10_000, 5, 10),
         FAILOVER(1, 3, 10_000, 2, 1),
         OVERLOAD(1, 3, 1_000_000, 1, 600),
-        SCALE(3, 1, 1_000_000, 1, 1200);
+        SCALE(3, 1, 1_000_000, 1, 1200),
+        LATENCY(3, 3, 1000, 14, 15);
 
         private final int rounds;
         private final int members;
@@ -85,11 +86,14 @@ public final class BenchmarkOptions {
     private final int kills;
     private final int historyMegabytes;
     private final Duration compactionInterval;
+    private final Duration roundTripTime;
+    private final Duration fsyncDelay;
 
     private static final List<String> KNOWN_OPTIONS =
             List.of(
                     "--server",
                     "--server-flag",
+                    "--first-server-flag",
                     "--workloads",
                     "--connections",
                     "--clients",
@@ -105,6 +109,8 @@ public final class BenchmarkOptions {
                     "--phases",
                     "--history-mb",
                     "--compaction-interval",
+                    "--rtt-ms",
+                    "--fsync-ms",
                     "--dir",
                     "--publish",
                     "--json");
@@ -145,8 +151,8 @@ public final class BenchmarkOptions {
                         phases.contains(Phase.CHURN) || phases.contains(Phase.REPLACE)
                                 ? 3
                                 : scenario.members);
-        if (scenario == Scenario.FAILOVER && members < 3) {
-            throw new IllegalArgumentException("failover requires at least 3 members");
+        if ((scenario == Scenario.FAILOVER || scenario == Scenario.LATENCY) && members < 3) {
+            throw new IllegalArgumentException(args.getFirst() + " requires at least 3 members");
         }
         target = parseName(Target.class, "target", lastValue("--target").orElse("all"));
         workloads =
@@ -163,6 +169,8 @@ public final class BenchmarkOptions {
         rounds = intOption("--rounds", scenario.rounds);
         kills = intOption("--kills", 5);
         compactionInterval = Duration.ofSeconds(intOption("--compaction-interval", 60));
+        roundTripTime = Duration.ofMillis(intOption("--rtt-ms", 20));
+        fsyncDelay = Duration.ofMillis(intOption("--fsync-ms", 0));
         boolean scale = scenario == Scenario.SCALE;
         int rate = intOption("--rate", scale ? 1000 : 0);
         for (int valueBytes : intListOption("--value-bytes", scale ? "100" : "256")) {
@@ -203,8 +211,11 @@ public final class BenchmarkOptions {
         return servers.stream().map(Server::name).toList();
     }
 
-    public List<String> serverFlags() {
-        return optionValues("--server-flag");
+    /** Returns the additional flags of one of the {@link #servers}. */
+    public List<String> serverFlags(Server server) {
+        List<String> flags = new ArrayList<>(optionValues("--server-flag"));
+        if (server.equals(servers.getFirst())) flags.addAll(optionValues("--first-server-flag"));
+        return flags;
     }
 
     public List<Workload> workloads() {
@@ -222,6 +233,16 @@ public final class BenchmarkOptions {
 
     public Duration compactionInterval() {
         return compactionInterval;
+    }
+
+    /** Returns the round-trip time between any two members in {@code latency}. */
+    public Duration roundTripTime() {
+        return roundTripTime;
+    }
+
+    /** Returns the time that {@code latency} adds to every fsync; zero by default. */
+    public Duration fsyncDelay() {
+        return fsyncDelay;
     }
 
     /** Returns all load profiles to measure; never empty. */

@@ -40,7 +40,7 @@ public final class ServerCluster implements AutoCloseable {
             List<String> tlsFlags)
             throws IOException {
         this.server = server;
-        flags = Stream.concat(tlsFlags.stream(), options.serverFlags().stream()).toList();
+        flags = Stream.concat(tlsFlags.stream(), options.serverFlags(server).stream()).toList();
         directory = Files.createTempDirectory(options.directory(), "benchmark-");
         members = ServerProcess.Member.allocate(options.members(), clientScheme, peerScheme);
         try {

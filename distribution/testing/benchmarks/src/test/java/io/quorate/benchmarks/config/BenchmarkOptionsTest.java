@@ -63,6 +63,14 @@ final class BenchmarkOptionsTest {
     }
 
     @Test
+    void firstServerFlagsAreNotPassedToTheSecond() {
+        BenchmarkOptions options =
+                parse("latency --server a=1 --server b=2 --server-flag -x --first-server-flag -y");
+        assertEquals(List.of("-x", "-y"), options.serverFlags(options.servers().getFirst()));
+        assertEquals(List.of("-x"), options.serverFlags(options.servers().getLast()));
+    }
+
+    @Test
     void recordedCommandLineOmitsLocalPaths() {
         BenchmarkOptions options =
                 parse("load --server a=/x/etcd --dir /fast --clients 7 --json y.json");
@@ -88,6 +96,7 @@ final class BenchmarkOptionsTest {
                 "load --server a=1 --target some                 | unknown target some",
                 "scale --server a=1 --phases load,lst            | unknown phase lst",
                 "failover --server a=1 --members 2               | at least 3 members",
+                "latency --server a=1 --members 1                | at least 3 members",
             })
     void invalidCommandLineIsRejected(String line, String message) {
         Exception thrown = assertThrows(IllegalArgumentException.class, () -> parse(line.trim()));

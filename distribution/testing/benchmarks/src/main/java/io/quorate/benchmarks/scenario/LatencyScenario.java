@@ -1,0 +1,27 @@
+package io.quorate.benchmarks.scenario;
+
+import io.quorate.benchmarks.config.BenchmarkOptions;
+import io.quorate.benchmarks.report.Report;
+
+import java.io.IOException;
+import java.util.List;
+
+/**
+ * Measures request latency with a delay between the members and, optionally, slower disks. The
+ * program in {@code src/main/go/latency} starts the members and defines the operations. Requires
+ * the {@code go} command, and {@code strace} for slower disks.
+ */
+public final class LatencyScenario {
+    private LatencyScenario() {}
+
+    public static void measure(
+            BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
+            throws IOException {
+        List<String> flags =
+                List.of(
+                        "-rtt=" + options.roundTripTime().toMillis() + "ms",
+                        "-fsync-delay=" + options.fsyncDelay().toMillis() + "ms",
+                        "-warm-up=" + options.warmUp().toSeconds() + "s");
+        GoScenario.measure("latency", flags, "", options, server, report);
+    }
+}
