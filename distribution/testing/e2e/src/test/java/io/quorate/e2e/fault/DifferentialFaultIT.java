@@ -39,10 +39,16 @@ import java.util.stream.Stream;
  */
 final class DifferentialFaultIT {
     private static final long SEED = Long.getLong("seed", System.nanoTime());
+    private static final int ROUNDS = Integer.getInteger("faults.rounds", 1);
     private static final int MAX_WORSE_TRIALS = 3;
 
     /** Only guards against a hang of the reference. */
     private static final long ETCD_RECOVERY_SECONDS = 90;
+
+    private enum Links {
+        DIRECT,
+        DELAYED
+    }
 
     @RegisterExtension final Members members = Members.perTest();
 
@@ -54,6 +60,7 @@ final class DifferentialFaultIT {
         compare(
                 "file",
                 "simple",
+                Links.DIRECT,
                 1,
                 Fault.KILL_LEADER_SLOW_DISKS,
                 Fault.STALL_LEADER_DISK,
@@ -64,11 +71,18 @@ final class DifferentialFaultIT {
     @CsvSource({"xodus, jwt", "file, simple"})
     @Tag("nightly")
     void noFaultIsWorseThanWithEtcd(String storage, String tokenType) throws Exception {
-        compare(storage, tokenType, Integer.getInteger("faults.rounds", 1), Fault.values());
+        compare(storage, tokenType, Links.DIRECT, ROUNDS, Fault.values());
+    }
+
+    @Test
+    @Tag("nightly")
+    void noFaultIsWorseThanWithEtcdOnDelayedLinks() throws Exception {
+        compare("file", "simple", Links.DELAYED, ROUNDS, Fault.values());
     }
 
     /** Starts both clusters, runs the trials and prints a table of their outcomes. */
-    private void compare(String storage, String tokenType, int rounds, Fault... defaultFaults)
+    private void compare(
+            String storage, String tokenType, Links links, int rounds, Fault... defaultFaults)
             throws Exception {
         String selection = System.getProperty("faults", "");
         List<Fault> faults =
@@ -79,10 +93,15 @@ final class DifferentialFaultIT {
                 ProductionCluster.issueCertificates(members.newDirectory("tls"));
         String tokens = ProductionCluster.tokenFlag(tokenType, certificates);
         String[] flags = {tokens, "--storage-log=" + storage, "--storage-state=" + storage};
-        System.out.printf("-Dseed=%d, %s storage%n%s", SEED, storage, FaultOutcome.HEADER);
+        System.out.printf("-Dseed=%d, %s storage%n", SEED, storage);
         List<String> regressions = new ArrayList<>();
         try (var etcd = new FaultTarget(members, Binaries.etcd37(), certificates, tokens);
                 var quorate = new FaultTarget(members, Binaries.quorate(), certificates, flags)) {
+            if (links == Links.DELAYED) {
+                System.out.println("one-way delays of etcd: " + etcd.delayLinks(SEED));
+                System.out.println("one-way delays of Quorate: " + quorate.delayLinks(SEED));
+            }
+            System.out.print(FaultOutcome.HEADER);
             for (Fault fault : faults) {
                 Map<String, Integer> worseTrials = new TreeMap<>();
                 int goodTrials = 0;

@@ -10,13 +10,14 @@ import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.PeerNetwork;
 import io.quorate.e2e.framework.Processes;
-import io.quorate.e2e.framework.ReleaseArtifacts;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -53,10 +54,7 @@ final class FaultTarget implements AutoCloseable {
     FaultTarget(Members factory, Path server, Certificates certificates, String... flags)
             throws IOException {
         this.certificates = certificates;
-        Path launcher = factory.newDirectory("launcher").resolve("disk-faults");
-        Path source = Path.of("src/test/c/disk-faults.c").toAbsolutePath();
-        ReleaseArtifacts.sh(launcher.getParent(), "cc -o \"$1\" \"$2\"", launcher, source);
-        network.enableNoDelay();
+        DiskFaults disks = new DiskFaults(factory);
         long start = System.nanoTime();
         this.cluster =
                 new ProductionCluster(
@@ -64,7 +62,7 @@ final class FaultTarget implements AutoCloseable {
                         server,
                         certificates,
                         3,
-                        member -> configure(member.addFlags(flags), launcher));
+                        member -> configure(member.addFlags(flags), disks));
         this.startupTime = Duration.ofNanos(System.nanoTime() - start);
     }
 
@@ -73,15 +71,20 @@ final class FaultTarget implements AutoCloseable {
         return startupTime;
     }
 
+    /** Delays the links unequally, and describes the delays; see {@link PeerNetwork#delayLinks}. */
+    String delayLinks(long seed) {
+        return network.delayLinks(seed);
+    }
+
     /** Routes the peer traffic and the sync calls of a member through the fault injectors. */
-    private void configure(Member member, Path launcher) {
+    private void configure(Member member, DiskFaults disks) {
         int proxyPort =
                 network.addProxy(
                         member.name(),
                         member.peerPort(),
                         () -> member.isAlive() ? member.pid() : -1);
+        disks.intercept(member);
         member.withAdvertisedPeerPort(proxyPort)
-                .withLauncher(launcher.toString(), member.directory().toString())
                 // The Go client authenticates again for every stream.
                 .addFlags("--bcrypt-cost=4");
         members.add(member);
@@ -124,7 +127,7 @@ final class FaultTarget implements AutoCloseable {
     /** Injects the fault, which lasts until {@link #heal}. */
     void inject() throws IOException {
         long start = System.nanoTime();
-        Member victim = fault.target == Fault.Target.LEADER ? leader : others(leader).getFirst();
+        Member victim = fault.target == Fault.Target.LEADER ? leader : nearestFollower();
         victims = fault.target == Fault.Target.ALL ? members : List.of(victim);
         CompletableFuture<?> victimReacted = CompletableFuture.completedFuture(null);
         switch (fault.kind) {
@@ -249,6 +252,13 @@ final class FaultTarget implements AutoCloseable {
     /** Sends a command to the clients. */
     private void send(String command) throws IOException {
         clients.outputWriter().append(command).append('\n').flush();
+    }
+
+    /** Returns the follower whose acknowledgements normally complete the leader's quorum. */
+    private Member nearestFollower() {
+        return Collections.min(
+                others(leader),
+                Comparator.comparing(peer -> network.delay(leader.name(), peer.name())));
     }
 
     /** Returns all members but one. */

@@ -25,6 +25,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -35,18 +38,20 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
- * Runs clients against three members that are killed, paused, partitioned and replaced. The
+ * Runs clients against three members that are killed, paused, partitioned, slowed and replaced. The
  * recorded history must be strictly serializable, and all members must end with the same state.
  *
  * <p>{@code -Dhistory.seconds=600} makes a long run, and {@code -Dseed=N} repeats the faults,
  * though not their exact timing. {@code -Dhistory.faults=KILL,PAUSE} restricts the faults. {@code
  * -Dhistory.storage=file,xodus,memory} and {@code -Dhistory.transport=http2} select the plugins,
- * which otherwise depend on the seed.
+ * and {@code -Dhistory.delay=true} delays the links between the members. These otherwise depend on
+ * the seed.
  */
 @Tag("ci")
 final class LinearizabilityIT {
@@ -70,6 +75,9 @@ final class LinearizabilityIT {
             System.getProperty("history.storage", pick(STORAGE_COMBINATIONS, SEED));
     private static final String TRANSPORT =
             System.getProperty("history.transport", pick(List.of("tcp", "http2"), SEED / 5));
+    private static final boolean DELAY =
+            Boolean.parseBoolean(
+                    System.getProperty("history.delay", pick(List.of("false", "true"), SEED / 10)));
     private static final String LAST_KEY = "z/end";
 
     private enum Fault {
@@ -80,6 +88,7 @@ final class LinearizabilityIT {
         PAUSE,
         ISOLATE_LEADER,
         ISOLATE,
+        SLOW_FOLLOWER_DISK,
         REPLACE
     }
 
@@ -116,13 +125,26 @@ final class LinearizabilityIT {
     @Tag("T23")
     @Tag("T24")
     void historyIsStrictlySerializableUnderFaults() throws Exception {
+        checkHistory(DELAY);
+    }
+
+    @Test
+    @Tag("nightly")
+    void historyIsStrictlySerializableOnDelayedLinks() throws Exception {
+        checkHistory(true);
+    }
+
+    private void checkHistory(boolean delay) throws Exception {
         System.out.printf(
                 "history test: -Dseed=%d -Dhistory.seconds=%d -Dhistory.storage=%s"
-                        + " -Dhistory.transport=%s%n",
-                SEED, SECONDS, STORAGE, TRANSPORT);
+                        + " -Dhistory.transport=%s -Dhistory.delay=%b%n",
+                SEED, SECONDS, STORAGE, TRANSPORT, delay);
         List<String> storage = List.of(STORAGE.split(","));
+        DiskFaults disks = new DiskFaults(members);
         try (FaultInjectingCluster cluster =
-                new FaultInjectingCluster(members, TRANSPORT, storage)) {
+                new FaultInjectingCluster(members, TRANSPORT, storage, disks::intercept)) {
+            if (delay)
+                System.out.println("history test: one-way delays " + cluster.delayLinks(SEED));
             startClients(cluster);
             // The checks need completed operations, however slowly the cluster recovers.
             Cluster.await(() -> operationCount.get() >= 500, () -> "; seed " + SEED);
@@ -153,12 +175,38 @@ final class LinearizabilityIT {
             listClients.add(client);
             workers.add(Thread.ofVirtual().start(() -> runUntilStopped(client::runOperation)));
         }
-        for (FaultInjectingCluster.Node node : cluster.nodes()) {
-            Client client = node.client();
-            clients.add(client);
+        List<Client> pinnedClients =
+                cluster.nodes().stream().map(FaultInjectingCluster.Node::client).toList();
+        clients.addAll(pinnedClients);
+        for (Client writeClient : pinnedClients) {
+            RegisterClient writer = new RegisterClient(++number, writeClient, new Random(SEED));
+            List<RegisterClient> readers = new ArrayList<>();
+            for (Client client : pinnedClients) {
+                if (client != writeClient)
+                    readers.add(new RegisterClient(++number, client, new Random(SEED)));
+            }
+            registerClients.add(writer);
+            registerClients.addAll(readers);
+            String key = "w/" + pinnedClients.indexOf(writeClient);
+            Runnable action = () -> readAfterWrite(key, writer, readers);
+            workers.add(Thread.ofVirtual().start(() -> runUntilStopped(action)));
+        }
+        for (Client client : pinnedClients) {
             WatchClient watch = new WatchClient(client, LAST_KEY);
             watches.add(watch);
             watchThreads.add(Thread.ofVirtual().start(watch));
+        }
+    }
+
+    /**
+     * Writes through one member, and reads on all others as soon as the write is acknowledged. The
+     * key has no other writer, so no concurrent write can make a stale value legal.
+     */
+    private static void readAfterWrite(
+            String key, RegisterClient writer, List<RegisterClient> readers) {
+        if (!writer.tryWrite(key)) return;
+        try (var executor = Executors.newVirtualThreadPerTaskExecutor()) {
+            readers.forEach(reader -> executor.execute(() -> reader.tryRead(key)));
         }
     }
 
@@ -190,7 +238,7 @@ final class LinearizabilityIT {
 
     // ---- fault injection
 
-    private void injectFaults(FaultInjectingCluster cluster) {
+    private void injectFaults(FaultInjectingCluster cluster) throws IOException {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
         int faultIndex = random.nextInt(FAULTS.size());
         while (System.nanoTime() - deadline < 0) {
@@ -202,7 +250,7 @@ final class LinearizabilityIT {
         }
     }
 
-    private void inject(FaultInjectingCluster cluster, Fault fault) {
+    private void inject(FaultInjectingCluster cluster, Fault fault) throws IOException {
         List<FaultInjectingCluster.Node> nodes = cluster.nodes();
         FaultInjectingCluster.Node randomNode = nodes.get(random.nextInt(nodes.size()));
         FaultInjectingCluster.Node leader = cluster.leader().orElse(randomNode);
@@ -214,6 +262,7 @@ final class LinearizabilityIT {
             case PAUSE_LEADER -> pause(leader);
             case ISOLATE -> isolate(cluster, randomNode);
             case ISOLATE_LEADER -> isolate(cluster, leader);
+            case SLOW_FOLLOWER_DISK -> slowDisk(cluster.nearestPeer(leader));
             case REPLACE -> replace(cluster, randomNode);
         }
     }
@@ -283,6 +332,17 @@ final class LinearizabilityIT {
         cluster.heal();
     }
 
+    /**
+     * Slows the disk of the leader's nearest follower, which then confirms reads sooner than it
+     * acknowledges entries. With delayed links, a read can thus finish before the leader learns
+     * that the other follower has an entry.
+     */
+    private void slowDisk(FaultInjectingCluster.Node victim) throws IOException {
+        Path fault = Files.createFile(victim.process().directory().resolve("slow"));
+        sleepUnlessStopped(2000 + random.nextInt(2000));
+        Files.delete(fault);
+    }
+
     private void replace(FaultInjectingCluster cluster, FaultInjectingCluster.Node victim) {
         // The cluster correctly rejects the change while another member is down.
         if (isSafeToKill(cluster, victim) && cluster.tryReplace(victim)) {
@@ -306,8 +366,7 @@ final class LinearizabilityIT {
             worker.join();
         }
         for (RegisterClient client : registerClients) {
-            for (int i = 0; i < RegisterClient.KEY_COUNT; i++) {
-                String key = RegisterClient.key(i);
+            for (String key : List.copyOf(client.histories().keySet())) {
                 retry(() -> client.read(key));
             }
         }

@@ -11,11 +11,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
@@ -29,7 +31,7 @@ public final class FaultInjectingCluster implements AutoCloseable {
 
     private final Members memberFactory;
     private final String transport;
-    private final Map<String, String> environment;
+    private final Consumer<Member> customizer;
     private final String[] flags;
     private final PeerNetwork network = new PeerNetwork();
     private final List<Node> nodes = new ArrayList<>();
@@ -55,9 +57,24 @@ public final class FaultInjectingCluster implements AutoCloseable {
         this(
                 memberFactory,
                 transport,
+                storage,
+                member -> environment.forEach(member::withEnv),
+                flags);
+    }
+
+    /** Starts the members, and passes each one, including replacements, to a customizer first. */
+    public FaultInjectingCluster(
+            Members memberFactory,
+            String transport,
+            List<String> storage,
+            Consumer<Member> customizer,
+            String... flags) {
+        this(
+                memberFactory,
+                transport,
                 Collections.nCopies(storage.size(), Binaries.quorate()),
                 storage,
-                environment,
+                customizer,
                 flags);
     }
 
@@ -69,7 +86,7 @@ public final class FaultInjectingCluster implements AutoCloseable {
                 "rafthttp",
                 executables,
                 Collections.nCopies(executables.size(), "file"),
-                Map.of(),
+                _ -> {},
                 flags);
     }
 
@@ -78,13 +95,12 @@ public final class FaultInjectingCluster implements AutoCloseable {
             String transport,
             List<Path> executables,
             List<String> storage,
-            Map<String, String> environment,
+            Consumer<Member> customizer,
             String... flags) {
-        this.environment = environment;
+        this.customizer = customizer;
         this.flags = flags;
         this.memberFactory = memberFactory;
         this.transport = transport;
-        if (transport.equals("rafthttp")) network.enableNoDelay();
         for (int i = 0; i < storage.size(); i++) {
             nodes.add(new Node("n" + (i + 1), executables.get(i), storage.get(i)));
         }
@@ -128,7 +144,7 @@ public final class FaultInjectingCluster implements AutoCloseable {
             String flagPrefix = version.contains("Version: 3.5.") ? "--experimental-" : "--";
             member.addFlags(flagPrefix + "snapshot-catchup-entries=100");
         }
-        environment.forEach(member::withEnv);
+        customizer.accept(member);
         return member.addFlags(flags);
     }
 
@@ -271,6 +287,19 @@ public final class FaultInjectingCluster implements AutoCloseable {
                 network.partition(victim.name, other.name);
             }
         }
+    }
+
+    /** Delays the links unequally, and describes the delays; see {@link PeerNetwork#delayLinks}. */
+    public String delayLinks(long seed) {
+        return network.delayLinks(seed);
+    }
+
+    /** Returns the other member with the shortest delay to this one. */
+    public Node nearestPeer(Node node) {
+        return nodes.stream()
+                .filter(peer -> peer != node)
+                .min(Comparator.comparing(peer -> network.delay(node.name, peer.name)))
+                .orElseThrow();
     }
 
     /** Limits the traffic from each other member to this one, in bytes per second. */

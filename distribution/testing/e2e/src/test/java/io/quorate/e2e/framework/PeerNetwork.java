@@ -1,27 +1,34 @@
 package io.quorate.e2e.framework;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
+import java.net.SocketTimeoutException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
+import java.util.Random;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
- * A TCP proxy in front of each member's peer port that can partition or throttle any pair of
+ * A TCP proxy in front of each member's peer port that can partition, delay or throttle any pair of
  * members. Data sent into a partitioned link is delivered when the link heals, as in a real
  * network, so members receive stale messages.
  *
@@ -30,7 +37,12 @@ import java.util.stream.Stream;
 public final class PeerNetwork implements AutoCloseable {
     private static final int BUFFER_BYTES = 1 << 16;
 
+    /** The delayed data per connection and direction. At 30 ms, it allows over 250 MiB/s. */
+    private static final int MAX_BYTES_IN_FLIGHT = 8 << 20;
+
     private record Link(String from, String to) {}
+
+    private record Chunk(byte[] data, long dueNanos) {}
 
     private record Proxy(int port, int peerPort, LongSupplier pid) {}
 
@@ -40,7 +52,7 @@ public final class PeerNetwork implements AutoCloseable {
 
     private final Map<Link, Throttle> throttles = new ConcurrentHashMap<>();
 
-    private volatile boolean noDelay;
+    private final Map<Link, Duration> delays = new ConcurrentHashMap<>();
 
     // Guarded by this.
     private final Set<Link> blockedLinks = new HashSet<>();
@@ -85,10 +97,31 @@ public final class PeerNetwork implements AutoCloseable {
     }
 
     /**
-     * Sets {@code TCP_NODELAY} on later connections; otherwise a one-way stream waits for each ACK.
+     * Gives the three links between three members one-way delays of 1 to 2, 6 to 9 and 24 to 30 ms,
+     * in random order. A round trip on one link is thus shorter than one way on any slower link.
+     *
+     * @return a description of the delays
      */
-    public void enableNoDelay() {
-        noDelay = true;
+    public String delayLinks(long seed) {
+        if (proxies.size() != 3) throw new IllegalStateException("there must be three members");
+        Random random = new Random(seed);
+        List<String> names = new ArrayList<>(proxies.keySet().stream().sorted().toList());
+        Collections.shuffle(names, random);
+        int[] millis = {random.nextInt(1, 3), random.nextInt(6, 10), random.nextInt(24, 31)};
+        var description = new StringJoiner(", ");
+        for (int i = 0; i < 3; i++) {
+            String first = names.get(i);
+            String second = names.get((i + 1) % 3);
+            delays.put(new Link(first, second), Duration.ofMillis(millis[i]));
+            delays.put(new Link(second, first), Duration.ofMillis(millis[i]));
+            description.add("%s-%s %d ms".formatted(first, second, millis[i]));
+        }
+        return description.toString();
+    }
+
+    /** Returns the one-way delay between two members; zero before {@link #delayLinks}. */
+    public Duration delay(String from, String to) {
+        return delays.getOrDefault(new Link(from, to), Duration.ZERO);
     }
 
     /** Ends all partitions. */
@@ -177,17 +210,31 @@ public final class PeerNetwork implements AutoCloseable {
         }
     }
 
+    /** Copies one direction of a connection. It keeps reading while earlier data is delayed. */
     private void forwardBytes(Socket source, Socket sink, Link link) {
         byte[] buffer = new byte[BUFFER_BYTES];
+        Queue<Chunk> inFlight = new ArrayDeque<>();
+        int bytesInFlight = 0;
         try {
-            sink.setTcpNoDelay(noDelay);
-            InputStream in = source.getInputStream();
-            OutputStream out = sink.getOutputStream();
-            for (int length = in.read(buffer); length >= 0; length = in.read(buffer)) {
-                awaitUnblocked(link);
-                Throttle throttle = throttles.get(link);
-                if (throttle != null) throttle.acquire(length);
-                out.write(buffer, 0, length);
+            // Otherwise a one-way stream waits for each ACK.
+            sink.setTcpNoDelay(true);
+            boolean open = true;
+            while (open || !inFlight.isEmpty()) {
+                Chunk next = inFlight.peek();
+                long waitNanos = next == null ? 0 : next.dueNanos() - System.nanoTime();
+                if (next != null
+                        && (waitNanos <= 0 || !open || bytesInFlight >= MAX_BYTES_IN_FLIGHT)) {
+                    deliver(inFlight.remove(), sink, link);
+                    bytesInFlight -= next.data().length;
+                    continue;
+                }
+                int length = read(source, buffer, waitNanos);
+                open = length >= 0;
+                if (length > 0) {
+                    long dueNanos = System.nanoTime() + delay(link.from(), link.to()).toNanos();
+                    inFlight.add(new Chunk(Arrays.copyOf(buffer, length), dueNanos));
+                    bytesInFlight += length;
+                }
             }
         } catch (IOException closed) {
             // One of the processes exited or the test ended.
@@ -197,6 +244,25 @@ public final class PeerNetwork implements AutoCloseable {
             close(source);
             close(sink);
         }
+    }
+
+    /** Returns 0 after the timeout, which is infinite if zero, and -1 at the end of the stream. */
+    private static int read(Socket source, byte[] buffer, long timeoutNanos) throws IOException {
+        source.setSoTimeout((int) Math.ceilDiv(timeoutNanos, 1_000_000));
+        try {
+            return source.getInputStream().read(buffer);
+        } catch (SocketTimeoutException e) {
+            return 0;
+        }
+    }
+
+    private void deliver(Chunk chunk, Socket sink, Link link)
+            throws IOException, InterruptedException {
+        TimeUnit.NANOSECONDS.sleep(chunk.dueNanos() - System.nanoTime());
+        awaitUnblocked(link);
+        Throttle throttle = throttles.get(link);
+        if (throttle != null) throttle.acquire(chunk.data().length);
+        sink.getOutputStream().write(chunk.data());
     }
 
     private void close(Socket socket) {

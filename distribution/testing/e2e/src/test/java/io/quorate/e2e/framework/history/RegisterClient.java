@@ -29,7 +29,7 @@ import java.util.Random;
  * checker.
  */
 public final class RegisterClient {
-    public static final int KEY_COUNT = 4;
+    private static final int KEY_COUNT = 4;
 
     private final int clientId;
     private final Client client;
@@ -51,7 +51,20 @@ public final class RegisterClient {
 
     public void runOperation() {
         String key = key(random.nextInt(KEY_COUNT));
-        Input input = randomInput(key);
+        run(key, randomInput(key));
+    }
+
+    /** Writes a new value and records the outcome. Returns whether the write was acknowledged. */
+    public boolean tryWrite(String key) {
+        return run(key, new RegisterModel.Write(nextValue()));
+    }
+
+    /** Reads a key and records the outcome, which may be a failure. */
+    public void tryRead(String key) {
+        run(key, new RegisterModel.Read());
+    }
+
+    private boolean run(String key, Input input) {
         long invokedNanos = System.nanoTime();
         Output output = null;
         try {
@@ -63,9 +76,14 @@ public final class RegisterClient {
         if (output != null) {
             lastSeenValues.put(key, output.written() ? writtenValue(input) : output.value());
         }
+        return output != null;
     }
 
-    public static String key(int register) {
+    private String nextValue() {
+        return clientId + "." + ++valueCounter;
+    }
+
+    private static String key(int register) {
         return "r/" + register;
     }
 
@@ -89,7 +107,7 @@ public final class RegisterClient {
     }
 
     private Input randomInput(String key) {
-        String value = clientId + "." + ++valueCounter;
+        String value = nextValue();
         return switch (random.nextInt(20)) {
             case 0 -> new RegisterModel.Write(null);
             case 1, 2, 3, 4, 5, 6 -> new RegisterModel.Write(value);
