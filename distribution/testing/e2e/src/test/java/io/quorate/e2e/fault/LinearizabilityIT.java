@@ -38,13 +38,12 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
- * Runs clients against three members that are killed, paused, partitioned, slowed and replaced. The
+ * Runs clients against three members that are killed, paused, partitioned, stalled and replaced. The
  * recorded history must be strictly serializable, and all members must end with the same state.
  *
  * <p>{@code -Dhistory.seconds=600} makes a long run, and {@code -Dseed=N} repeats the faults,
@@ -88,7 +87,7 @@ final class LinearizabilityIT {
         PAUSE,
         ISOLATE_LEADER,
         ISOLATE,
-        SLOW_FOLLOWER_DISK,
+        WITHHOLD_ACKS,
         REPLACE
     }
 
@@ -178,20 +177,10 @@ final class LinearizabilityIT {
         List<Client> pinnedClients =
                 cluster.nodes().stream().map(FaultInjectingCluster.Node::client).toList();
         clients.addAll(pinnedClients);
-        for (Client writeClient : pinnedClients) {
-            RegisterClient writer = new RegisterClient(++number, writeClient, new Random(SEED));
-            List<RegisterClient> readers = new ArrayList<>();
-            for (Client client : pinnedClients) {
-                if (client != writeClient)
-                    readers.add(new RegisterClient(++number, client, new Random(SEED)));
-            }
-            registerClients.add(writer);
-            registerClients.addAll(readers);
-            String key = "w/" + pinnedClients.indexOf(writeClient);
-            Runnable action = () -> readAfterWrite(key, writer, readers);
-            workers.add(Thread.ofVirtual().start(() -> runUntilStopped(action)));
-        }
         for (Client client : pinnedClients) {
+            for (Client other : pinnedClients) {
+                if (other != client) startReadAfterWrite(client, other);
+            }
             WatchClient watch = new WatchClient(client, LAST_KEY);
             watches.add(watch);
             watchThreads.add(Thread.ofVirtual().start(watch));
@@ -199,15 +188,19 @@ final class LinearizabilityIT {
     }
 
     /**
-     * Writes through one member, and reads on all others as soon as the write is acknowledged. The
+     * Writes through one member, and reads on another as soon as each write is acknowledged. The
      * key has no other writer, so no concurrent write can make a stale value legal.
      */
-    private static void readAfterWrite(
-            String key, RegisterClient writer, List<RegisterClient> readers) {
-        if (!writer.tryWrite(key)) return;
-        try (var executor = Executors.newVirtualThreadPerTaskExecutor()) {
-            readers.forEach(reader -> executor.execute(() -> reader.tryRead(key)));
-        }
+    private void startReadAfterWrite(Client writeClient, Client readClient) {
+        int number = registerClients.size() + listClients.size() + 1;
+        var writer = new RegisterClient(number, writeClient, new Random(SEED));
+        var reader = new RegisterClient(number + 1, readClient, new Random(SEED));
+        registerClients.addAll(List.of(writer, reader));
+        String key = "w/" + number;
+        Runnable action = () -> {
+            if (writer.tryWrite(key)) reader.tryRead(key);
+        };
+        workers.add(Thread.ofVirtual().start(() -> runUntilStopped(action)));
     }
 
     private Client connect(FaultInjectingCluster cluster, int i) {
@@ -262,7 +255,7 @@ final class LinearizabilityIT {
             case PAUSE_LEADER -> pause(leader);
             case ISOLATE -> isolate(cluster, randomNode);
             case ISOLATE_LEADER -> isolate(cluster, leader);
-            case SLOW_FOLLOWER_DISK -> slowDisk(cluster.nearestPeer(leader));
+            case WITHHOLD_ACKS -> withholdAcks(cluster, leader);
             case REPLACE -> replace(cluster, randomNode);
         }
     }
@@ -333,14 +326,21 @@ final class LinearizabilityIT {
     }
 
     /**
-     * Slows the disk of the leader's nearest follower, which then confirms reads sooner than it
-     * acknowledges entries. With delayed links, a read can thus finish before the leader learns
-     * that the other follower has an entry.
+     * Keeps the leader from learning that entries are committed, while it can still confirm reads.
+     * One follower answers heartbeats, but its disk stalls. The other stores entries, but its
+     * messages to the leader are repeatedly held back.
      */
-    private void slowDisk(FaultInjectingCluster.Node victim) throws IOException {
-        Path fault = Files.createFile(victim.process().directory().resolve("slow"));
-        sleepUnlessStopped(2000 + random.nextInt(2000));
-        Files.delete(fault);
+    private void withholdAcks(FaultInjectingCluster cluster, FaultInjectingCluster.Node leader)
+            throws IOException {
+        List<FaultInjectingCluster.Node> followers = cluster.peersByDelay(leader);
+        Path stall = Files.createFile(followers.getFirst().process().directory().resolve("stall"));
+        for (int i = 0; i < 6; i++) {
+            sleepUnlessStopped(100 + random.nextInt(200));
+            cluster.block(followers.getLast(), leader);
+            sleepUnlessStopped(400);
+            cluster.heal();
+        }
+        Files.delete(stall);
     }
 
     private void replace(FaultInjectingCluster cluster, FaultInjectingCluster.Node victim) {

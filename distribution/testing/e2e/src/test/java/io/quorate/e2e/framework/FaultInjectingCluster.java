@@ -294,12 +294,17 @@ public final class FaultInjectingCluster implements AutoCloseable {
         return network.delayLinks(seed);
     }
 
-    /** Returns the other member with the shortest delay to this one. */
-    public Node nearestPeer(Node node) {
+    /** Returns the other members, in ascending order of their delay to this one. */
+    public List<Node> peersByDelay(Node node) {
         return nodes.stream()
                 .filter(peer -> peer != node)
-                .min(Comparator.comparing(peer -> network.delay(node.name, peer.name)))
-                .orElseThrow();
+                .sorted(Comparator.comparing(peer -> network.delay(node.name, peer.name)))
+                .toList();
+    }
+
+    /** Blocks the traffic from one member to another, but not the opposite direction. */
+    public void block(Node from, Node to) {
+        network.block(from.name, to.name);
     }
 
     /** Limits the traffic from each other member to this one, in bytes per second. */

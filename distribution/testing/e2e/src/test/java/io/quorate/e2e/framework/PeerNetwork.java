@@ -92,8 +92,13 @@ public final class PeerNetwork implements AutoCloseable {
 
     /** Blocks traffic between two members in both directions until {@link #heal}. */
     public synchronized void partition(String first, String second) {
-        blockedLinks.add(new Link(first, second));
-        blockedLinks.add(new Link(second, first));
+        block(first, second);
+        block(second, first);
+    }
+
+    /** Blocks traffic in one direction until {@link #heal}. */
+    synchronized void block(String from, String to) {
+        blockedLinks.add(new Link(from, to));
     }
 
     /**
