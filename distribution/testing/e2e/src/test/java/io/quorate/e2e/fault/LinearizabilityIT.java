@@ -43,8 +43,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
- * Runs clients against three members that are killed, paused, partitioned, stalled and replaced. The
- * recorded history must be strictly serializable, and all members must end with the same state.
+ * Runs clients against three members that are killed, paused, partitioned, stalled and replaced.
+ * The recorded history must be strictly serializable, and all members must end with the same state.
  *
  * <p>{@code -Dhistory.seconds=600} makes a long run, and {@code -Dseed=N} repeats the faults,
  * though not their exact timing. {@code -Dhistory.faults=KILL,PAUSE} restricts the faults. {@code
@@ -142,8 +142,9 @@ final class LinearizabilityIT {
         DiskFaults disks = new DiskFaults(members);
         try (FaultInjectingCluster cluster =
                 new FaultInjectingCluster(members, TRANSPORT, storage, disks::intercept)) {
-            if (delay)
+            if (delay) {
                 System.out.println("history test: one-way delays " + cluster.delayLinks(SEED));
+            }
             startClients(cluster);
             // The checks need completed operations, however slowly the cluster recovers.
             Cluster.await(() -> operationCount.get() >= 500, () -> "; seed " + SEED);
@@ -197,9 +198,10 @@ final class LinearizabilityIT {
         var reader = new RegisterClient(number + 1, readClient, new Random(SEED));
         registerClients.addAll(List.of(writer, reader));
         String key = "w/" + number;
-        Runnable action = () -> {
-            if (writer.tryWrite(key)) reader.tryRead(key);
-        };
+        Runnable action =
+                () -> {
+                    if (writer.tryWrite(key)) reader.tryRead(key);
+                };
         workers.add(Thread.ofVirtual().start(() -> runUntilStopped(action)));
     }
 
