@@ -25,6 +25,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -40,13 +43,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
- * Runs clients against three members that are killed, paused, partitioned and replaced. The
- * recorded history must be strictly serializable, and all members must end with the same state.
+ * Runs clients against three members that are killed, paused, partitioned, stalled and replaced.
+ * The recorded history must be strictly serializable, and all members must end with the same state.
  *
  * <p>{@code -Dhistory.seconds=600} makes a long run, and {@code -Dseed=N} repeats the faults,
  * though not their exact timing. {@code -Dhistory.faults=KILL,PAUSE} restricts the faults. {@code
  * -Dhistory.storage=file,xodus,memory} and {@code -Dhistory.transport=http2} select the plugins,
- * which otherwise depend on the seed.
+ * and {@code -Dhistory.delay=true} delays the links between the members. These otherwise depend on
+ * the seed.
  */
 @Tag("ci")
 final class LinearizabilityIT {
@@ -70,6 +74,9 @@ final class LinearizabilityIT {
             System.getProperty("history.storage", pick(STORAGE_COMBINATIONS, SEED));
     private static final String TRANSPORT =
             System.getProperty("history.transport", pick(List.of("tcp", "http2"), SEED / 5));
+    private static final boolean DELAY =
+            Boolean.parseBoolean(
+                    System.getProperty("history.delay", pick(List.of("false", "true"), SEED / 10)));
     private static final String LAST_KEY = "z/end";
 
     private enum Fault {
@@ -80,6 +87,7 @@ final class LinearizabilityIT {
         PAUSE,
         ISOLATE_LEADER,
         ISOLATE,
+        WITHHOLD_ACKS,
         REPLACE
     }
 
@@ -116,13 +124,27 @@ final class LinearizabilityIT {
     @Tag("T23")
     @Tag("T24")
     void historyIsStrictlySerializableUnderFaults() throws Exception {
+        checkHistory(DELAY);
+    }
+
+    @Test
+    @Tag("nightly")
+    void historyIsStrictlySerializableOnDelayedLinks() throws Exception {
+        checkHistory(true);
+    }
+
+    private void checkHistory(boolean delay) throws Exception {
         System.out.printf(
                 "history test: -Dseed=%d -Dhistory.seconds=%d -Dhistory.storage=%s"
-                        + " -Dhistory.transport=%s%n",
-                SEED, SECONDS, STORAGE, TRANSPORT);
+                        + " -Dhistory.transport=%s -Dhistory.delay=%b%n",
+                SEED, SECONDS, STORAGE, TRANSPORT, delay);
         List<String> storage = List.of(STORAGE.split(","));
+        DiskFaults disks = new DiskFaults(members);
         try (FaultInjectingCluster cluster =
-                new FaultInjectingCluster(members, TRANSPORT, storage)) {
+                new FaultInjectingCluster(members, TRANSPORT, storage, disks::intercept)) {
+            if (delay) {
+                System.out.println("history test: one-way delays " + cluster.delayLinks(SEED));
+            }
             startClients(cluster);
             // The checks need completed operations, however slowly the cluster recovers.
             Cluster.await(() -> operationCount.get() >= 500, () -> "; seed " + SEED);
@@ -153,13 +175,34 @@ final class LinearizabilityIT {
             listClients.add(client);
             workers.add(Thread.ofVirtual().start(() -> runUntilStopped(client::runOperation)));
         }
-        for (FaultInjectingCluster.Node node : cluster.nodes()) {
-            Client client = node.client();
-            clients.add(client);
+        List<Client> pinnedClients =
+                cluster.nodes().stream().map(FaultInjectingCluster.Node::client).toList();
+        clients.addAll(pinnedClients);
+        for (Client client : pinnedClients) {
+            for (Client other : pinnedClients) {
+                if (other != client) startReadAfterWrite(client, other);
+            }
             WatchClient watch = new WatchClient(client, LAST_KEY);
             watches.add(watch);
             watchThreads.add(Thread.ofVirtual().start(watch));
         }
+    }
+
+    /**
+     * Writes through one member, and reads on another as soon as each write is acknowledged. The
+     * key has no other writer, so no concurrent write can make a stale value legal.
+     */
+    private void startReadAfterWrite(Client writeClient, Client readClient) {
+        int number = registerClients.size() + listClients.size() + 1;
+        var writer = new RegisterClient(number, writeClient, new Random(SEED));
+        var reader = new RegisterClient(number + 1, readClient, new Random(SEED));
+        registerClients.addAll(List.of(writer, reader));
+        String key = "w/" + number;
+        Runnable action =
+                () -> {
+                    if (writer.tryWrite(key)) reader.tryRead(key);
+                };
+        workers.add(Thread.ofVirtual().start(() -> runUntilStopped(action)));
     }
 
     private Client connect(FaultInjectingCluster cluster, int i) {
@@ -190,7 +233,7 @@ final class LinearizabilityIT {
 
     // ---- fault injection
 
-    private void injectFaults(FaultInjectingCluster cluster) {
+    private void injectFaults(FaultInjectingCluster cluster) throws IOException {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
         int faultIndex = random.nextInt(FAULTS.size());
         while (System.nanoTime() - deadline < 0) {
@@ -202,7 +245,7 @@ final class LinearizabilityIT {
         }
     }
 
-    private void inject(FaultInjectingCluster cluster, Fault fault) {
+    private void inject(FaultInjectingCluster cluster, Fault fault) throws IOException {
         List<FaultInjectingCluster.Node> nodes = cluster.nodes();
         FaultInjectingCluster.Node randomNode = nodes.get(random.nextInt(nodes.size()));
         FaultInjectingCluster.Node leader = cluster.leader().orElse(randomNode);
@@ -214,6 +257,7 @@ final class LinearizabilityIT {
             case PAUSE_LEADER -> pause(leader);
             case ISOLATE -> isolate(cluster, randomNode);
             case ISOLATE_LEADER -> isolate(cluster, leader);
+            case WITHHOLD_ACKS -> withholdAcks(cluster, leader);
             case REPLACE -> replace(cluster, randomNode);
         }
     }
@@ -283,6 +327,24 @@ final class LinearizabilityIT {
         cluster.heal();
     }
 
+    /**
+     * Keeps the leader from learning that entries are committed, while it can still confirm reads.
+     * One follower answers heartbeats, but its disk stalls. The other stores entries, but its
+     * messages to the leader are repeatedly held back.
+     */
+    private void withholdAcks(FaultInjectingCluster cluster, FaultInjectingCluster.Node leader)
+            throws IOException {
+        List<FaultInjectingCluster.Node> followers = cluster.peersByDelay(leader);
+        Path stall = Files.createFile(followers.getFirst().process().directory().resolve("stall"));
+        for (int i = 0; i < 6; i++) {
+            sleepUnlessStopped(100 + random.nextInt(200));
+            cluster.block(followers.getLast(), leader);
+            sleepUnlessStopped(400);
+            cluster.heal();
+        }
+        Files.delete(stall);
+    }
+
     private void replace(FaultInjectingCluster cluster, FaultInjectingCluster.Node victim) {
         // The cluster correctly rejects the change while another member is down.
         if (isSafeToKill(cluster, victim) && cluster.tryReplace(victim)) {
@@ -306,8 +368,7 @@ final class LinearizabilityIT {
             worker.join();
         }
         for (RegisterClient client : registerClients) {
-            for (int i = 0; i < RegisterClient.KEY_COUNT; i++) {
-                String key = RegisterClient.key(i);
+            for (String key : List.copyOf(client.histories().keySet())) {
                 retry(() -> client.read(key));
             }
         }
