@@ -41,7 +41,7 @@ class StatusExchangeTest {
     private static final String ASKER = "X-Quorate-Member-ID";
     private static final String CHALLENGE = "X-Quorate-Challenge";
     private static final String SIGNATURE = "X-Quorate-Signature";
-    private static final StatusRequest ASKER = new StatusRequest(-2, true);
+    private static final StatusRequest REQUEST = new StatusRequest(-2, true);
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final List<AutoCloseable> resources = new ArrayList<>();
@@ -115,13 +115,13 @@ class StatusExchangeTest {
 
     /** Retries, because a request can time out on a loaded machine. */
     private void assertAccepted(StatusExchange exchange, String... urls) throws Exception {
-        var expected = Map.of(peerUrl, statusFor(ASKER));
+        var expected = Map.of(peerUrl, statusFor(REQUEST));
         ClusterTestBase.await(
-                () -> expected.equals(exchange.ask(List.of(urls), List.of(), ASKER)));
+                () -> expected.equals(exchange.ask(List.of(urls), List.of(), REQUEST)));
     }
 
     private static void assertIgnored(StatusExchange exchange, String url) {
-        assertEquals(Map.of(), exchange.ask(List.of(url), List.of(url), ASKER));
+        assertEquals(Map.of(), exchange.ask(List.of(url), List.of(url), REQUEST));
     }
 
     /** Every asker but the test's has been removed. */
@@ -134,7 +134,7 @@ class StatusExchangeTest {
                 1,
                 3,
                 Optional.empty(),
-                !asker.equals(ASKER),
+                !asker.equals(REQUEST),
                 false,
                 new PeerStatus.LogState(1, new EntryId(1, 1), false),
                 Optional.empty());
