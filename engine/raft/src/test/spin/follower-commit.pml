@@ -178,10 +178,11 @@ inline elect(n, votes) {
 #define MAY_ANNOUNCE(n) ((changed[n] || !HAS_CHANGE(log[n])) && HAS(VOTERS(n), n) && COUNT(VOTERS(n)) <= 3)
 #endif
 
+#define MAY_HAVE_APPLIED_CHANGE(t) (HAS_CHANGE(committed) && HAS_CHANGE(sent[t].entries))
 #ifdef ANNOUNCE_TO_LEARNERS
 #define IS_TOLD(n) true
 #else
-#define IS_TOLD(n) (HAS(OLD_VOTERS, n) || (HAS(NEW_VOTERS, n) && HAS_CHANGE(committed)))
+#define IS_TOLD(n) (HAS(OLD_VOTERS, n) || (HAS(NEW_VOTERS, n) && MAY_HAVE_APPLIED_CHANGE(term[n])))
 #endif
 
 #ifdef COMMIT_UNSYNCED

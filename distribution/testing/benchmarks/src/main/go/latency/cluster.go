@@ -4,10 +4,8 @@ import (
 	"bytes"
 	"flag"
 	"fmt"
-	"log"
 	"math/rand/v2"
 	"net"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -47,15 +45,15 @@ func startCluster() (members []member) {
 	for i := range *memberCount {
 		go relay(relays[i], peerPorts[i].Addr())
 		name := fmt.Sprint("m", i)
-		command := slices.Concat(launcher(), []string{
-			*server, "--name", name, "--data-dir", filepath.Join(*dir, name),
+		arguments := slices.Concat([]string{
+			"--name", name, "--data-dir", filepath.Join(*dir, name),
 			"--listen-client-urls", url(clientPorts[i]), "--advertise-client-urls", url(clientPorts[i]),
 			"--listen-peer-urls", url(peerPorts[i]), "--initial-advertise-peer-urls", url(relays[i]),
 			"--initial-cluster", strings.Join(cluster, ","),
 		}, flag.Args())
 		members = append(members, member{
 			must(clientv3.New(clientv3.Config{Endpoints: []string{url(clientPorts[i])}, Logger: zap.NewNop()})),
-			process.Start(filepath.Join(*dir, name+".log"), command[0], command[1:]...),
+			process.Start(filepath.Join(*dir, name+".log"), *server, arguments...),
 		})
 	}
 	for _, m := range members {
@@ -64,19 +62,6 @@ func startCluster() (members []member) {
 		}
 	}
 	return members
-}
-
-// launcher returns the command, if any, that runs a server with slower sync calls.
-func launcher() []string {
-	if *fsyncDelay == 0 {
-		return nil
-	}
-	if _, err := exec.LookPath("strace"); err != nil {
-		log.Fatal("cannot delay fsync, because strace is not on the PATH; install strace 5.3 or later")
-	}
-	// With -D the server remains the child process, so it is the one that gets the signals.
-	return []string{"strace", "-D", "-f", "--seccomp-bpf", "-qq", "-o", "/dev/null", "-e", "signal=none",
-		"-e", "trace=fsync,fdatasync", "-e", fmt.Sprint("inject=fsync,fdatasync:delay_exit=", fsyncDelay.Microseconds())}
 }
 
 func listen() net.Listener { return must(net.Listen("tcp", "127.0.0.1:0")) }
@@ -113,12 +98,16 @@ func copyDelayed(to, from net.Conn) {
 	}()
 	defer to.Close()
 	for c := range queue {
-		// Go's timers are up to a millisecond late.
-		for wait := time.Until(c.due); wait > 0; wait = time.Until(c.due) {
-			span := syscall.NsecToTimespec(int64(wait))
-			_ = syscall.Nanosleep(&span, nil)
-		}
+		sleepUntil(c.due)
 		// After an error, the opposite direction closes the source, which ends this loop.
 		_, _ = to.Write(c.data)
+	}
+}
+
+// sleepUntil blocks its thread, because Go's timers are up to a millisecond late.
+func sleepUntil(due time.Time) {
+	for wait := time.Until(due); wait > 0; wait = time.Until(due) {
+		span := syscall.NsecToTimespec(int64(wait))
+		_ = syscall.Nanosleep(&span, nil)
 	}
 }

@@ -33,7 +33,7 @@ var (
 	dir         = flag.String("dir", "", "directory for the members' data and logs")
 	memberCount = flag.Int("members", 3, "cluster size; at least 3")
 	rtt         = flag.Duration("rtt", 20*time.Millisecond, "round-trip time between any two members")
-	fsyncDelay  = flag.Duration("fsync-delay", 0, "time added to every fsync and fdatasync; requires strace")
+	fsyncDelay  = flag.Duration("fsync-delay", 0, "time added to every fsync and fdatasync")
 	warmUp      = flag.Duration("warm-up", 14*time.Second, "unmeasured time before the measurement")
 	duration    = flag.Duration("duration", 15*time.Second, "measurement window")
 
@@ -46,6 +46,9 @@ func main() {
 	runtime.LockOSThread() // The members are killed when the thread that started them ends.
 	flag.Parse()
 	time.AfterFunc(*warmUp+*duration+timeLimit, func() { log.Fatal("the cluster does not respond") })
+	if *fsyncDelay > 0 {
+		delaySyncs(*fsyncDelay)
+	}
 	members := startCluster()
 	openLoop(warmUpRate, *warmUp*2/3, func() { members[rand.N(len(members))].put() })
 	openLoop(warmUpRate, *warmUp/3, func() { members[rand.N(len(members))].get() })

@@ -52,7 +52,7 @@ load        throughput and latency of unary requests
 latency     latency of puts, gets, events, locks and renewals with a delay between the
             members, for --duration (15) after --warm-up (14); requires go
   --rtt-ms N          round-trip time between any two members (20)
-  --fsync-ms N        time added to every fsync; requires strace (none)
+  --fsync-ms N        time added to every fsync (none)
 failover    time from killing the leader to the next successful request; requires openssl
   --kills N           leader kills per round, without and with peer TLS (5)
 overload    large lists, deletes, puts, watches and v2 requests at once, on --keys (1000000)

@@ -9,7 +9,7 @@ import java.util.List;
 /**
  * Measures request latency with a delay between the members and, optionally, slower disks. The
  * program in {@code src/main/go/latency} starts the members and defines the operations. Requires
- * the {@code go} command, and {@code strace} for slower disks.
+ * the {@code go} command.
  */
 public final class LatencyScenario {
     private LatencyScenario() {}

@@ -1,18 +1,22 @@
 package io.quorate.engine.simulator.cluster;
 
 import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
 
+import io.quorate.engine.node.Cluster;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.raft.protocol.EntryType;
 import io.quorate.engine.raft.protocol.Message;
 import io.quorate.engine.raft.protocol.MessageType;
 import io.quorate.engine.simulator.storage.LogImage;
 import io.quorate.engine.simulator.trace.InvariantViolationError;
+import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogEntry;
 
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -29,6 +33,10 @@ final class InvariantChecker {
     private long[] entryTerms = new long[1024];
     private long[] commitTerms = new long[1024];
     private long committedIndex;
+    // Unlike committedIndex, includes entries that no log image shows yet.
+    private long highestCommitIndex;
+    // The last index that a member was seen to have on its disk, by the term of that entry.
+    private final Map<VoterTerm, Long> durableIndexByVoterTerm = new HashMap<>();
     private int returnsToEtcdProtocol;
     private long lastProtocolSinceIndex;
 
@@ -191,6 +199,12 @@ final class InvariantChecker {
                                     incarnation.lastCommitIndex,
                                     commit));
         }
+        recordDurableIndex(incarnation);
+        boolean isFollower = term == incarnation.lastTerm && term != incarnation.lastLeaderTerm;
+        if (commit > highestCommitIndex && isFollower && leaderByTerm.containsKey(term)) {
+            checkFollowerCommit(incarnation, term, commit);
+        }
+        highestCommitIndex = Math.max(highestCommitIndex, commit);
         incarnation.lastTerm = term;
         if (node.cluster().leader() == node.cluster().memberId()
                 && incarnation.lastLeaderTerm != term) {
@@ -217,6 +231,39 @@ final class InvariantChecker {
         if (applied != incarnation.lastAppliedIndex) {
             checkApplied(incarnation, applied);
             incarnation.lastAppliedIndex = applied;
+        }
+    }
+
+    private void recordDurableIndex(NodeIncarnation incarnation) {
+        LogImage disk = incarnation.machine().disk().durableLog();
+        var key = new VoterTerm(incarnation.machine().id(), disk.term(disk.lastIndex()));
+        durableIndexByVoterTerm.merge(key, disk.lastIndex(), Math::max);
+    }
+
+    /**
+     * A follower may be the first to commit an entry only if it is durable on a quorum, and no
+     * membership change is committed with it (ADR 46).
+     */
+    private void checkFollowerCommit(NodeIncarnation incarnation, long term, long commit) {
+        long lastChange = requireNonNullElse(incarnation.membershipChangeIndexes.floor(commit), 0L);
+        if (lastChange > highestCommitIndex) {
+            throw new InvariantViolationError(
+                    "membership change committed by a follower: %s commits entry %d"
+                            .formatted(incarnation, lastChange));
+        }
+        Cluster cluster = incarnation.node().cluster();
+        if (lastChange > cluster.appliedIndex() || incarnation.activeSnapshotInstalls > 0) return;
+        List<Member> voters =
+                cluster.membership().members().stream().filter(member -> !member.learner()).toList();
+        long copies =
+                voters.stream()
+                        .map(voter -> new VoterTerm(voter.id(), term))
+                        .filter(key -> durableIndexByVoterTerm.getOrDefault(key, 0L) >= commit)
+                        .count();
+        if (2 * copies <= voters.size()) {
+            throw new InvariantViolationError(
+                    "committed without a quorum: %s commits entry %d, which %d of %d voters have on disk"
+                            .formatted(incarnation, commit, copies, voters.size()));
         }
     }
 
