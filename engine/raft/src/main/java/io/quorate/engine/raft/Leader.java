@@ -15,8 +15,10 @@ import io.quorate.engine.raft.quorum.VoteResult;
 import io.quorate.engine.raft.tracker.Progress;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /** The leader role, which appends to the log and replicates it (Raft §5.3, figure 2). */
 final class Leader implements RoleHandler {
@@ -51,6 +53,9 @@ final class Leader implements RoleHandler {
 
     /** The payload size of the uncommitted proposals. */
     private long uncommittedBytes;
+
+    /** The members that have answered a heartbeat in the current heartbeat interval. */
+    private final Set<Long> respondedSinceBeat = new HashSet<>();
 
     private int heartbeatElapsed;
     private long transferee;
@@ -96,14 +101,14 @@ final class Leader implements RoleHandler {
         }
         if (heartbeatElapsed >= raft.config.heartbeatTicks()) {
             heartbeatElapsed = 0;
-            broadcastHeartbeat();
+            beat();
         }
     }
 
     @Override
     public void step(Message m) throws ProposalDroppedException {
         switch (m.type()) {
-            case BEAT -> broadcastHeartbeat();
+            case BEAT -> beat();
             case CHECK_QUORUM -> checkQuorum();
             case PROP -> propose(m);
             case READ_INDEX -> readIndex(m);
@@ -518,6 +523,11 @@ final class Leader implements RoleHandler {
 
     // ---- heartbeats and check-quorum
 
+    private void beat() {
+        respondedSinceBeat.clear();
+        broadcastHeartbeat();
+    }
+
     private void broadcastHeartbeat() {
         var heartbeatContext = readOnly.heartbeatContext();
         for (var progress : raft.tracker.members()) {
@@ -527,17 +537,20 @@ final class Leader implements RoleHandler {
             raft.send(
                     MessageFactory.heartbeat(
                             progress.id, raft.id, raft.term, commit, heartbeatContext));
-            progress.sentCommit(commit);
+            // Lowering it would repeat the last announcement.
+            if (announcedTo(progress) == 0) progress.sentCommit(commit);
         }
     }
 
     private void handleHeartbeatResponse(Message m, Progress progress) {
         progress.setRecentlyActive(true);
-        if (raft.config.reduceMessages()
-                && progress.state() == Progress.State.PROBE
-                && progress.isPaused()) {
+        boolean isFirst = respondedSinceBeat.add(progress.id);
+        if (!raft.config.reduceMessages()) {
+            resumeAppends(progress);
+        } else if (progress.state() == Progress.State.PROBE && progress.isPaused()) {
             repeatProbe(progress);
-        } else {
+        } else if (isFirst || m.context().length == 0) {
+            // Every read causes a heartbeat, but one check for lost appends per interval is enough.
             resumeAppends(progress);
         }
         if (m.context().length == 0) return;

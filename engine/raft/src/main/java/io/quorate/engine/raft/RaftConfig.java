@@ -36,9 +36,9 @@ import java.util.random.RandomGenerator;
  *     {@link Ready} that persists them. Requires synchronous storage writes and a caller that
  *     persists before it applies. If false, every applied entry is in the local stable log
  * @param reduceMessages whether to omit some messages that etcd-io/raft sends (ADR 28): commit
- *     notices need no response, a repeated probe carries no entries, and a follower's ReadIndex
- *     request counts as its heartbeat response. Heartbeat responses also carry the applied index
- *     (ADR 42). Members with different settings interoperate
+ *     notices need no response, a repeated probe carries no entries, reads cause no further probes,
+ *     and a follower's ReadIndex request counts as its heartbeat response. Heartbeat responses also
+ *     carry the applied index (ADR 42). Members with different settings interoperate
  */
 public record RaftConfig(
         long id,

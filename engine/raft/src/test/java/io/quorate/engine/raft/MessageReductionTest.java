@@ -75,6 +75,26 @@ class MessageReductionTest {
     }
 
     @Test
+    void readsCheckForLostAppendsOncePerHeartbeatInterval() throws Exception {
+        var group = new TestGroup(2);
+        var leader = group.elect(1);
+        leader.propose("x");
+        leader.processReady();
+        group.network.clear();
+        List<MessageType> appends = new ArrayList<>();
+        group.dropIf(message -> message.type() == APP && appends.add(APP));
+        for (int interval = 1; interval <= 3; interval++) {
+            for (int read = 0; read < 5; read++) {
+                leader.node.readIndex(READ_CONTEXT);
+                group.stabilize();
+            }
+            assertEquals(interval, appends.size());
+            leader.node.readIndex(READ_CONTEXT);
+            leader.tick(1);
+        }
+    }
+
+    @Test
     void lostAppendResponseIsRecoveredAfterHeartbeat() throws Exception {
         var group = new TestGroup(3);
         var leader = group.elect(1);

@@ -267,7 +267,8 @@ public final class ManagedServer implements Server {
                             .toList();
             var statuses =
                     exchange.ask(controller.peersToAsk(desired), expected, controller.request());
-            boolean isPendingMember = controller.status().orElse(null) instanceof PeerStatus.Waiting;
+            boolean isPendingMember =
+                    controller.status().orElse(null) instanceof PeerStatus.Waiting;
             if (isPendingMember || !volume.recordsPlugins()) {
                 AutomationConfig.checkClusterFlags(config, exchange::peerValues);
             }

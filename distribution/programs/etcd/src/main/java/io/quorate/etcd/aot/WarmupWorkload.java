@@ -34,7 +34,10 @@ final class WarmupWorkload {
 
     private WarmupWorkload() {}
 
-    /** Puts, reads, updates and watches keys under a prefix that no other client uses. */
+    /**
+     * Puts, reads, updates and watches keys under a prefix that no other client uses, and renews a
+     * lease.
+     */
     static void runGrpc(ClientConfig config, String prefix) {
         WatchCreateRequest watchRequest =
                 WatchCreateRequest.newBuilder()
@@ -51,6 +54,7 @@ final class WarmupWorkload {
                 long revision = client.kv().put(put).getHeader().getRevision();
                 watch.next();
                 client.kv().get(key);
+                client.leases().keepAliveOnce(leaseId);
                 if (round % 3 == 0) {
                     client.kv()
                             .txn(
@@ -66,7 +70,6 @@ final class WarmupWorkload {
                     }
                 }
             }
-            client.leases().keepAliveOnce(leaseId);
             client.leases().revoke(leaseId);
             client.kv().delete(prefix + 1);
             client.maintenance().status();

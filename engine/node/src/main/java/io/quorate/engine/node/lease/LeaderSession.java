@@ -20,8 +20,8 @@ import java.util.concurrent.CompletableFuture;
  * Forwards lease requests to one leader, until that member is no longer the leader. Thread-safe; no
  * method blocks.
  *
- * <p>Renewals that arrive while several requests are in flight are sent together. A leader that does
- * not support that (etcd, or an earlier Quorate) gets one request per renewal, many at a time.
+ * <p>Renewals that arrive while several requests are in flight are sent together. A leader that
+ * does not support that (etcd, or an earlier Quorate) gets one request per renewal, many at a time.
  *
  * <p>A future fails with an {@link IOException} if the request may be retried: the leader is
  * unreachable, is no longer the leader, or cannot decide yet.

@@ -57,12 +57,12 @@ final class AppendCoalescer {
         List<Entry> entries = new ArrayList<>(first.entries());
         entries.addAll(second.entries());
         return MessageFactory.append(
-                first.to(),
-                first.from(),
-                first.term(),
-                new EntryId(first.logTerm(), first.index()),
-                entries,
-                second.commit())
+                        first.to(),
+                        first.from(),
+                        first.term(),
+                        new EntryId(first.logTerm(), first.index()),
+                        entries,
+                        second.commit())
                 .withAnnouncedIndex(second.announcedIndex());
     }
 }

@@ -41,8 +41,8 @@ import java.util.function.LongSupplier;
  *                                    messages to the peers
  * </pre>
  *
- * Proposals that arrive while the log or the CPU is busy accumulate into the next batch; see
- * {@link ProposalPacer}. All other work continues in the meantime.
+ * Proposals that arrive while the log or the CPU is busy accumulate into the next batch; see {@link
+ * ProposalPacer}. All other work continues in the meantime.
  */
 public final class RaftLoop implements EventLoop {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");

@@ -151,8 +151,8 @@ public final class ReplicaState {
     }
 
     /**
-     * Records that a peer has restarted, and may have been rolled back. Messages that it sent before
-     * can still arrive, and announce entries as durable that it has lost (ADR 46). Once this
+     * Records that a peer has restarted, and may have been rolled back. Messages that it sent
+     * before can still arrive, and announce entries as durable that it has lost (ADR 46). Once this
      * returns, follower commit acts on those only up to {@link #lastEntry}, because the Raft loop
      * publishes an entry before it checks {@link #hasTrustedLeader}. Any thread may call this.
      */

@@ -61,7 +61,18 @@ public final class MessageFactory {
             long to, long from, long term, long index, boolean acceptsAnnouncements) {
         byte[] context = acceptsAnnouncements ? ACCEPTS_ANNOUNCEMENTS_CONTEXT : NO_CONTEXT;
         return create(
-                MessageType.APP_RESP, to, from, term, 0, index, List.of(), 0, null, false, 0, context);
+                MessageType.APP_RESP,
+                to,
+                from,
+                term,
+                0,
+                index,
+                List.of(),
+                0,
+                null,
+                false,
+                0,
+                context);
     }
 
     public static Message appendRejected(long to, long from, long term, long index, EntryId hint) {

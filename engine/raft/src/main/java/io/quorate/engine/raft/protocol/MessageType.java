@@ -32,9 +32,9 @@ package io.quorate.engine.raft.protocol;
  * </pre>
  *
  * With {@code RaftConfig.reduceMessages}, the context of an APP may indicate that no response is
- * needed, and the logTerm of a READ_INDEX is its sender's term. With follower commit, the rejectHint
- * of an APP is the leader's announced index, and the context of an APP_RESP indicates that its
- * sender acts on it.
+ * needed, and the logTerm of a READ_INDEX is its sender's term. With follower commit, the
+ * rejectHint of an APP is the leader's announced index, and the context of an APP_RESP indicates
+ * that its sender acts on it.
  */
 public enum MessageType {
     HUP("MsgHup"),

@@ -39,9 +39,10 @@ import javax.crypto.spec.SecretKeySpec;
 /**
  * Serves and fetches {@code GET /quorate/membership} on the peer URLs. Thread-safe.
  *
- * <p>A request can at most suspend follower commit, so only responses need to be trusted. Peer TLS authenticates them.
- * With a shared secret, a response also carries an HMAC-SHA256 of the request's random challenge
- * and the body. The body names its peer URL, so it can be neither replayed nor relayed.
+ * <p>A request can at most suspend follower commit, so only responses need to be trusted. Peer TLS
+ * authenticates them. With a shared secret, a response also carries an HMAC-SHA256 of the request's
+ * random challenge and the body. The body names its peer URL, so it can be neither replayed nor
+ * relayed.
  */
 public final class StatusExchange implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
@@ -105,7 +106,9 @@ public final class StatusExchange implements AutoCloseable {
         long askerId = asker.matches("[0-9a-f]{1,16}") ? Long.parseUnsignedLong(asker, 16) : 0;
         boolean restarted = Boolean.parseBoolean(header(request, RESTARTED_HEADER));
         Optional<byte[]> body =
-                statusForAsker.apply(new StatusRequest(askerId, restarted)).map(status -> AutomationJson.write(status, flags));
+                statusForAsker
+                        .apply(new StatusRequest(askerId, restarted))
+                        .map(status -> AutomationJson.write(status, flags));
         if (body.isEmpty()) {
             PlainResponses.sendError(request, response, Status.SERVICE_UNAVAILABLE_503, "starting");
             return;
@@ -138,7 +141,8 @@ public final class StatusExchange implements AutoCloseable {
      *
      * @param desiredUrls the peers whose failures are logged
      */
-    public Map<String, PeerStatus> ask(List<String> urls, List<String> desiredUrls, StatusRequest asker) {
+    public Map<String, PeerStatus> ask(
+            List<String> urls, List<String> desiredUrls, StatusRequest asker) {
         Map<String, CompletableFuture<Optional<PeerStatus>>> requests = new HashMap<>();
         inFlight.values().removeIf(CompletableFuture::isDone);
         errors.keySet().retainAll(desiredUrls);
@@ -192,7 +196,8 @@ public final class StatusExchange implements AutoCloseable {
                         MemberUrl.parse(url),
                         Request.of("GET", PATH, TIMEOUT)
                                 .withHeader(ASKER_HEADER, asker)
-                                .withHeader(RESTARTED_HEADER, String.valueOf(request.askerRestarted()))
+                                .withHeader(
+                                        RESTARTED_HEADER, String.valueOf(request.askerRestarted()))
                                 .withHeader(CHALLENGE_HEADER, challenge)
                                 .withMaxResponseBytes(MAX_RESPONSE_BYTES));
         if (response.status() != 200) {

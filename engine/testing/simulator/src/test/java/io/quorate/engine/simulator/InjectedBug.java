@@ -54,15 +54,26 @@ enum InjectedBug {
             "raft/src/main/java/io/quorate/engine/raft/Leader.java",
             "        long lastIndex = log.append(entries);\n",
             "        long lastIndex = log.append(entries);\n        announce(lastIndex);\n"),
-    ANNOUNCED_WITH_MORE_VOTERS("raft/src/main/java/io/quorate/engine/raft/Leader.java", " && voters.ids().size() <= 3", ""),
+    ANNOUNCED_WITH_MORE_VOTERS(
+            "raft/src/main/java/io/quorate/engine/raft/Leader.java",
+            " && voters.ids().size() <= 3",
+            ""),
     ANNOUNCED_TO_LEARNERS(
             "raft/src/main/java/io/quorate/engine/raft/Leader.java",
             " && !progress.isLearner() ? announcedIndex",
             " ? announcedIndex"),
     ANNOUNCED_ACROSS_A_MEMBERSHIP_CHANGE(
-            "raft/src/main/java/io/quorate/engine/raft/Leader.java", "anyPairIsQuorum && pendingConfIndex <= log.applied()", "anyPairIsQuorum"),
+            "raft/src/main/java/io/quorate/engine/raft/Leader.java",
+            "anyPairIsQuorum && pendingConfIndex <= log.applied()",
+            "anyPairIsQuorum"),
     FOLLOWER_COMMITS_UNSYNCED_ENTRIES(
-            "raft/src/main/java/io/quorate/engine/raft/Follower.java", "raft.log.stableIndex()", "raft.log.lastIndex()"),
+            "raft/src/main/java/io/quorate/engine/raft/Follower.java",
+            "raft.log.stableIndex()",
+            "raft.log.lastIndex()"),
+    FOLLOWER_COMMITS_ENTRIES_OF_ANY_TERM(
+            "raft/src/main/java/io/quorate/engine/raft/Follower.java",
+            "raft.log.maybeCommit(new EntryId(raft.term, index));",
+            "raft.log.commitTo(index);"),
     READ_BEFORE_APPLY(
             "node/src/main/java/io/quorate/engine/node/raft/ReadIndexQueue.java",
             "if (round.index <= appliedIndex) {",

@@ -254,7 +254,9 @@ final class InvariantChecker {
         Cluster cluster = incarnation.node().cluster();
         if (lastChange > cluster.appliedIndex() || incarnation.activeSnapshotInstalls > 0) return;
         List<Member> voters =
-                cluster.membership().members().stream().filter(member -> !member.learner()).toList();
+                cluster.membership().members().stream()
+                        .filter(member -> !member.learner())
+                        .toList();
         long copies =
                 voters.stream()
                         .map(voter -> new VoterTerm(voter.id(), term))

@@ -9,7 +9,6 @@ import io.quorate.engine.node.Node;
 import io.quorate.engine.raft.protocol.MessageType;
 import io.quorate.engine.state.command.Command;
 
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -19,13 +18,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
-import java.util.logging.Level;
-import java.util.logging.Logger;
 
 /**
- * Tests early elections (ADR 36) under scripted faults. {@code
- * -Dsimulator.failoverSeeds=N} runs the seeds 1 to N.
+ * Tests early elections (ADR 36) under scripted faults. {@code -Dsimulator.failoverSeeds=N} runs
+ * the seeds 1 to N.
  */
 class FailoverTest extends ScriptedClusterTest {
     private static final int SEEDS = Integer.getInteger("simulator.failoverSeeds", 10);
