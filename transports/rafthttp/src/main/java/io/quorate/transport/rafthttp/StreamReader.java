@@ -19,6 +19,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 
+import javax.net.ssl.SSLException;
+
 /** Requests one stream from a peer and reads it, reconnecting as needed. Runs on its own thread. */
 final class StreamReader implements Runnable {
     private static final System.Logger LOG = System.getLogger("io.quorate.transport.rafthttp");
@@ -118,8 +120,7 @@ final class StreamReader implements Runnable {
             return;
         }
         String error = Objects.requireNonNullElse(e.getMessage(), "end of stream");
-        // TLS wraps the errors of the underlying connection.
-        boolean peerIsDown = isConnectionLoss(e) || isConnectionLoss(e.getCause());
+        boolean peerIsDown = isConnectionLoss(e);
         if (peerIsDown ? lastError.isEmpty() : !error.equals(lastError)) {
             LOG.log(
                     peerIsDown ? INFO : WARNING,
@@ -133,9 +134,11 @@ final class StreamReader implements Runnable {
         }
     }
 
+    /** TLS wraps the errors of the underlying connection. */
     private static boolean isConnectionLoss(@Nullable Throwable e) {
         return e instanceof SocketException
                 || e instanceof SocketTimeoutException
-                || e instanceof EOFException;
+                || e instanceof EOFException
+                || (e instanceof SSLException && isConnectionLoss(e.getCause()));
     }
 }

@@ -18,9 +18,11 @@ import io.quorate.etcd.format.FileErrors;
 import io.quorate.etcd.logging.Log;
 
 import org.snakeyaml.engine.v2.api.LoadSettings;
+import org.snakeyaml.engine.v2.api.YamlUnicodeReader;
 import org.snakeyaml.engine.v2.composer.Composer;
 import org.snakeyaml.engine.v2.events.CollectionEndEvent;
 import org.snakeyaml.engine.v2.events.CollectionStartEvent;
+import org.snakeyaml.engine.v2.events.DocumentEndEvent;
 import org.snakeyaml.engine.v2.events.Event;
 import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
@@ -29,17 +31,24 @@ import org.snakeyaml.engine.v2.nodes.Node;
 import org.snakeyaml.engine.v2.nodes.NodeTuple;
 import org.snakeyaml.engine.v2.nodes.ScalarNode;
 import org.snakeyaml.engine.v2.nodes.SequenceNode;
+import org.snakeyaml.engine.v2.nodes.Tag;
 import org.snakeyaml.engine.v2.parser.ParserImpl;
 import org.snakeyaml.engine.v2.scanner.StreamReader;
 
 import java.io.IOException;
+import java.io.Reader;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Reads the configuration file, which is YAML or JSON. Keys are flag names, except that TLS,
@@ -58,6 +67,9 @@ public final class ConfigFile {
     private final Path path;
     private final Log log;
     private final Map<String, Integer> lineByKey = new HashMap<>();
+    // By identity. Each mapping is resolved once, however many aliases refer to it.
+    private final Map<Node, List<NodeTuple>> mergedEntries = new IdentityHashMap<>();
+    private final Set<Node> startedMerges = Collections.newSetFromMap(new IdentityHashMap<>());
     private Configuration values = Configuration.DEFAULT;
 
     private ConfigFile(Path path, Log log) {
@@ -82,8 +94,8 @@ public final class ConfigFile {
 
     private Optional<Node> parseYaml() {
         String text;
-        try {
-            text = java.nio.file.Files.readString(path);
+        try (Reader in = new YamlUnicodeReader(Files.newInputStream(path))) {
+            text = in.readAllAsString();
         } catch (IOException e) {
             throw new ConfigException(FileErrors.describe("open", path, e), e);
         }
@@ -95,7 +107,9 @@ public final class ConfigFile {
                             .build();
             checkDepth(new ParserImpl(settings, new StreamReader(settings, text)));
             StreamReader reader = new StreamReader(settings, text);
-            return new Composer(settings, new ParserImpl(settings, reader)).getSingleNode();
+            // As in etcd, only the first document counts.
+            var documents = new Composer(settings, new ParserImpl(settings, reader));
+            return documents.hasNext() ? Optional.of(documents.next()) : Optional.empty();
         } catch (MarkedYamlEngineException e) {
             // The exception's message quotes the line, and its problem text may quote an alias or a
             // tag. Either could contain a password.
@@ -122,6 +136,7 @@ public final class ConfigFile {
     private void checkDepth(ParserImpl parser) {
         for (int depth = 0; parser.hasNext(); ) {
             Event event = parser.next();
+            if (event instanceof DocumentEndEvent) return;
             if (event instanceof CollectionEndEvent) depth--;
             if (event instanceof CollectionStartEvent && ++depth > MAX_DEPTH) {
                 throw new ConfigException(
@@ -143,7 +158,7 @@ public final class ConfigFile {
     }
 
     private void readBlock(String prefix, MappingNode block) {
-        for (NodeTuple entry : block.getValue()) {
+        for (NodeTuple entry : entries(block)) {
             String key = keyPath(prefix, entry.getKeyNode());
             String lowerCaseKey = key.toLowerCase(Locale.ROOT);
             warnIfDuplicate(lowerCaseKey, entry.getKeyNode());
@@ -158,6 +173,54 @@ public final class ConfigFile {
                 if (flag.isPresent() && !isNull(value)) setFlag(flag.get(), lowerCaseKey, value);
             }
         }
+    }
+
+    /**
+     * Returns the entries of a mapping, with its merge keys ({@code <<}) resolved as in etcd: a
+     * merge also overrides the keys before it, and in a list of mappings the first takes
+     * precedence.
+     */
+    private List<NodeTuple> entries(MappingNode mapping) {
+        if (mapping.getValue().stream().noneMatch(ConfigFile::isMerge)) return mapping.getValue();
+        List<NodeTuple> known = mergedEntries.get(mapping);
+        if (known != null) return known;
+        if (!startedMerges.add(mapping)) throw invalidMerge(mapping, "a mapping merges itself");
+        Map<String, NodeTuple> entries = new LinkedHashMap<>();
+        for (NodeTuple entry : mapping.getValue()) {
+            for (NodeTuple resolved : isMerge(entry) ? mergeSources(entry) : List.of(entry)) {
+                entries.put(keyPath("", resolved.getKeyNode()), resolved);
+            }
+        }
+        List<NodeTuple> result = List.copyOf(entries.values());
+        mergedEntries.put(mapping, result);
+        return result;
+    }
+
+    private static boolean isMerge(NodeTuple entry) {
+        return entry.getKeyNode() instanceof ScalarNode key
+                && (key.getTag().equals(Tag.MERGE)
+                        || (key.isPlain() && key.getValue().equals("<<")));
+    }
+
+    /** Returns the entries that a merge key stands for, those of the highest precedence last. */
+    private List<NodeTuple> mergeSources(NodeTuple merge) {
+        Node value = merge.getValueNode();
+        List<NodeTuple> result = new ArrayList<>();
+        for (Node source :
+                value instanceof SequenceNode list ? list.getValue().reversed() : List.of(value)) {
+            if (!(source instanceof MappingNode mapping)) {
+                throw invalidMerge(
+                        source, "map merge requires map or sequence of maps as the value");
+            }
+            result.addAll(entries(mapping));
+        }
+        return result;
+    }
+
+    private ConfigException invalidMerge(Node node, String problem) {
+        return new ConfigException(
+                "error converting YAML to JSON: yaml: %s line %d: %s"
+                        .formatted(path, lineNumber(node), problem));
     }
 
     private static String keyPath(String prefix, Node node) {
@@ -274,11 +337,11 @@ public final class ConfigFile {
     private void readSettings(Setting<?> flag, String key, Node value) {
         String expectedType = "a map from plugin name to a map of settings";
         if (!(value instanceof MappingNode plugins)) throw typeMismatch(key, value, expectedType);
-        for (NodeTuple plugin : plugins.getValue()) {
+        for (NodeTuple plugin : entries(plugins)) {
             if (!(plugin.getValueNode() instanceof MappingNode settings)) {
                 throw typeMismatch(key, plugin.getValueNode(), expectedType);
             }
-            for (NodeTuple setting : settings.getValue()) {
+            for (NodeTuple setting : entries(settings)) {
                 if (!(setting.getValueNode() instanceof ScalarNode scalar)) {
                     throw typeMismatch(key, setting.getValueNode(), expectedType);
                 }

@@ -364,8 +364,8 @@ public final class ServerConfigFactory {
         if (configuredBytes > 0 && (appliedBytes == 0 || appliedBytes > configuredBytes)) {
             throw new ConfigException(
                     "the JVM was not sized for --memory-limit; start the server with bin/etcd. A"
-                            + " configuration file that sets the limit must be a regular file, not"
-                            + " a pipe");
+                            + " configuration file that sets the limit must be a regular file in"
+                            + " UTF-8, not a pipe");
         }
         return appliedBytes;
     }

@@ -29,6 +29,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.node.settings.SecuritySettings;
 import io.quorate.etcd.logging.CapturedLog;
 
 import org.junit.jupiter.api.Tag;
@@ -39,6 +40,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -88,6 +90,48 @@ class ConfigFileTest {
     @Tag("CF-01")
     void parsesYamlNumberForms(String input, long expected) throws IOException {
         assertEquals(expected, read("quota-backend-bytes: " + input).get(QUOTA_BACKEND_BYTES));
+    }
+
+    /** Each case was compared with etcd 3.7.3. */
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    name: own;<<: {name: merged}             | merged
+                    <<: {name: merged};name: own             | own
+                    <<: [{name: first}, {name: second}]      | first
+                    "<<": {name: quoted}                     | default
+                    name: one;---;name: two                  | one
+                    """)
+    void resolvesMergeKeysAndReadsTheFirstDocument(String lines, String name) throws IOException {
+        assertEquals(name, read(lines.replace(';', '\n')).text(NAME));
+    }
+
+    @Test
+    void mergedSecuritySettingsApply() throws IOException {
+        Configuration values =
+                read(
+                        """
+                        x-ca: &ca {trusted-ca-file: ca.crt}
+                        x-mutual: &mutual {<<: *ca, client-cert-auth: true}
+                        client-transport-security: {<<: *mutual, cert-file: server.crt}
+                        """);
+        assertTrue(values.get(SecuritySettings.CLIENT_CERT_AUTH));
+        assertEquals("ca.crt", values.text(SecuritySettings.TRUSTED_CA_FILE));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'<<: 1', map merge requires map", "'<<: &a {<<: *a}', merges itself"})
+    void invalidMergeIsRejected(String yaml, String message) {
+        assertTrue(readExpectingError(yaml).contains(message));
+    }
+
+    @Test
+    void readsUtf16WithAByteOrderMark() throws IOException {
+        Path file = directory.resolve("etcd.conf.yml");
+        java.nio.file.Files.writeString(file, "name: a", StandardCharsets.UTF_16);
+        assertEquals("a", ConfigFile.read(file, log.log()).text(NAME));
     }
 
     @ParameterizedTest

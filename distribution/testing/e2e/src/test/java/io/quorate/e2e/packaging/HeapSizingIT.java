@@ -57,6 +57,7 @@ final class HeapSizingIT {
                     --config-file=c                        | {"a":1,"memory-limit":"1g","b":2}  | 1024
                     --config-file=c                        | {"memory-limit":"","b":2147483648} | 0
                     --config-file=c                        | {name: &n 1Gi, memory-limit: *n}   | 1024
+                    --config-file=c                        | {<<: {Memory-Limit: 1Gi}}          | 1024
                     --config-file=c                        | {a: {memory-limit: 1Gi}}           | 0
                     --config-file=c                        | {memory-limit: 1Gi                 | 0
                     """)

@@ -54,7 +54,7 @@ final class Reconciler {
     static final Progress NO_QUORUM =
             WAITING_FOR_QUORUM.because(
                     "waiting for a leader; if this lasts, start the members that are down, or, if"
-                            + " most have lost their data, raise restore-id to restore the backup;"
+                            + " most have lost their data, raise restore-id to restore the backup, if there is one;"
                             + " see \"Quorum loss\" in docs/operations/automatic-membership.md");
 
     private static final Progress UNREACHED =

@@ -144,12 +144,16 @@ public final class LeaseService {
     }
 
     private StreamedResponse timeToLive(LeaseTimeToLiveRequest request, RequestContext context) {
-        Caller caller = context.authorizedCaller();
         // Listing the keys of a lease requires read permission on all of them.
         if (request.getKeys()) {
-            context.authState().requireReadOnKeys(caller, leases.reader().keys(request.getID()));
+            context.authState()
+                    .requireReadOnKeys(
+                            context.authorizedCaller(), leases.reader().keys(request.getID()));
         }
         Optional<LeaseTimeToLive> timeToLive = leases.timeToLive(request.getID()).join();
+        // An unrelated auth change during the wait must not make the caller outdated.
+        if (request.getKeys()) context.require(Access.USER);
+        Caller caller = context.authorizedCaller();
         List<byte[]> keys = leases.reader().keys(request.getID());
         if (isRevoked(request.getID())) timeToLive = Optional.empty();
         LeaseTimeToLiveResponse.Builder response =
