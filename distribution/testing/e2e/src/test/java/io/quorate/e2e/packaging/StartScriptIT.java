@@ -172,6 +172,7 @@ final class StartScriptIT {
                 #!/bin/sh
                 # old
                 for option; do case $option in -XX:AOTCacheOutput=*) : >"${option#*=}" ;; esac; done
+                case $1 in @*) shift ;; esac
                 echo "$1"
                 END
                 chmod +x jdk/bin/java
@@ -217,6 +218,7 @@ final class StartScriptIT {
                 cat >jdk/bin/java <<'END'
                 #!/bin/sh
                 for option; do case $option in -XX:AOTCacheOutput=*) : >"${option#*=}" ;; esac; done
+                case $1 in @*) shift ;; esac
                 echo "$1"
                 END
                 chmod -R a+rX . && chmod +x jdk/bin/java

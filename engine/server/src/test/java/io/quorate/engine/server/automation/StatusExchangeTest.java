@@ -39,6 +39,7 @@ import java.util.Optional;
 class StatusExchangeTest {
     private static final String PATH = "/quorate/membership";
     private static final String ASKER = "X-Quorate-Member-ID";
+    private static final String RESTARTED = "X-Quorate-Restarted";
     private static final String CHALLENGE = "X-Quorate-Challenge";
     private static final String SIGNATURE = "X-Quorate-Signature";
     private static final StatusRequest REQUEST = new StatusRequest(-2, true);
@@ -183,6 +184,7 @@ class StatusExchangeTest {
                 Request.of("GET", PATH, TIMEOUT)
                         .withHeader(
                                 ASKER, attack == Attack.CHANGE_ASKER ? "7" : header(request, ASKER))
+                        .withHeader(RESTARTED, header(request, RESTARTED))
                         .withHeader(CHALLENGE, header(request, CHALLENGE)));
     }
 

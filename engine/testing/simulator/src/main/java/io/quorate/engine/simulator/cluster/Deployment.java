@@ -220,6 +220,12 @@ final class Deployment {
     private void interveneIfNeeded() {
         cluster.disarmAlarms();
         hosts.stream().filter(this::knowsAnotherDirectory).forEach(nemesis::loseVolume);
+        // A copy waits for a voter that has lost its data. The serving leader has every write.
+        if (!isIdleFor(PATIENCE_NANOS / 2)) {
+            hosts.stream()
+                    .filter(host -> host.progress().description().contains("membership/anchor"))
+                    .forEach(host -> host.volume().acceptCopy());
+        }
         // A restore that cannot be carried out leaves the cluster serving.
         boolean stuck =
                 (isIdleFor(PATIENCE_NANOS / 2) || isRestoreRefused()) && checker.needsOperator();
