@@ -100,9 +100,10 @@ final class LeaderSession {
             synchronized (this) {
                 useBatch = batchingSupported;
                 int limit = useBatch ? MAX_BATCHES_IN_FLIGHT : PeerClient.MAX_CONCURRENT_RENEWALS;
-                int room = MAX_RENEWALS_IN_FLIGHT - renewalsInFlight;
-                if (queue.isEmpty() || renewalRequestsInFlight >= limit || room == 0) return;
-                renewals = drain(useBatch ? Math.min(room, PeerClient.MAX_BATCH_SIZE) : 1);
+                int count = Math.min(queue.size(), useBatch ? PeerClient.MAX_BATCH_SIZE : 1);
+                if (count == 0 || renewalRequestsInFlight >= limit) return;
+                if (renewalsInFlight + count > MAX_RENEWALS_IN_FLIGHT) return;
+                renewals = drain(count);
                 renewalRequestsInFlight++;
                 renewalsInFlight += renewals.size();
             }

@@ -91,8 +91,9 @@ class LeaseForwardingTest {
         var ttls = LongStream.range(0, 10_000).mapToObj(forwarder::renew).toList();
         allQueued.countDown();
         for (int id = 0; id < ttls.size(); id++) assertEquals(id + 1, tickUntilDone(ttls.get(id)));
-        assertTrue(requestCount.get() <= 5, requestCount + " requests");
-        assertTrue(connectionCount.get() <= 2, connectionCount + " connections");
+        // The first eight are sent at once, and the others fill three batches.
+        assertTrue(requestCount.get() <= 8 + 3, requestCount + " requests");
+        assertTrue(connectionCount.get() <= 8, connectionCount + " connections");
     }
 
     @Test
@@ -112,7 +113,7 @@ class LeaseForwardingTest {
                         }));
         var ttls = LongStream.range(0, 500).mapToObj(forwarder::renew).toList();
         for (int id = 0; id < ttls.size(); id++) assertEquals(id, tickUntilDone(ttls.get(id)));
-        assertTrue(requestCount.get() <= 502, requestCount + " requests");
+        assertTrue(requestCount.get() <= 508, requestCount + " requests");
         assertEquals(PeerClient.MAX_CONCURRENT_RENEWALS, connectionCount.get());
     }
 
