@@ -153,8 +153,16 @@ final class AutomationChecker {
         image.data().ifPresent(data -> data.formedCluster().rolledBackIds().add(data.id()));
     }
 
-    /** A join state is bound to its address, so only members and hosts without a proposal move. */
+    /**
+     * A join state is bound to its address, so only members and hosts without a proposal move. The
+     * sole member of a cluster that has ended stays too: mounting it would roll back the cluster.
+     */
     boolean mayMove(ManagedHost host) {
+        Predicate<ManagedMachine> isEndedCluster =
+                data ->
+                        data.origin().restoreId() < deployment.highestRestoreId()
+                                && data.formedCluster().members().size() == 1;
+        if (host.volume().data().filter(isEndedCluster).isPresent()) return false;
         return host.volume()
                 .joinState()
                 .filter(joinState -> !joinState.proposedUrls().isEmpty())
