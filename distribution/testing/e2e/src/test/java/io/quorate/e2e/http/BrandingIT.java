@@ -28,7 +28,7 @@ class BrandingIT {
     void productNameAppearsInLogAndConsole() throws Exception {
         Path home = members.newDirectory("home");
         String copy =
-                "mkdir \"$2/lib\" && cp -r \"$1/bin\" \"$2\" && cp \"$1\"/lib/*.jar \"$2/lib\"";
+                "cd \"$1\" && mkdir \"$2/lib\" && cp -r bin conf \"$2\" && cp lib/*.jar \"$2/lib\"";
         Exec.Result copied =
                 Exec.run(
                         List.of(
