@@ -132,11 +132,12 @@ final class AutomationChecker {
 
     /**
      * Tests whether a rollback leaves the cluster a quorum of other voters. Otherwise the data
-     * itself may be lost, as with a sole voter. The image must not be of a cluster that has ended.
+     * itself may be lost, as with a sole voter.
      */
     boolean mayRollBack(ManagedHost host, Image image) {
         List<ManagedMachine> others = allData().filter(data -> data.host() != host).toList();
         return host.volume().data().filter(this::isSpare).isPresent()
+                && image.data().filter(this::isSoleVoterOfEndedCluster).isEmpty()
                 && image.data().stream()
                         .allMatch(old -> others.stream().noneMatch(data -> data.id() == old.id()))
                 && image.data().stream()
@@ -153,16 +154,16 @@ final class AutomationChecker {
         image.data().ifPresent(data -> data.formedCluster().rolledBackIds().add(data.id()));
     }
 
-    /**
-     * A join state is bound to its address, so only members and hosts without a proposal move. The
-     * sole member of a cluster that has ended stays too: mounting it would roll back the cluster.
-     */
+    /** Tests whether mounting this data would roll back a whole cluster, a documented limit. */
+    private boolean isSoleVoterOfEndedCluster(ManagedMachine data) {
+        Stream<Member> voters =
+                data.formedCluster().members().stream().filter(member -> !member.learner());
+        return data.origin().restoreId() < deployment.highestRestoreId() && voters.count() == 1;
+    }
+
+    /** A join state is bound to its address, so only members and hosts without a proposal move. */
     boolean mayMove(ManagedHost host) {
-        Predicate<ManagedMachine> isEndedCluster =
-                data ->
-                        data.origin().restoreId() < deployment.highestRestoreId()
-                                && data.formedCluster().members().size() == 1;
-        if (host.volume().data().filter(isEndedCluster).isPresent()) return false;
+        if (host.volume().data().filter(this::isSoleVoterOfEndedCluster).isPresent()) return false;
         return host.volume()
                 .joinState()
                 .filter(joinState -> !joinState.proposedUrls().isEmpty())
