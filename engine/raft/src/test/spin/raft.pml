@@ -1,7 +1,7 @@
 /*
  * Raft with follower commit (ADR 46): elections, crashes that lose unsynced writes, one change of
  * voters, reads, and optionally one rolled-back disk (ADR 45). The script "check" sets the bounds and
- * weakens the rules.
+ * weakens the rules. With WITNESS, the model includes witness.pml.
  *
  * Abstractions, none of which hides a violation:
  *
@@ -40,7 +40,8 @@
 #define HAS(set, n) (((set) >> (n)) & 1)
 #define COUNT(set) (HAS(set, 0) + HAS(set, 1) + HAS(set, 2) + HAS(set, 3))
 #define VOTERS(n) (changed[n] -> NEW_VOTERS : OLD_VOTERS)
-#define IS_QUORUM(set, n) (2 * COUNT((set) & VOTERS(n)) > COUNT(VOTERS(n)))
+#define IS_QUORUM(set, n) (2 * COUNT((set) & VOTERS(n)) > COUNT(VOTERS(n)) || (alone[n] && HAS(set, n)))
+#define REMOVES_PEER(n) (NEW_VOTERS == 1 << (n))
 #define HAS_CHANGE(log) (changeIndex > 0 && TERM_AT(log, changeIndex) == changeTerm)
 #define MAX(a, b) ((a) > (b) -> (a) : (b))
 
@@ -50,12 +51,23 @@ short log[MEMBERS], diskLog[MEMBERS];
 bool leads[MEMBERS];
 bool changed[MEMBERS];
 
+/*
+ * Only with a witness: whether a member is a quorum by itself, whether a commit index that covers the
+ * change is durable, and whether its volume is lost.
+ */
+bool alone[MEMBERS], saved[MEMBERS], lost[MEMBERS];
+
+/* The entry that a leader has appended in order to free the witness record, or 0. */
+byte barrier[MEMBERS];
+
 /* What was sent in each term. */
 typedef Term {
     byte leader;
     short entries;
     byte commit;
     byte announced;
+    /* The number of entries that a removed member may receive. */
+    byte toRemoved;
     byte acknowledged[MEMBERS];
 }
 /* In place of the acknowledgments, once the leader has stepped down. */
@@ -105,6 +117,7 @@ inline stepDown(n) {
     if
     :: leads[n] ->
         leads[n] = false;
+        barrier[n] = 0;
         sent[term[n]].commit = 0;
         for (j : 0 .. MEMBERS - 1) {
             sent[term[n]].acknowledged[j] = GONE
@@ -117,8 +130,29 @@ inline stepDown(n) {
     fi
 }
 
+/* A leader stops replicating to a member once it has applied its removal. Only a witness relies on that. */
+inline publish(n) {
+    sent[term[n]].entries = log[n];
+#ifdef WITNESS
+    sent[term[n]].toRemoved = (changed[n] || !(OLD_VOTERS & ~NEW_VOTERS) -> sent[term[n]].toRemoved : LENGTH(log[n]))
+#endif
+}
+
+inline append(n) {
+    log[n] = log[n] | (term[n] << (3 * LENGTH(log[n])));
+    publish(n)
+}
+
+#ifdef WITNESS
+#include "witness.pml"
+#define IS_SENT(n, t, k) (!lost[n] && (HAS(NEW_VOTERS, n) || k <= sent[t].toRemoved))
+#else
+#define IS_SENT(n, t, k) true
+#endif
+
 #define GRANTS(n, m, votes) (!HAS(votes, m) \
-    || (m < MEMBERS && UP_TO_DATE(log[n], log[m % MEMBERS]) && (rolledBack != m + 1 || UP_TO_DATE(log[n], floor))))
+    || (m < MEMBERS && (m == n || !(lost[n] || lost[m % MEMBERS])) \
+        && UP_TO_DATE(log[n], log[m % MEMBERS]) && (rolledBack != m + 1 || UP_TO_DATE(log[n], floor))))
 
 #define ELECT(n, votes) \
     :: d_step { \
@@ -130,6 +164,8 @@ inline stepDown(n) {
 
 inline elect(n, votes) {
     assert(EXTENDS(log[n], committed));
+    /* Without another voter, nothing else keeps a member from reusing a term. */
+    assert(votes != 1 << n || term[n] == lastTerm);
     lastTerm++;
     for (i : 0 .. MEMBERS - 1) {
         if
@@ -139,15 +175,16 @@ inline elect(n, votes) {
     }
     leads[n] = true;
     sent[lastTerm].leader = n;
-    sent[lastTerm].entries = log[n];
+    publish(n)
 }
 
 /* Receives the first k entries of the leader of term t. */
 #define RECEIVE(n, t, k) \
     :: d_step { \
-        t <= lastTerm && term[n] <= t && sent[t].leader != n && k <= LENGTH(sent[t].entries) \
+        t <= lastTerm && term[n] <= t && sent[t].leader != n && k <= LENGTH(sent[t].entries) && IS_SENT(n, t, k) \
             && (term[n] < t || PREFIX(log[n], k) != PREFIX(sent[t].entries, k)) -> \
         stepDown(n); \
+        alone[n] = false; \
         term[n] = t; \
         log[n] = (PREFIX(log[n], k) == PREFIX(sent[t].entries, k) -> log[n] : PREFIX(sent[t].entries, k)) \
     }
@@ -247,33 +284,32 @@ active [MEMBERS] proctype member() {
 end:
     do
     /* The first leader is member 0, by symmetry. */
-    :: d_step { lastTerm == 0 && _pid == 0 -> elect(_pid, 3) }
+    :: d_step { lastTerm == 0 && _pid == 0 && !lost[0] && !lost[1] -> elect(_pid, 3) }
     :: atomic {
         lastTerm > 0 && lastTerm < TERMS ->
         if
-        ELECT(_pid, 3) ELECT(_pid, 5) ELECT(_pid, 6)
+        ELECT(_pid, 1) ELECT(_pid, 2) ELECT(_pid, 3) ELECT(_pid, 5) ELECT(_pid, 6)
         ELECT(_pid, 7) ELECT(_pid, 11) ELECT(_pid, 13) ELECT(_pid, 14)
         :: else
         fi
     }
 
     /* Appends an entry. It is sent before it is durable. */
-    :: d_step {
-        leads[_pid] && LENGTH(log[_pid]) < ENTRIES ->
-        log[_pid] = log[_pid] | (term[_pid] << (3 * LENGTH(log[_pid])));
-        sent[term[_pid]].entries = log[_pid]
-    }
+    :: d_step { leads[_pid] && LENGTH(log[_pid]) < ENTRIES -> append(_pid) }
     /* Appends the change of voters. */
     :: d_step {
-        leads[_pid] && LENGTH(log[_pid]) < ENTRIES && NEW_VOTERS != OLD_VOTERS && changeIndex == 0 ->
-        log[_pid] = log[_pid] | (term[_pid] << (3 * LENGTH(log[_pid])));
-        sent[term[_pid]].entries = log[_pid];
+        (leads[_pid] && LENGTH(log[_pid]) < ENTRIES && NEW_VOTERS != OLD_VOTERS && changeIndex == 0
+            && (!alone[_pid] || REMOVES_PEER(_pid))) ->
+        append(_pid);
         changeTerm = term[_pid];
         changeIndex = LENGTH(log[_pid])
     }
     :: d_step {
         !changed[_pid] && HAS_CHANGE(committed) && HAS_CHANGE(diskLog[_pid]) ->
         changed[_pid] = true;
+#ifdef WITNESS
+        forgetClaim(_pid);
+#endif
         if
         :: !HAS(NEW_VOTERS, _pid) -> stepDown(_pid)
         :: else
@@ -288,7 +324,10 @@ end:
         stepDown(_pid);
         term[_pid] = diskTerm[_pid];
         log[_pid] = diskLog[_pid];
-        changed[_pid] = false;
+        changed[_pid] = saved[_pid];
+#ifdef WITNESS
+        forgetClaim(_pid);
+#endif
         fence[_pid] = 0
     }
     ROLL_BACK(_pid, 0) ROLL_BACK(_pid, 1)
@@ -304,5 +343,10 @@ end:
     }
     :: d_step { readTerm > 0 && term[_pid] == readTerm -> readConfirmations = readConfirmations | (1 << _pid) }
     :: d_step { leads[_pid] && term[_pid] == readTerm -> assert(!IS_QUORUM(readConfirmations, _pid)) }
+
+#ifdef WITNESS
+    :: d_step { COUNT(NEW_VOTERS) == 2 && changed[_pid] -> saved[_pid] = true }
+    WITNESS_STEPS(_pid)
+#endif
     od
 }
