@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-backends-file</artifactId>
   <name>Quorate backends/file</name>
-  <description>The default storage backend, a segmented write-ahead log and an LSM tree with checksums, and the backup store for directories.</description>
+  <description>The default storage backend, a segmented write-ahead log and an LSM tree with checksums, and the backup and witness stores for directories.</description>
 
   <properties>
     <publish.skip>false</publish.skip>

@@ -2,7 +2,7 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * The default storage backend, a segmented write-ahead log and an LSM tree with checksums, and the
- * backup store for directories.
+ * backup and witness stores for directories.
  */
 @NullMarked
 module io.quorate.backend.file {
@@ -15,4 +15,6 @@ module io.quorate.backend.file {
             io.quorate.backend.file.FileStorageProvider;
     provides io.quorate.spi.backup.BackupStoreProvider with
             io.quorate.backend.backupfile.FileBackupStoreProvider;
+    provides io.quorate.spi.witness.WitnessStoreProvider with
+            io.quorate.backend.witnessfile.FileWitnessStoreProvider;
 }

@@ -43,4 +43,5 @@ module io.quorate.engine.server {
     uses io.quorate.spi.service.ServiceProvider;
     uses io.quorate.spi.storage.StorageProvider;
     uses io.quorate.spi.transport.TransportProvider;
+    uses io.quorate.spi.witness.WitnessStoreProvider;
 }

@@ -1,6 +1,6 @@
 import org.jspecify.annotations.NullMarked;
 
-/** The admission, audit, authentication, backup and discovery SPIs. */
+/** The admission, audit, authentication, backup, discovery and witness SPIs. */
 @NullMarked
 module io.quorate.spi.extension {
     requires static transitive org.jspecify;
@@ -11,4 +11,5 @@ module io.quorate.spi.extension {
     exports io.quorate.spi.authentication;
     exports io.quorate.spi.backup;
     exports io.quorate.spi.discovery;
+    exports io.quorate.spi.witness;
 }

@@ -8,14 +8,12 @@ import io.quorate.spi.storage.BackupDecorator;
 import io.quorate.spi.storage.StorageDecoratorProvider;
 
 import java.net.URI;
-import java.net.URISyntaxException;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
 /** Opens the plugins that backups use, for the server and for the offline tools. */
 public final class BackupPlugins {
-    private static final String EXAMPLES = "file:///var/backups/etcd or s3://BUCKET/PREFIX";
+    private static final StoreKind BACKUP = new StoreKind("backup", "file:///var/backups/etcd");
 
     private BackupPlugins() {}
 
@@ -26,25 +24,7 @@ public final class BackupPlugins {
      * @throws ConfigException if it is malformed, or has user information, a query or a fragment
      */
     public static URI parseUrl(String text) {
-        URI url;
-        try {
-            url = new URI(text);
-        } catch (URISyntaxException e) {
-            throw new ConfigException(
-                    "the backup URL is malformed (%s); write it like %s, and percent-encode special characters"
-                            .formatted(e.getReason(), EXAMPLES));
-        }
-        if (url.getScheme() == null || url.isOpaque()) {
-            throw new ConfigException(
-                    "the backup URL must start with a scheme and ://, like " + EXAMPLES);
-        }
-        // A password with a slash in it moves the @ into the path.
-        boolean hasUserInfo = url.getRawAuthority() != null && text.contains("@");
-        if (hasUserInfo || url.getRawQuery() != null || url.getRawFragment() != null) {
-            throw new ConfigException(
-                    "the backup URL must not contain credentials, a query or a fragment; configure the store with --backup-setting");
-        }
-        return url;
+        return BACKUP.parseUrl(text);
     }
 
     /**
@@ -56,30 +36,7 @@ public final class BackupPlugins {
      */
     public static BackupStore openStore(
             PluginRegistry registry, String url, Map<String, Map<String, String>> settings) {
-        URI parsed = parseUrl(url);
-        String scheme = parsed.getScheme().toLowerCase(Locale.ROOT);
-        BackupStoreProvider provider = findProvider(registry, scheme);
-        for (String other : settings.keySet()) {
-            if (!other.equals(scheme)) {
-                throw new ConfigException(
-                        "--backup-setting configures \"%s\", but the backup URL selects \"%s\"; write --backup-setting=%2$s.KEY=VALUE"
-                                .formatted(other, scheme));
-            }
-        }
-        var values =
-                new Settings("backup store " + scheme, settings.getOrDefault(scheme, Map.of()));
-        return PluginCalls.configure("backup", provider, () -> provider.open(parsed, values));
-    }
-
-    private static BackupStoreProvider findProvider(PluginRegistry registry, String scheme) {
-        try {
-            return registry.backupStores().find(scheme);
-        } catch (ConfigException e) {
-            if (!scheme.equals("s3")) throw e;
-            throw new ConfigException(
-                    "s3:// URLs need the plugin \"s3\", which is not installed; install it with etcd plugins install (see docs/operations/s3.md)",
-                    e);
-        }
+        return BACKUP.open(registry.backupStores(), url, settings, BackupStoreProvider::open);
     }
 
     /**

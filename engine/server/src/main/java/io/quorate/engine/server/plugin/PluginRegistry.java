@@ -21,6 +21,7 @@ import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.StorageProvider.Part;
 import io.quorate.spi.toolkit.NioFileIo;
 import io.quorate.spi.transport.TransportProvider;
+import io.quorate.spi.witness.WitnessStoreProvider;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -100,6 +101,12 @@ public final class PluginRegistry {
                     BackupStoreProvider.class,
                     plugin -> new SpiVersion(plugin.spiMajor(), plugin.spiMinor()),
                     new SpiVersion(BackupStoreProvider.SPI_MAJOR, BackupStoreProvider.SPI_MINOR));
+    private final PluginCatalog<WitnessStoreProvider> witnessCatalog =
+            new PluginCatalog<>(
+                    "witness",
+                    WitnessStoreProvider.class,
+                    plugin -> new SpiVersion(plugin.spiMajor(), plugin.spiMinor()),
+                    new SpiVersion(WitnessStoreProvider.SPI_MAJOR, WitnessStoreProvider.SPI_MINOR));
     private final List<PluginCatalog<?>> catalogs =
             List.of(
                     storageCatalog,
@@ -110,7 +117,8 @@ public final class PluginRegistry {
                     serviceCatalog,
                     admissionCatalog,
                     authenticationCatalog,
-                    backupCatalog);
+                    backupCatalog,
+                    witnessCatalog);
 
     private PluginRegistry() {}
 
@@ -192,7 +200,8 @@ public final class PluginRegistry {
                                 serviceCatalog,
                                 admissionCatalog,
                                 authenticationCatalog,
-                                backupCatalog)
+                                backupCatalog,
+                                witnessCatalog)
                         .flatMap(kind ->
                                 kind.all().stream()
                                         .map(plugin -> PluginInfo.of(kind.kindName(), plugin)));
@@ -355,6 +364,11 @@ public final class PluginRegistry {
     /** Returns the backup store plugins. */
     PluginCatalog<BackupStoreProvider> backupStores() {
         return backupCatalog;
+    }
+
+    /** Returns the witness store plugins. */
+    PluginCatalog<WitnessStoreProvider> witnessStores() {
+        return witnessCatalog;
     }
 
     /** Returns the storage decorator plugins. */

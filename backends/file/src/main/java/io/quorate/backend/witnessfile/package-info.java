@@ -1,0 +1,2 @@
+/** The witness store for {@code file:} URLs. */
+package io.quorate.backend.witnessfile;
