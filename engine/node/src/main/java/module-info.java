@@ -35,6 +35,7 @@ module io.quorate.engine.node {
     exports io.quorate.engine.node.raft;
     exports io.quorate.engine.node.settings;
     exports io.quorate.engine.node.snapshot;
+    exports io.quorate.engine.node.witness;
     exports io.quorate.engine.auth;
 
     // The simulator replaces the clocks and threads. The tests of the services replace the clock.

@@ -1,5 +1,7 @@
 package io.quorate.engine.node;
 
+import io.quorate.engine.node.witness.WitnessStatus;
+import io.quorate.engine.node.witness.WitnessController;
 import io.quorate.engine.node.metrics.AppendStatistics;
 import io.quorate.engine.node.peer.PeerClient;
 import io.quorate.engine.node.raft.RaftEvent;
@@ -86,6 +88,11 @@ public final class Cluster {
      */
     public Set<Long> missingVoters() {
         return node.peers.map(PeerManager::missingVoters).orElse(Set.of());
+    }
+
+    /** Returns the status of the witness, or empty if this member has none. */
+    public Optional<WitnessStatus> witnessStatus() {
+        return node.witness.map(WitnessController::status);
     }
 
     /** Returns the highest log index known to be committed. */

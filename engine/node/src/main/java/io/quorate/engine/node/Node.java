@@ -358,6 +358,8 @@ public final class Node implements AutoCloseable {
                 && !components.shutdown.isStopping()
                 && !components.shutdown.isRemoved()) {
             components.leadershipTransfer.transferOnShutdown();
+            components.witness.ifPresent(
+                    witness -> witness.awaitRelease(config.electionTimeout().multipliedBy(2)));
         }
         components.shutdown.beginGracefulShutdown();
         periodicTasks.close();

@@ -1,5 +1,8 @@
 package io.quorate.engine.node;
 
+import io.quorate.engine.node.witness.VoterPair;
+import io.quorate.engine.node.witness.WitnessClient;
+import io.quorate.engine.node.witness.WitnessController;
 import static io.quorate.engine.node.settings.ClusteringSettings.PRE_VOTE;
 import static io.quorate.engine.node.settings.FeatureSettings.MAX_LEARNERS;
 import static io.quorate.engine.node.settings.FeatureSettings.WARNING_APPLY_DURATION;
@@ -167,6 +170,7 @@ final class NodeComponents {
     final LeadershipTransfer leadershipTransfer;
     final ApplyLoop applyLoop;
     final StallDetector stallDetector;
+    final Optional<WitnessController> witness;
     final RaftLoop raftLoop;
     final PeerClient peerClient;
 
@@ -346,6 +350,7 @@ final class NodeComponents {
                         cluster.automatic(),
                         state,
                         peers.map(present -> present::connectedSince),
+                        replica::isAlone,
                         nanoTime);
         this.applyLoop = createApplyLoop();
         this.stallDetector =
@@ -354,7 +359,15 @@ final class NodeComponents {
                         () -> applyLoop.pollProgress() || maintenance.isDefragmenting(),
                         diskMonitor::isDiskFull,
                         nanoTime.getAsLong());
-        this.raftLoop = createRaftLoop(rawNode, storage, snapshots, requestIds.next());
+        var logWriter =
+                new LogWriter(
+                        storage,
+                        diskMonitor,
+                        new LogCompactor(config, subscriber),
+                        inbox,
+                        applyLoop::install);
+        this.witness = cluster.witness().map(client -> createWitness(client, logWriter, registry));
+        this.raftLoop = createRaftLoop(rawNode, logWriter, snapshots, requestIds.next());
 
         // The path from the client APIs to the proposer.
         var etcdMembers = new EtcdMemberDetector(memberId, state, peerClient::runsEtcd);
@@ -561,18 +574,31 @@ final class NodeComponents {
                 writer, applier, checkpointer, compaction, spaceAlarm, inbox, shutdown, runtime);
     }
 
+    private WitnessController createWitness(
+            WitnessClient client, LogWriter logWriter, MetricRegistry registry) {
+        var host =
+                new WitnessController.Host() {
+                    @Override
+                    public Optional<VoterPair> voterPair() {
+                        return VoterPair.find(state, identityGate);
+                    }
+
+                    @Override
+                    public Optional<CompletableFuture<Void>> saveCommit() {
+                        return logWriter.saveCommit();
+                    }
+
+                    @Override
+                    public void requestUpdate() {
+                        inbox.post(RaftEvent.Signal.WITNESS_UPDATE);
+                    }
+                };
+        return new WitnessController(
+                identity.memberId(), config.electionTicks(), client, host, runtime.random(), registry);
+    }
+
     private RaftLoop createRaftLoop(
-            RawNode rawNode,
-            RaftLogStorage storage,
-            OutgoingSnapshots snapshots,
-            long initialReadId) {
-        var logWriter =
-                new LogWriter(
-                        storage,
-                        diskMonitor,
-                        new LogCompactor(config, subscriber),
-                        inbox,
-                        applyLoop::install);
+            RawNode rawNode, LogWriter logWriter, OutgoingSnapshots snapshots, long initialReadId) {
         var proposals =
                 new ProposalQueue(
                         config,
@@ -598,6 +624,7 @@ final class NodeComponents {
                 reads,
                 outbox,
                 stallDetector,
+                witness,
                 new RaftCallbacks());
     }
 

@@ -113,6 +113,8 @@ final class Follower implements RoleHandler {
         raft.electionElapsed = 0;
         raft.leader = m.from();
         raft.earlyElection = null;
+        // The leader may send a configuration change.
+        raft.tracker.setSoleQuorum(Raft.NONE);
     }
 
     // ---- requests from the leader (Raft §5.3, §7)

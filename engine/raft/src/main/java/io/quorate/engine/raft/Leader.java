@@ -246,6 +246,9 @@ final class Leader implements RoleHandler {
             return "possible unapplied conf change at index %d (applied to %d)"
                     .formatted(pendingConfIndex, log.applied());
         }
+        if (raft.tracker.hasSoleQuorum() && !raft.mayCommitAlone(change)) {
+            return "the other voter is needed for it";
+        }
         if (joint && !change.steps().isEmpty()) return "must transition out of joint config first";
         if (!joint && change.steps().isEmpty()) {
             return "not in joint state; refusing empty conf change";
@@ -644,7 +647,7 @@ final class Leader implements RoleHandler {
     }
 
     private void respondToConfirmedReads() {
-        for (var read : readOnly.takeConfirmed(raft.tracker.membership().voters())) {
+        for (var read : readOnly.takeConfirmed(raft.tracker.quorum())) {
             respondToRead(read.request(), read.index());
         }
     }
@@ -727,7 +730,12 @@ final class Leader implements RoleHandler {
             if (raft.config.stepDownOnRemoval()) raft.becomeFollower(raft.term, Raft.NONE);
             return;
         }
-        // A smaller quorum may commit more entries and confirm pending reads.
+        quorumChanged();
+        if (!raft.tracker.membership().voters().contains(transferee)) transferee = Raft.NONE;
+    }
+
+    /** Commits the entries and confirms the reads for which a smaller quorum suffices. */
+    void quorumChanged() {
         if (maybeCommit()) {
             releasePendingReads();
             broadcastAppend();
@@ -738,7 +746,6 @@ final class Leader implements RoleHandler {
             }
         }
         respondToConfirmedReads();
-        if (!raft.tracker.membership().voters().contains(transferee)) transferee = Raft.NONE;
     }
 
     /** Proposes to leave an auto-leave joint configuration once it has been applied. */

@@ -1,5 +1,7 @@
 package io.quorate.engine.raft;
 
+import io.quorate.engine.raft.confchange.ConfChangeCodec;
+import java.util.function.Predicate;
 import io.quorate.engine.raft.confchange.ConfChange;
 import io.quorate.engine.raft.confchange.ConfChanger;
 import io.quorate.engine.raft.protocol.ConfState;
@@ -464,8 +466,12 @@ final class Raft {
      * current one.
      */
     private boolean hasUnappliedConfChange() {
+        return hasUnappliedConfChange(log.committed(), _ -> true);
+    }
+
+    private boolean hasUnappliedConfChange(long lastIndex, Predicate<Entry> condition) {
         long low = log.applied() + 1;
-        long high = log.committed() + 1;
+        long high = lastIndex + 1;
         while (low < high) {
             List<Entry> batch;
             try {
@@ -474,7 +480,9 @@ final class Raft {
                 throw new IllegalStateException(
                         "the log was compacted past the applied index (%d)".formatted(low - 1), e);
             }
-            for (var entry : batch) if (entry.type() != EntryType.NORMAL) return true;
+            for (var entry : batch) {
+                if (entry.type() != EntryType.NORMAL && condition.test(entry)) return true;
+            }
             low += batch.size();
         }
         return false;
@@ -559,6 +567,48 @@ final class Raft {
         return request == MessageType.PRE_VOTE ? MessageType.PRE_VOTE_RESP : MessageType.VOTE_RESP;
     }
 
+    // ---- acting alone (ADR 48)
+
+    /** See {@link RawNode#canActAlone}. */
+    boolean canActAlone() {
+        return hasTwoVoters()
+                && isPromotable()
+                && !stalled
+                && !hasUnappliedConfChange(
+                        log.lastIndex(), entry -> !mayCommitAlone(ConfChangeCodec.decode(entry)));
+    }
+
+    private boolean hasTwoVoters() {
+        var voters = tracker.membership().voters();
+        return !voters.isJoint() && voters.ids().size() == 2;
+    }
+
+    /** Returns whether a change keeps the configuration, or leaves only this member as a voter. */
+    boolean mayCommitAlone(ConfChange change) {
+        if (change.steps().size() != 1 || change.transition() != ConfChange.Transition.AUTO) {
+            return false;
+        }
+        var step = change.steps().getFirst();
+        boolean isVoter = tracker.membership().voters().contains(step.id());
+        return switch (step.kind()) {
+            case UPDATE_NODE -> true;
+            case ADD_LEARNER_NODE -> !isVoter;
+            case REMOVE_NODE -> isVoter && step.id() != id;
+            case ADD_NODE -> false;
+        };
+    }
+
+    /** See {@link RawNode#setAlone}. */
+    void setAlone(boolean alone) {
+        if (!alone) {
+            tracker.setSoleQuorum(NONE);
+        } else if (!tracker.hasSoleQuorum() && canActAlone()) {
+            tracker.setSoleQuorum(id);
+            if (roleHandler instanceof Leader leaderRole) leaderRole.quorumChanged();
+            else hup(Campaign.ELECTION);
+        }
+    }
+
     // ---- configuration changes (Raft §6)
 
     /** Applies a committed configuration change. */
@@ -600,6 +650,7 @@ final class Raft {
 
     private void membershipChanged() {
         logger.info("%x switched to configuration %s", id, tracker.membership());
+        if (!hasTwoVoters()) setAlone(false);
         if (roleHandler instanceof Leader leaderRole) leaderRole.membershipChanged();
     }
 }

@@ -287,6 +287,33 @@ public final class RawNode {
         raft.followerCommit = enabled;
     }
 
+    /**
+     * Returns whether this member is one of two voters, may become the leader, is not stalled, and has no unapplied
+     * configuration change in its log that it must not commit alone. It may commit the removal of
+     * the other voter, the addition of a learner and updates. Reads the unapplied entries.
+     */
+    public boolean canActAlone() {
+        return raft.canActAlone();
+    }
+
+    /**
+     * Sets whether this member's own vote, acknowledgment and read confirmation each make a quorum
+     * (ADR 48). If so, it campaigns unless it leads, and replaces the configuration changes that it
+     * must not commit alone with empty entries. Has no effect unless it {@link #canActAlone}, and
+     * ends when it hears from a leader or the voters change.
+     *
+     * @param alone true only while this member has every committed entry, and the other voter
+     *     cannot act alone
+     */
+    public void setAlone(boolean alone) {
+        raft.setAlone(alone);
+    }
+
+    /** Returns whether this member acts alone; see {@link #setAlone}. */
+    public boolean isAlone() {
+        return raft.tracker.hasSoleQuorum();
+    }
+
     /** Reports that a message to a member could not be delivered. */
     public void reportUnreachable(long id) {
         stepLocal(MessageFactory.withoutPayload(MessageType.UNREACHABLE, Raft.NONE, id, 0));

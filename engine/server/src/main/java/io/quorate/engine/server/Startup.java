@@ -1,5 +1,8 @@
 package io.quorate.engine.server;
 
+import io.quorate.engine.node.witness.CheckedWitnessClient;
+import io.quorate.spi.witness.WitnessStore;
+import io.quorate.engine.server.plugin.WitnessPlugins;
 import static io.quorate.engine.node.settings.BackupSettings.BACKUP_MAX_LOG_SIZE;
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
 import static io.quorate.engine.node.settings.FeatureSettings.BOOTSTRAP_DEFRAG_THRESHOLD_MEGABYTES;
@@ -166,6 +169,7 @@ final class Startup {
                 open(() ->
                         ContinuousBackupFactory.open(
                                 config, dataDirs, plugins, auxiliaryBytes, metrics));
+        var witness = open(() -> WitnessPlugins.open(config, plugins));
         var tracer =
                 open(() ->
                         config.tracing()
@@ -196,7 +200,7 @@ final class Startup {
         // 4. Bind the client sockets, and start the node.
         ClientSockets sockets = resources.add(ClientSockets.bind(config));
         backup.ifPresent(lifecycle::subscribe);
-        Node node = resources.add(startNode(cluster, stores, network));
+        Node node = resources.add(startNode(cluster, stores, network, witness));
         authentication.ifPresent(node.auth().tokens()::delegateTo);
         admission.ifPresent(node.admission()::enable);
         network.nodeStarted(node);
@@ -334,7 +338,7 @@ final class Startup {
         return Stores.isDurable(config.storage(), plugins);
     }
 
-    private Node startNode(Cluster found, Stores stores, PeerNetwork network) {
+    private Node startNode(Cluster found, Stores stores, PeerNetwork network, Optional<WitnessStore> witness) {
         try {
             if (isDurable()) DataDirectory.guardAgainstEtcd(MemberLayout.of(config));
             // Repeat discovery if an earlier first start was interrupted after writing only the
@@ -352,7 +356,10 @@ final class Startup {
                             isDurable()
                                     ? new IdentityFile(MemberLayout.of(config).memberDir())
                                     : IdentityStore.NONE,
-                            mode.isAutomatic());
+                            mode.isAutomatic(),
+                            witness.map(store ->
+                                    new CheckedWitnessClient(
+                                            store, cluster.membership.localPeerUrls().toString())));
             return Node.start(
                     nodeConfig(cluster),
                     environment,

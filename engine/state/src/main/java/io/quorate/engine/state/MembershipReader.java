@@ -34,6 +34,11 @@ public final class MembershipReader {
         return state.components.membership().isRemoved(id);
     }
 
+    /** Returns how many members have been removed. It never decreases. */
+    public int removedCount() {
+        return state.components.membership().removedIds().size();
+    }
+
     /** Returns the cluster version, such as {@code 3.7.0}, or empty if it has not been set yet. */
     public Optional<String> clusterVersion() {
         return state.components.membership().clusterVersion();

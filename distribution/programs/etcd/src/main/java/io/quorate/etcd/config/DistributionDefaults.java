@@ -1,5 +1,6 @@
 package io.quorate.etcd.config;
 
+import static io.quorate.engine.node.settings.WitnessSettings.WITNESS_URL;
 import static io.quorate.engine.node.settings.BackupSettings.BACKUP_URL;
 import static io.quorate.engine.node.settings.PluginSettings.ADMISSION_PLUGIN;
 import static io.quorate.engine.node.settings.PluginSettings.AUTHENTICATION_PLUGIN;
@@ -129,6 +130,7 @@ public final class DistributionDefaults {
             case "service-setting" -> values.get(SERVICE_PLUGIN).contains(plugin);
             case "admission-setting" -> values.get(ADMISSION_PLUGIN).contains(plugin);
             case "backup-setting" -> values.get(BACKUP_URL).startsWith(plugin + ":");
+            case "witness-setting" -> values.get(WITNESS_URL).startsWith(plugin + ":");
             case "discovery-setting" -> plugin.equals(DiscoverySelection.of(values).plugin());
             default -> true;
         };

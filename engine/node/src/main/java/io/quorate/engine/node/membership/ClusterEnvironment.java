@@ -1,5 +1,6 @@
 package io.quorate.engine.node.membership;
 
+import io.quorate.engine.node.witness.WitnessClient;
 import io.quorate.engine.node.peer.TransportFactory;
 
 import java.util.Optional;
@@ -14,19 +15,21 @@ import java.util.Optional;
  * @param identityStore keeps the IDs of the members' data directories
  * @param automatic whether the membership is automatic (ADR 45). The member then takes no part in
  *     Raft until {@link io.quorate.engine.node.Cluster#participate} is called
+ * @param witness breaks ties while the cluster has two voters (ADR 48)
  */
 public record ClusterEnvironment(
         Optional<TransportFactory> transportFactory,
         Optional<ExistingCluster> clusterToJoin,
         IdentityStore identityStore,
-        boolean automatic) {
+        boolean automatic,
+        Optional<WitnessClient> witness) {
 
-    /** Creates the environment of a member whose membership the operator manages. */
+    /** Creates the environment of a member without automatic membership or a witness. */
     public ClusterEnvironment(
             Optional<TransportFactory> transportFactory,
             Optional<ExistingCluster> clusterToJoin,
             IdentityStore identityStore) {
-        this(transportFactory, clusterToJoin, identityStore, false);
+        this(transportFactory, clusterToJoin, identityStore, false, Optional.empty());
     }
 
     /** A single-member cluster without a peer transport. */

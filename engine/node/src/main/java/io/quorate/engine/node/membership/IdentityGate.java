@@ -1,5 +1,6 @@
 package io.quorate.engine.node.membership;
 
+import java.util.OptionalLong;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
 
 import static java.lang.System.Logger.Level.WARNING;
@@ -150,6 +151,12 @@ public final class IdentityGate {
     /** Returns the ID of this member. */
     public long memberId() {
         return memberId;
+    }
+
+    /** Returns the random part of the ID of a member's data directory, if it is known. */
+    public OptionalLong directoryOf(long id) {
+        DirectoryId directory = identity.directoryOf(id);
+        return directory == null ? OptionalLong.empty() : OptionalLong.of(directory.random());
     }
 
     /** Restarts the wait, if it is in progress, because an unknown peer has connected. */

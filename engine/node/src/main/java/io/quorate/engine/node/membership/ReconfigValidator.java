@@ -1,5 +1,6 @@
 package io.quorate.engine.node.membership;
 
+import java.util.function.BooleanSupplier;
 import static io.quorate.engine.node.settings.ClusteringSettings.STRICT_RECONFIG_CHECK;
 import static io.quorate.engine.node.settings.FeatureSettings.MAX_LEARNERS;
 
@@ -45,6 +46,7 @@ public final class ReconfigValidator {
     private final boolean automatic;
     private final StateReader state;
     private final Optional<PeerConnectivity> connectivity;
+    private final BooleanSupplier isAlone;
     private final LongSupplier nanoTime;
 
     /**
@@ -52,6 +54,7 @@ public final class ReconfigValidator {
      *
      * @param automatic whether the membership is automatic, so that rejected changes are retried
      * @param connectivity empty for a standalone member
+     * @param isAlone whether a witness lets this member continue without the other voter
      */
     public ReconfigValidator(
             Configuration settings,
@@ -59,12 +62,14 @@ public final class ReconfigValidator {
             boolean automatic,
             StateReader state,
             Optional<PeerConnectivity> connectivity,
+            BooleanSupplier isAlone,
             LongSupplier nanoTime) {
         this.settings = settings;
         this.memberId = memberId;
         this.automatic = automatic;
         this.state = state;
         this.connectivity = connectivity;
+        this.isAlone = isAlone;
         this.nanoTime = nanoTime;
     }
 
@@ -95,7 +100,13 @@ public final class ReconfigValidator {
         return CompletableFuture.completedFuture(null);
     }
 
+    /** Rejects a change that Raft would drop while this member acts alone. */
+    private void requireBothVoters(String operation, long id) {
+        if (isAlone.getAsBoolean()) throw logRejection(operation, id, EtcdError.UNHEALTHY_CLUSTER);
+    }
+
     private void checkAdd(Member member) {
+        if (!member.learner()) requireBothVoters("add", member.id());
         if (settings.get(STRICT_RECONFIG_CHECK)) checkQuorumAfterAdd(member);
         // A duplicate member gets its own, more specific error when the change is applied.
         if (member.learner()
@@ -134,6 +145,8 @@ public final class ReconfigValidator {
     private void checkRemove(long id) {
         Optional<Member> member = member(id);
         boolean isLearner = member.isPresent() && member.get().learner();
+        if (isLearner || id == memberId) requireBothVoters("remove", id);
+        if (member.isEmpty() && isAlone.getAsBoolean()) throw EtcdError.MEMBER_NOT_FOUND.exception();
         if (!settings.get(STRICT_RECONFIG_CHECK) || isLearner) {
             return;
         }
@@ -159,6 +172,7 @@ public final class ReconfigValidator {
         if (learnerProgress == null) {
             throw EtcdError.MEMBER_NOT_FOUND.exception();
         }
+        requireBothVoters("promote", id);
         long leaderMatch = requireNonNull(status.progress().get(memberId)).match();
         if (learnerProgress.match() < leaderMatch * LEARNER_READY_RATIO) {
             throw logRejection("promote", id, EtcdError.LEARNER_NOT_READY);

@@ -1,5 +1,7 @@
 package io.quorate.engine.node.raft;
 
+import java.util.concurrent.CompletableFuture;
+import java.util.Optional;
 import io.quorate.engine.node.snapshot.ReceivedSnapshot;
 import io.quorate.engine.node.storage.DiskSpaceMonitor;
 import io.quorate.engine.node.storage.LogWriteQueue;
@@ -59,10 +61,10 @@ public final class LogWriter {
 
     /**
      * Makes the commit index durable, unless the log may still predate an installed snapshot, which
-     * the next start must be able to detect.
+     * the next start must be able to detect. See {@link RaftLogStorage#saveCommit}.
      */
-    void saveCommit() {
-        if (!snapshotApplier.ownsLog()) storage.saveCommit();
+    public Optional<CompletableFuture<Void>> saveCommit() {
+        return snapshotApplier.ownsLog() ? Optional.empty() : storage.saveCommit();
     }
 
     /** Discards the entries that a checkpoint has made unnecessary. */

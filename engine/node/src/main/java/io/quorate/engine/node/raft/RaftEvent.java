@@ -105,6 +105,8 @@ public sealed interface RaftEvent {
         CAMPAIGN_EARLY,
         /** A deadline of the {@link ProposalPacer} has passed. */
         PROPOSALS_DUE,
+        /** A call to the witness has completed. */
+        WITNESS_UPDATE,
         STOP
     }
 

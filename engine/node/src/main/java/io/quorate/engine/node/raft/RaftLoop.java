@@ -1,5 +1,9 @@
 package io.quorate.engine.node.raft;
 
+import io.quorate.engine.node.witness.WitnessController;
+import org.jspecify.annotations.Nullable;
+import java.util.function.Consumer;
+import java.util.Optional;
 import static java.lang.System.Logger.Level.INFO;
 
 import io.quorate.api.common.LogFields;
@@ -64,6 +68,7 @@ public final class RaftLoop implements EventLoop {
     private final ReadIndexQueue reads;
     private final PeerOutbox peers;
     private final StallDetector stallDetector;
+    private final @Nullable WitnessController witness;
     private final Callbacks callbacks;
     private final List<PendingLeaderTransfer> transfers = new ArrayList<>();
     private final long initialCommit;
@@ -93,6 +98,7 @@ public final class RaftLoop implements EventLoop {
             ReadIndexQueue reads,
             PeerOutbox peers,
             StallDetector stallDetector,
+            Optional<WitnessController> witness,
             Callbacks callbacks) {
         this.mailbox = inbox.mailbox;
         this.throttle = inbox.throttle;
@@ -107,6 +113,7 @@ public final class RaftLoop implements EventLoop {
         this.reads = reads;
         this.peers = peers;
         this.stallDetector = stallDetector;
+        this.witness = witness.orElse(null);
         this.callbacks = callbacks;
         HardState initialHardState = raft.status().hardState();
         this.initialCommit = initialHardState.commit();
@@ -180,6 +187,7 @@ public final class RaftLoop implements EventLoop {
                 handle(event);
             }
             advanceRaft();
+            replica.setAlone(raft.isAlone());
             peers.flush();
             throttle.onIterationEnd(writes.queuedBytes() + proposals.forwardedBytes());
             if (!stopping) {
@@ -232,8 +240,12 @@ public final class RaftLoop implements EventLoop {
                 raft.reportSnapshot(to, received);
             }
             case RaftEvent.Unreachable(long peer) -> raft.reportUnreachable(peer);
-            case RaftEvent.PeerDown(long peer) ->
-                    raft.reportDown(peer).ifPresent(callbacks::scheduleEarlyCampaign);
+            case RaftEvent.PeerDown(long peer) -> {
+                raft.reportDown(peer).ifPresent(callbacks::scheduleEarlyCampaign);
+                withWitness(controller -> controller.onMemberDown(raft, peer));
+            }
+            case RaftEvent.Signal.WITNESS_UPDATE ->
+                    withWitness(controller -> controller.update(raft));
             case RaftEvent.Signal.CAMPAIGN_EARLY -> raft.campaignEarly();
             case RaftEvent.TransferLeader(PendingLeaderTransfer transfer) ->
                     startLeaderTransfer(transfer);
@@ -260,6 +272,7 @@ public final class RaftLoop implements EventLoop {
     private void stepPeerMessage(Message message) {
         if (replica.isSuspended()) return;
         if (replica.isLeader() || message.from() == replica.leader()) replica.onLeaderContact();
+        if (witness != null) witness.onMessage(message);
         if (writes.backlog() >= MAX_WRITE_BACKLOG && mayWaitForLog(message)) return;
         if (message.type() == MessageType.HEARTBEAT_RESP) {
             stallDetector.onHeartbeatResponse(raft, message.from(), message.index());
@@ -296,8 +309,13 @@ public final class RaftLoop implements EventLoop {
         return replica.isSuspended() || peers.awaitsFormerPeers();
     }
 
+    private void withWitness(Consumer<WitnessController> action) {
+        if (witness != null && !isWaiting()) action.accept(witness);
+    }
+
     private void handleTick() {
         tickPosted.set(false);
+        withWitness(controller -> controller.tick(raft));
         if (!isWaiting()) raft.tick();
         campaignIfSoleVoter();
         long now = nanoTime.getAsLong();

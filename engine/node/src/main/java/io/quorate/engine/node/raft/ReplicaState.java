@@ -32,6 +32,7 @@ public final class ReplicaState {
     private volatile long leaderContactAt;
     private volatile EntryId lastEntry = new EntryId(0, 0);
     private volatile boolean suspended;
+    private volatile boolean alone;
 
     /**
      * A consistent view of the Raft state.
@@ -174,6 +175,15 @@ public final class ReplicaState {
     /** Records the last entry of the log. */
     public void setLastEntry(long term, long index) {
         lastEntry = new EntryId(term, index);
+    }
+
+    /** Returns whether a witness lets this member continue without the other voter (ADR 48). */
+    public boolean isAlone() {
+        return alone;
+    }
+
+    void setAlone(boolean value) {
+        if (alone != value) alone = value;
     }
 
     /** Sets whether the member ignores its peers' messages and the passing of time. */

@@ -1,5 +1,6 @@
 package io.quorate.engine.node.storage;
 
+import java.util.Optional;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.engine.node.snapshot.OutgoingSnapshots;
@@ -52,6 +53,7 @@ public final class RaftLogStorage implements LogStorage {
     private final EntryCache cache;
     // The hard state last written, or null if it is unknown after a rollback.
     private io.quorate.spi.storage.@Nullable HardState writtenHardState;
+    private CompletableFuture<Void> lastWrite = COMPLETED;
     private HardState latestHardState;
     private long appliedIndex;
     // Raft sees the entries up to this index as compacted.
@@ -169,15 +171,18 @@ public final class RaftLogStorage implements LogStorage {
      * Writes the commit index unless a batch has already included it. Does nothing on a full disk,
      * because the commit index can be recovered. Also does nothing while a new term or vote is
      * queued: that write has messages waiting for it to become durable.
+     *
+     * @return a future that completes when a commit index that covers the applied entries is
+     *     durable, or empty if nothing was done
      */
-    public void saveCommit() {
-        if (termOrVoteChanged() || applied() <= writtenCommit()) {
-            return;
-        }
+    public Optional<CompletableFuture<Void>> saveCommit() {
+        if (termOrVoteChanged()) return Optional.empty();
         try {
-            write(List.of(), applied());
+            if (applied() > writtenCommit()) write(List.of(), applied());
+            return Optional.of(lastWrite);
         } catch (StorageException.NoSpaceException e) {
             onRollback();
+            return Optional.empty();
         }
     }
 
@@ -196,6 +201,7 @@ public final class RaftLogStorage implements LogStorage {
                                 latestHardState.term(), latestHardState.vote(), commit)
                         : null;
         CompletableFuture<Void> durableFuture = log.append(batch, hardState);
+        lastWrite = durableFuture;
         bytesWritten.accept(hardState == null ? bytes : bytes + HARD_STATE_BYTES);
         writtenHardState = hardState == null ? writtenHardState : hardState;
         if (!entries.isEmpty()) {

@@ -49,6 +49,7 @@ final class ReconfigValidatorTest {
     private final Map<Long, Long> connectedSinceNanos = new HashMap<>();
     private final Map<Long, ProgressStatus> progress = new TreeMap<>();
     private long index;
+    private boolean alone;
 
     @AfterEach
     void close() {
@@ -242,6 +243,7 @@ final class ReconfigValidatorTest {
                 false,
                 state,
                 Optional.of(this::connectedSince),
+                () -> alone,
                 () -> NOW);
     }
 

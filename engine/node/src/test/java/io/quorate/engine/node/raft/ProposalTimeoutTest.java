@@ -75,6 +75,7 @@ final class ProposalTimeoutTest {
                         false,
                         state,
                         Optional.of(_ -> connectedSince),
+                        () -> false,
                         () -> deadline);
         assertEquals(
                 expected, new TimeoutClassifier(CONFIG, replica, validator).classify(deadline));

@@ -13,6 +13,11 @@ public record JointConfig(MajorityConfig incoming, MajorityConfig outgoing) {
     public static final JointConfig EMPTY =
             new JointConfig(MajorityConfig.EMPTY, MajorityConfig.EMPTY);
 
+    /** Returns the configuration with one voter. */
+    public static JointConfig of(long id) {
+        return new JointConfig(new MajorityConfig(IdSet.of(id)), MajorityConfig.EMPTY);
+    }
+
     public boolean isJoint() {
         return !outgoing.ids().isEmpty();
     }

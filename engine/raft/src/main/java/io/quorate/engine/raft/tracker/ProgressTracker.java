@@ -1,5 +1,6 @@
 package io.quorate.engine.raft.tracker;
 
+import io.quorate.engine.raft.quorum.JointConfig;
 import io.quorate.engine.raft.quorum.MajorityConfig;
 import io.quorate.engine.raft.quorum.VoteResult;
 
@@ -22,6 +23,9 @@ public final class ProgressTracker {
     private Progress[] members = new Progress[0];
     private final Map<Long, Boolean> votes = new HashMap<>();
     private final MajorityConfig.AckedIndexes ackedIndexes = this::match;
+
+    /** Replaces the voters in all decisions while this member acts alone. */
+    private @Nullable JointConfig soleQuorum;
 
     public ProgressTracker(int maxInflightMessages, long maxInflightBytes) {
         this.maxInflightMessages = maxInflightMessages;
@@ -54,15 +58,33 @@ public final class ProgressTracker {
         return new Inflights(maxInflightMessages, maxInflightBytes);
     }
 
-    /** Returns whether there is exactly one voter. */
+    /**
+     * Makes one member a quorum by itself, or restores the majority of the voters.
+     *
+     * @param id 0 for the majority
+     */
+    public void setSoleQuorum(long id) {
+        soleQuorum = id == 0 ? null : JointConfig.of(id);
+    }
+
+    public boolean hasSoleQuorum() {
+        return soleQuorum != null;
+    }
+
+    /** Returns the members whose majority decides elections, commits and reads. */
+    public JointConfig quorum() {
+        return soleQuorum != null ? soleQuorum : membership.voters();
+    }
+
+    /** Returns whether one member decides alone. */
     public boolean isSingleton() {
-        var voters = membership.voters();
+        var voters = quorum();
         return voters.incoming().ids().size() == 1 && !voters.isJoint();
     }
 
     /** Returns the highest index that a quorum has on stable storage. */
     public long committedIndex() {
-        return membership.voters().committedIndex(ackedIndexes);
+        return quorum().committedIndex(ackedIndexes);
     }
 
     private long match(long voter) {
@@ -76,7 +98,7 @@ public final class ProgressTracker {
         for (var member : members) {
             if (!member.isLearner()) activeByVoter.put(member.id, member.isRecentlyActive());
         }
-        return membership.voters().voteResult(activeByVoter) == VoteResult.WON;
+        return quorum().voteResult(activeByVoter) == VoteResult.WON;
     }
 
     public void resetVotes() {
@@ -89,7 +111,7 @@ public final class ProgressTracker {
     }
 
     public VoteResult voteResult() {
-        return membership.voters().voteResult(votes);
+        return quorum().voteResult(votes);
     }
 
     /** Returns whether all voters other than the given one have answered. */

@@ -1,5 +1,9 @@
 package io.quorate.engine.server.plugin;
 
+import static io.quorate.engine.node.settings.WitnessSettings.WITNESS_SETTING;
+import static io.quorate.engine.node.settings.WitnessSettings.WITNESS_URL;
+import io.quorate.engine.server.config.ServerConfig;
+import java.util.Optional;
 import io.quorate.api.common.ConfigException;
 import io.quorate.spi.witness.WitnessStore;
 import io.quorate.spi.witness.WitnessStoreProvider;
@@ -13,14 +17,19 @@ public final class WitnessPlugins {
     private WitnessPlugins() {}
 
     /**
-     * Opens a store without accessing it. The caller must close it. A URL that is accepted has no
-     * credentials, so it can be logged.
+     * Opens the store without accessing it. The caller must close it.
      *
-     * @param settings the values of {@code --witness-setting}, by scheme and key
+     * @return empty if no witness is configured
      * @throws ConfigException if the URL or a setting is invalid, or the plugin is missing or
      *     faulty
      */
-    public static WitnessStore openStore(
+    public static Optional<WitnessStore> open(ServerConfig config, PluginRegistry registry) {
+        return Optional.of(config.get(WITNESS_URL))
+                .filter(url -> !url.isEmpty())
+                .map(url -> openStore(registry, url, config.get(WITNESS_SETTING).byPlugin()));
+    }
+
+    static WitnessStore openStore(
             PluginRegistry registry, String url, Map<String, Map<String, String>> settings) {
         return WITNESS.open(registry.witnessStores(), url, settings, WitnessStoreProvider::open);
     }

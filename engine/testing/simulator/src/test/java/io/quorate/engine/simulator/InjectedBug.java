@@ -244,6 +244,42 @@ enum InjectedBug {
             if (!urls.isEmpty()) desired = new DesiredMembership(urls, urls.size(), desired.restore());
             Optional<Origin> origin = current.step(desired, statuses);
             """),
+    ALONE_AFTER_READING_OWN_CLAIM(
+            Scenario.WITNESS,
+            "node/src/main/java/io/quorate/engine/node/witness/WitnessSession.java",
+            "if (finished.isClaim) claimed",
+            "if (record.is(HELD, memberId)) claimed"),
+
+    WITNESS_FREED_BEFORE_THE_PEER_HAS_CAUGHT_UP(
+            Scenario.WITNESS,
+            "node/src/main/java/io/quorate/engine/node/witness/WitnessSession.java",
+            "return raft.commitIndex() >= barrier.index;",
+            "return true;"),
+
+    CLAIM_OUTLIVES_ITS_RELEASE(
+            Scenario.WITNESS,
+            "node/src/main/java/io/quorate/engine/node/witness/WitnessSession.java",
+            "        claimed = false;\n        raft.setAlone(false);",
+            ""),
+
+    ALONE_DESPITE_A_PENDING_CHANGE(
+            Scenario.WITNESS,
+            "raft/src/main/java/io/quorate/engine/raft/Raft.java",
+            "entry -> !mayCommitAlone(ConfChangeCodec.decode(entry))",
+            "entry -> false"),
+
+    WITNESS_RECORD_STARTS_FREE(
+            Scenario.WITNESS,
+            "node/src/main/java/io/quorate/engine/node/witness/WitnessRecord.java",
+            "new WitnessRecord(State.ABSENT, 0, null)",
+            "new WitnessRecord(State.FREE, 0, null)"),
+
+    WITNESS_RECORD_SHARED_BY_CONFIGURATIONS(
+            Scenario.WITNESS,
+            "node/src/main/java/io/quorate/engine/node/witness/VoterPair.java",
+            "state.membership().removedCount()",
+            "0"),
+
     UNUSABLE_DATA_CONSENTS(
             Scenario.AUTOMATION,
             "node/src/main/java/io/quorate/engine/node/automation/ClusterJoiner.java",

@@ -59,7 +59,7 @@ final class Deployment {
         this.checker = new AutomationChecker(this, cluster);
         this.nemesis = new DeploymentNemesis(this, cluster, target);
         this.uploadsBackups = target.needsRestore() || random.nextBoolean();
-        this.replicas = INITIAL_SIZES[random.nextInt(INITIAL_SIZES.length)];
+        this.replicas = preferPair(INITIAL_SIZES[random.nextInt(INITIAL_SIZES.length)]);
         List<String> urls =
                 IntStream.range(0, HOSTS)
                         .mapToObj(ManagedHost::name)
@@ -138,9 +138,14 @@ final class Deployment {
     // ---- the operator
 
     /** Changes the size. The surplus hosts are turned off either at once or not at all. */
-    void resize(int size) {
+    void resize(int proposedSize) {
+        int size = preferPair(proposedSize);
         configure(size, desired.restore());
         setReplicas(random.nextBoolean() ? size : Math.max(size, replicas));
+    }
+
+    private int preferPair(int size) {
+        return cluster.witness().isPresent() && size > 3 ? 2 : size;
     }
 
     void requestRestore() {

@@ -1,5 +1,8 @@
 package io.quorate.engine.simulator.cluster;
 
+import static io.quorate.engine.node.witness.WitnessStatus.State.INACTIVE;
+import static io.quorate.engine.node.witness.WitnessStatus.State.PROTECTED;
+import java.util.stream.Stream;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.simulator.trace.InvariantViolationError;
 import io.quorate.engine.state.model.Member;
@@ -32,7 +35,7 @@ final class LivenessChecker {
 
     /**
      * Injects a random fault into a cluster that has converged, usually into its leader, and checks
-     * liveness. Does nothing unless the other voters are a quorum.
+     * liveness. Does nothing unless the other voters are a quorum, if need be with a witness.
      *
      * @param faultsStoppedAt the simulated time at which the nemesis was stopped
      */
@@ -50,9 +53,26 @@ final class LivenessChecker {
                 cluster.runningMachines().stream()
                         .filter(machine -> machine != leader && voterIds.contains(machine.id()))
                         .toList();
+        if (voterIds.size() == 2 && followers.size() == 1 && usesWitness(leader)) {
+            require(
+                    BOUND_NANOS,
+                    () ->
+                            Stream.of(leader, followers.getFirst())
+                                    .allMatch(voter -> SimulatedWitness.stateOf(voter) == PROTECTED),
+                    "the witness did not protect the cluster");
+            boolean hitsLeader = cluster.random().nextBoolean();
+            check(
+                    GrayFailure.random(cluster.random()),
+                    hitsLeader ? leader : followers.getFirst(),
+                    hitsLeader ? followers.getFirst() : leader);
+        }
         if (followers.size() <= voterIds.size() / 2) return;
         Machine victim = cluster.random().nextInt(4) == 0 ? followers.getLast() : leader;
         check(GrayFailure.random(cluster.random()), victim, followers.getFirst());
+    }
+
+    private static boolean usesWitness(Machine machine) {
+        return SimulatedWitness.stateOf(machine) != INACTIVE;
     }
 
     /** Injects a fault, and requires that a lease granted through a healthy member expires. */

@@ -15,7 +15,6 @@ import com.google.protobuf.ByteString;
 
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.node.Node;
-import io.quorate.engine.node.NodeListener;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.membership.ClusterEnvironment;
 import io.quorate.engine.node.membership.ExistingCluster;
@@ -192,7 +191,7 @@ sealed class Machine permits ManagedMachine {
             RaftLog log,
             StateStore store,
             MetricRegistry metrics,
-            NodeListener listener,
+            NodeIncarnation starting,
             NodeRuntime runtime) {
         SimulationSettings settings = cluster.settings();
         List<String> urls = List.of(peerUrl(name()));
@@ -218,8 +217,9 @@ sealed class Machine permits ManagedMachine {
                         Optional.of(new SimulatedTransportFactory()),
                         isFirstStart ? checkFirstStart(log, urls) : Optional.empty(),
                         disk,
-                        this instanceof ManagedMachine);
-        return Node.start(config, cluster, log, store, metrics, listener, runtime);
+                        this instanceof ManagedMachine,
+                        this.cluster.witness().map(witness -> witness.clientOf(starting)));
+        return Node.start(config, cluster, log, store, metrics, starting, runtime);
     }
 
     private final class SimulatedTransportFactory implements TransportFactory {

@@ -302,7 +302,7 @@ public final class Nemesis {
         healLater();
     }
 
-    private void isolate(Machine victim) {
+    void isolate(Machine victim) {
         for (Machine other : cluster.machines()) {
             if (other != victim) {
                 cluster.network().cut(victim.id(), other.id());
@@ -338,7 +338,7 @@ public final class Nemesis {
         }
     }
 
-    private void addMember(Machine machine, boolean learner) {
+    void addMember(Machine machine, boolean learner) {
         if (cluster.machines().size() >= MAX_MACHINES) {
             return;
         }
@@ -365,7 +365,7 @@ public final class Nemesis {
         }
     }
 
-    private void promoteLearner(Machine machine) {
+    void promoteLearner(Machine machine) {
         Node node = machine.incarnation().node();
         List<Member> learners =
                 node.state().membership().members().stream().filter(Member::learner).toList();
@@ -404,7 +404,7 @@ public final class Nemesis {
                 || victim.incarnation().node().state().membership().members().stream()
                                 .filter(member -> !member.learner())
                                 .count()
-                        < 3
+                        < (cluster.witness().isPresent() ? 2 : 3)
                 || !cluster.machines().stream().allMatch(other -> hasSeenStart(other, victim))) {
             return;
         }

@@ -55,6 +55,7 @@ public final class SimulatedCluster {
     private final WatchWorkload watchWorkload;
     private final LeaseWorkload leaseWorkload;
     private final V2Workload v2Workload;
+    private final Optional<SimulatedWitness> witness;
     private final Optional<Deployment> deployment;
     private final List<Machine> machines = new ArrayList<>();
     private final Set<Long> retiredIds = new HashSet<>();
@@ -72,23 +73,38 @@ public final class SimulatedCluster {
      * @param storageFactory creates the stable storage for each machine's log
      */
     SimulatedCluster(Scenario scenario, long seed, StableStorage.Factory storageFactory) {
-        this(random -> SimulationSettings.generate(scenario, random), seed, storageFactory);
+        this(
+                random -> SimulationSettings.generate(scenario, random),
+                seed,
+                storageFactory,
+                scenario == Scenario.WITNESS || scenario == Scenario.AUTOMATION_WITH_WITNESS);
     }
 
     /** Creates a cluster of the given size for scripted faults. */
     SimulatedCluster(int members, long seed) {
+        this(members, seed, false);
+    }
+
+    /** Returns a cluster of two members with a witness, for scripted faults. */
+    static SimulatedCluster withWitness(long seed) {
+        return new SimulatedCluster(2, seed, true);
+    }
+
+    private SimulatedCluster(int members, long seed, boolean hasWitness) {
         this(
                 random ->
                         SimulationSettings.generate(Scenario.GENERAL, random)
                                 .withReliableNetwork(members),
                 seed,
-                (machine, random) -> new MemoryStableStorage(random));
+                (machine, random) -> new MemoryStableStorage(random),
+                hasWitness);
     }
 
     private SimulatedCluster(
             Function<RandomGenerator, SimulationSettings> settingsGenerator,
             long seed,
-            StableStorage.Factory storageFactory) {
+            StableStorage.Factory storageFactory,
+            boolean hasWitness) {
         this.seed = seed;
         this.storageFactory = storageFactory;
         this.random = new SplittableRandom(seed);
@@ -102,6 +118,7 @@ public final class SimulatedCluster {
         this.watchWorkload = new WatchWorkload(this);
         this.leaseWorkload = new LeaseWorkload(this);
         this.v2Workload = new V2Workload(this);
+        this.witness = hasWitness ? Optional.of(new SimulatedWitness(this)) : Optional.empty();
         for (Map.Entry<String, List<String>> initialMember : settings.initialCluster().entrySet()) {
             long id = MemberIds.memberId(initialMember.getValue(), "simulation");
             machines.add(new Machine(this, initialMember.getKey(), id, Optional.empty()));
@@ -113,6 +130,10 @@ public final class SimulatedCluster {
     /** Returns the hosts of the {@link Scenario#AUTOMATION} scenario. */
     Deployment deployment() {
         return deployment.orElseThrow();
+    }
+
+    Optional<SimulatedWitness> witness() {
+        return witness;
     }
 
     StableStorage.Factory storageFactory() {
@@ -259,9 +280,13 @@ public final class SimulatedCluster {
             authWorkload.start();
             leaseWorkload.start();
             v2Workload.start();
+            Optional<WitnessNemesis> witnessNemesis =
+                    witness.map(present -> new WitnessNemesis(this, present));
+            witnessNemesis.ifPresent(WitnessNemesis::start);
             while (scheduler.eventCount() < events) {
                 step();
             }
+            witnessNemesis.ifPresent(WitnessNemesis::stop);
             healAndAwaitRecovery();
             registerWorkload.checkLinearizability();
             return new SimulationResult(
@@ -332,6 +357,7 @@ public final class SimulatedCluster {
         if (firstViolation != null) {
             throw firstViolation;
         }
+        witness.ifPresent(SimulatedWitness::afterEvent);
         crashInjector.afterEvent();
     }
 

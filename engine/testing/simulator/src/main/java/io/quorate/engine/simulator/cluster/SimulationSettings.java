@@ -76,9 +76,25 @@ public record SimulationSettings(
                 generalSettings.faultWeights.put(Nemesis.Fault.LOSE_VOLUME, 400);
                 yield generalSettings;
             }
-            case AUTOMATION -> generalSettings.withAutomaticMembership(random);
+            case WITNESS -> generalSettings.withTwoVoters();
+            case AUTOMATION, AUTOMATION_WITH_WITNESS -> generalSettings.withAutomaticMembership(random);
             case RELIABLE -> generalSettings.withReliableNetwork(3);
         };
+    }
+
+    /** Leaves changes of the voters to the {@link WitnessNemesis}. */
+    private SimulationSettings withTwoVoters() {
+        initialCluster.clear();
+        initialCluster.putAll(initialCluster(2));
+        Stream.of(
+                        Nemesis.Fault.ADD_MEMBER,
+                        Nemesis.Fault.PROMOTE,
+                        Nemesis.Fault.REMOVE_MEMBER,
+                        Nemesis.Fault.CHANGE_MANY)
+                .forEach(faultWeights::remove);
+        faultWeights.put(Nemesis.Fault.LOSE_VOLUME, 60);
+        faultWeights.put(Nemesis.Fault.CHANGE_PROTOCOL, 20);
+        return this;
     }
 
     private SimulationSettings withMembershipCrashes(RandomGenerator random) {

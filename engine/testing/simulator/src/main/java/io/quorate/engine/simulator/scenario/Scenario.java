@@ -12,6 +12,12 @@ public enum Scenario {
     LOST_VOLUME,
     /** Automatic membership under lost volumes, changes of the size, and restores. */
     AUTOMATION,
+    /** Two voters with a witness, under all faults, changes of the voters and lost volumes. */
+    WITNESS,
+
+    /** {@link #AUTOMATION} with a witness, and usually a size of two. */
+    AUTOMATION_WITH_WITNESS,
+
     /** Three members on a network that loses nothing, for tests that inject their own faults. */
     RELIABLE
 }

@@ -30,7 +30,11 @@ abstract class ScriptedClusterTest {
     }
 
     void start(int members) {
-        cluster = new SimulatedCluster(members, seed);
+        start(new SimulatedCluster(members, seed));
+    }
+
+    void start(SimulatedCluster newCluster) {
+        cluster = newCluster;
         cluster.machines().forEach(Machine::start);
         await(
                 30_000,

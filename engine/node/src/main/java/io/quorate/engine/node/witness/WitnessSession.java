@@ -1,0 +1,256 @@
+package io.quorate.engine.node.witness;
+
+import static io.quorate.engine.node.witness.WitnessRecord.State.ABSENT;
+import static io.quorate.engine.node.witness.WitnessRecord.State.ENROLLED;
+import static io.quorate.engine.node.witness.WitnessRecord.State.ENROLLING;
+import static io.quorate.engine.node.witness.WitnessRecord.State.FREE;
+import static io.quorate.engine.node.witness.WitnessRecord.State.HELD;
+
+import static java.util.Objects.requireNonNullElse;
+
+import io.quorate.engine.node.witness.WitnessStatus.State;
+import io.quorate.engine.raft.ProposalDroppedException;
+import io.quorate.engine.raft.RawNode;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.random.RandomGenerator;
+
+/**
+ * One process's part in the witness protocol for one configuration (ADR 48). The record is a lock
+ * without expiry, whose holder is a quorum by itself. Every write is conditional on the version that
+ * its decision was based on. Not thread-safe.
+ *
+ * <pre>
+ * record             condition                                               write
+ * -----------------  ------------------------------------------------------  ---------
+ * absent             the configuration is durable                            enrolling
+ * enrolling, by peer the same                                                enrolled
+ * enrolled, or held  this member leads, and an entry that it appended after  free
+ * by this member     reading the record is durable on both
+ * held by this one   this member follows its peer                            free
+ * free, or held      the peer does not keep up, and no change of the         held
+ * by this member     configuration is pending
+ * </pre>
+ *
+ * <p>Only the success of its own latest write lets a process act alone. Reading its name does not,
+ * because an earlier release that timed out may still take effect.
+ */
+final class WitnessSession {
+    /** A call that takes longer than this many election timeouts is reported as a failure. */
+    private static final int OVERDUE_TIMEOUTS = 2;
+
+    final VoterPair pair;
+    final PeerMonitor peer;
+
+    private final long memberId;
+    private final int electionTicks;
+    private final WitnessClient client;
+    private final WitnessController.Host host;
+    private final RandomGenerator random;
+
+    /** Null if it must be read before the next write. */
+    private @Nullable WitnessRecord record;
+
+    /** Whether the last write of this process was a claim, and has succeeded. */
+    private boolean claimed;
+
+    private @Nullable Barrier barrier;
+    private @Nullable Call call;
+    private int ticksSinceCall;
+    private boolean peerKeptUp = true;
+    private String error = "";
+
+    /** An entry that the leader has appended in order to free a version of the record. */
+    private record Barrier(WitnessRecord record, long term, long index) {}
+
+    /** A call to the store. Its result is empty if the condition of a write did not hold. */
+    private record Call(CompletableFuture<Optional<WitnessRecord>> result, boolean isClaim) {}
+
+    WitnessSession(
+            long memberId,
+            VoterPair pair,
+            int electionTicks,
+            WitnessClient client,
+            WitnessController.Host host,
+            RandomGenerator random) {
+        this.memberId = memberId;
+        this.pair = pair;
+        this.peer = new PeerMonitor(pair.peerId(), electionTicks);
+        this.electionTicks = electionTicks;
+        this.client = client;
+        this.host = host;
+        this.random = random;
+    }
+
+    void tick(RawNode raft) {
+        peer.tick(raft.status());
+        ticksSinceCall = Math.min(ticksSinceCall + 1, OVERDUE_TIMEOUTS * electionTicks);
+    }
+
+    /** Takes the next step. Returns the status, unless it depends on a call in progress. */
+    Optional<WitnessStatus> update(RawNode raft) {
+        if (call != null && call.result.isDone()) finish(call);
+        updateQuorum(raft);
+        if (call == null) startCall(raft);
+        if (call != null && ticksSinceCall >= OVERDUE_TIMEOUTS * electionTicks) {
+            error = "the store does not respond";
+        }
+        boolean undecided = call != null && error.isEmpty() && (record == null || !peer.keepsUp());
+        return undecided && !raft.isAlone() ? Optional.empty() : Optional.of(status(raft));
+    }
+
+    /** Returns whether this member may hold the record, and is about to free it. */
+    boolean isReleasing() {
+        return peer.keepsUp() && error.isEmpty() && (record == null || record.is(HELD, memberId));
+    }
+
+    private void finish(Call finished) {
+        call = null;
+        ticksSinceCall = 0;
+        if (finished.result.isCompletedExceptionally()) {
+            Throwable cause = finished.result.exceptionNow();
+            error = requireNonNullElse(cause.getMessage(), cause.toString());
+            record = null;
+            return;
+        }
+        error = "";
+        record = finished.result.resultNow().orElse(null);
+        if (record == null) return;
+        if (finished.isClaim) claimed = true;
+        // Only a faulty store undoes a claim. An unmounted share has no record, and is harmless.
+        else if (record.state() == FREE || record.is(HELD, pair.peerId())) claimed = false;
+    }
+
+    /** Acts alone only while that is needed, so that writes reach both disks whenever they can. */
+    private void updateQuorum(RawNode raft) {
+        raft.setAlone(claimed && !peer.keepsUp());
+        if (raft.isAlone()) barrier = null;
+    }
+
+    private void startCall(RawNode raft) {
+        boolean peerJustFailed = peerKeptUp && !peer.keepsUp();
+        peerKeptUp = peer.keepsUp();
+        WitnessRecord known = record;
+        if (known != null) {
+            Optional<WitnessRecord.State> next = nextState(raft, known);
+            if (next.isPresent()) {
+                write(raft, known, next.get());
+                return;
+            }
+        }
+        int pauseTicks = known != null ? electionTicks : error.isEmpty() ? 0 : electionTicks / 4 + 1;
+        if (ticksSinceCall >= pauseTicks || peerJustFailed) read();
+    }
+
+    /** Implements the table of this class. */
+    private Optional<WitnessRecord.State> nextState(RawNode raft, WitnessRecord known) {
+        boolean isHolder = known.is(HELD, memberId);
+        if (!peer.keepsUp()) {
+            boolean mayClaim = !claimed && (isHolder || known.state() == FREE);
+            return Optional.of(HELD).filter(_ -> mayClaim && raft.canActAlone());
+        }
+        if (known.state() == ABSENT || known.is(ENROLLING, pair.peerId())) {
+            // Raft must have applied the configuration too, or its commit index would not be saved.
+            return Optional.of(known.state() == ABSENT ? ENROLLING : ENROLLED)
+                    .filter(_ -> raft.canActAlone());
+        }
+        if (!isHolder && known.state() != ENROLLED) return Optional.empty();
+        long leader = raft.status().softState().leader();
+        boolean mayFree =
+                leader == memberId
+                        ? hasPassedBarrier(raft, known)
+                        : isHolder && leader == pair.peerId();
+        return Optional.of(FREE).filter(_ -> mayFree);
+    }
+
+    /**
+     * Returns whether the peer has every committed entry, and starts to find that out. An earlier
+     * acknowledgment would not do: a later leader may have committed entries since.
+     */
+    private boolean hasPassedBarrier(RawNode raft, WitnessRecord known) {
+        if (barrier != null && barrier.record.equals(known) && raft.isLeaderOf(barrier.term)) {
+            return raft.commitIndex() >= barrier.index;
+        }
+        try {
+            raft.propose(new byte[0]);
+            barrier = new Barrier(known, raft.term(), raft.lastIndex());
+        } catch (ProposalDroppedException duringTransfer) {
+            barrier = null;
+        }
+        return false;
+    }
+
+    private void read() {
+        start(
+                client.read(pair.recordName())
+                        .thenApply(stored ->
+                                Optional.of(
+                                        stored.map(WitnessRecord::parse)
+                                                .orElse(WitnessRecord.ABSENT))),
+                false);
+    }
+
+    private void write(RawNode raft, WitnessRecord known, WitnessRecord.State next) {
+        Optional<CompletableFuture<Void>> precondition =
+                next == ENROLLING || next == ENROLLED
+                        ? host.saveCommit()
+                        : Optional.of(CompletableFuture.completedFuture(null));
+        if (precondition.isEmpty()) return;
+        claimed = false;
+        raft.setAlone(false);
+        String value = WitnessRecord.format(next, memberId, random.nextLong());
+        start(
+                precondition
+                        .get()
+                        .thenCompose(
+                                _ -> client.compareAndSet(pair.recordName(), known.version(), value))
+                        .thenApply(written ->
+                                written.map(version -> new WitnessRecord(next, memberId, version))),
+                next == HELD);
+    }
+
+    private void start(CompletableFuture<Optional<WitnessRecord>> result, boolean isClaim) {
+        call = new Call(result, isClaim);
+        ticksSinceCall = 0;
+        result.whenComplete((_, _) -> host.requestUpdate());
+    }
+
+    private WitnessStatus status(RawNode raft) {
+        if (raft.isAlone()) {
+            return status(
+                    State.ALONE,
+                    "member %x is down, cut off or behind, so new writes are on one disk; start or replace it");
+        }
+        State degraded = peer.keepsUp() ? State.UNPROTECTED : State.WAITING;
+        if (record == null || !error.isEmpty()) {
+            return status(
+                    degraded,
+                    "the witness cannot be used, so this member cannot continue without member %x");
+        }
+        if (peer.keepsUp()) {
+            return switch (record.state()) {
+                case FREE -> status(State.PROTECTED, "this member and member %x have all writes");
+                case ABSENT, ENROLLING ->
+                        status(
+                                degraded,
+                                "member %x has not enrolled yet; if this lasts, check that both members have the same --witness-url, and that its location is shared");
+                case ENROLLED, HELD ->
+                        status(degraded, "this member and member %x are not in sync yet");
+            };
+        }
+        return status(
+                degraded,
+                record.state() == FREE || record.is(HELD, memberId)
+                        ? "this member is stalled, or a membership change or a snapshot is pending; start member %x"
+                        : "member %x may have writes that this member lacks; start it, or restore the link. If its data is lost, start this member once with --force-new-cluster, which gives those writes up");
+    }
+
+    /** Returns a status whose description has the peer's ID in place of {@code %x}. */
+    private WitnessStatus status(State state, String description) {
+        return new WitnessStatus(
+                state, description.replace("%x", Long.toHexString(pair.peerId())), error);
+    }
+}
