@@ -109,6 +109,7 @@ final class Deployment {
         setReplicas(replicas);
         nemesis.start();
         cluster.nemesis().start();
+        cluster.witness().ifPresent(witness -> witness.setFailurePercent(random.nextInt(30)));
         write();
         while (scheduler.eventCount() < events) {
             runUntil(() -> scheduler.eventCount() >= events);
@@ -118,6 +119,7 @@ final class Deployment {
         }
         nemesis.stop();
         cluster.nemesis().stop();
+        cluster.witness().ifPresent(witness -> witness.setFailurePercent(0));
         cluster.crashInjector().stop();
         cluster.network().stopFaults();
         awaitRecovery();

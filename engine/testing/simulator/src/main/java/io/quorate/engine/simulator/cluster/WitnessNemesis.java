@@ -41,6 +41,12 @@ final class WitnessNemesis {
     void stop() {
         stopped = true;
         witness.setFailurePercent(0);
+        // The peer that would have refused the empty volume may have been removed.
+        for (Machine machine : cluster.machines()) {
+            if (!machine.hasLostVolume()) continue;
+            machine.crash();
+            machine.remountVolume();
+        }
     }
 
     private void changeVoters(Machine leader) {
