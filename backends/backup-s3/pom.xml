@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-backends-backup-s3</artifactId>
   <name>Quorate backends/backup-s3</name>
-  <description>Optional backup store for Amazon S3 and compatible services.</description>
+  <description>Optional backup and witness stores for Amazon S3 and compatible services.</description>
 
   <properties>
     <plugin.zip.skip>false</plugin.zip.skip>

@@ -1,6 +1,6 @@
 import org.jspecify.annotations.NullMarked;
 
-/** An optional backup store for Amazon S3 and compatible services. */
+/** Optional backup and witness stores for Amazon S3 and compatible services. */
 @SuppressWarnings("module") // The digit is part of the service's name, not a module version.
 @NullMarked
 module io.quorate.plugin.s3 {
@@ -25,4 +25,6 @@ module io.quorate.plugin.s3 {
 
     provides io.quorate.spi.backup.BackupStoreProvider with
             io.quorate.plugin.s3.S3BackupStoreProvider;
+    provides io.quorate.spi.witness.WitnessStoreProvider with
+            io.quorate.plugin.s3.S3WitnessStoreProvider;
 }

@@ -22,4 +22,5 @@ module io.quorate.spi.tck {
     exports io.quorate.spi.authentication.tck;
     exports io.quorate.spi.backup.tck;
     exports io.quorate.spi.service.tck;
+    exports io.quorate.spi.witness.tck;
 }

@@ -4,8 +4,6 @@ import io.quorate.spi.backup.BackupStore;
 import io.quorate.spi.backup.Listing;
 import io.quorate.spi.backup.ObjectNames;
 
-import org.jspecify.annotations.Nullable;
-
 import software.amazon.awssdk.core.exception.NonRetryableException;
 import software.amazon.awssdk.core.exception.RetryableException;
 import software.amazon.awssdk.core.sync.RequestBody;
@@ -16,7 +14,6 @@ import software.amazon.awssdk.services.s3.model.CommonPrefix;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
-import software.amazon.awssdk.services.s3.model.NoSuchBucketException;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
 import software.amazon.awssdk.utils.Md5Utils;
@@ -28,9 +25,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicReference;
-
-import javax.net.ssl.SSLHandshakeException;
 
 /**
  * Stores each object under one key, with one request. Thread-safe.
@@ -39,27 +33,20 @@ import javax.net.ssl.SSLHandshakeException;
  * not depend on the order of listings. Compatible services differ in all the rest.
  */
 final class S3BackupStore implements BackupStore {
+    private final S3Location location;
     private final String bucket;
     private final String prefix;
-    private final S3ClientFactory clients;
     private final long maxChildren;
-    private final AtomicReference<@Nullable S3Client> client = new AtomicReference<>();
-    private volatile boolean closed;
-
-    private interface Call<T> {
-        T run(S3Client s3) throws IOException;
-    }
 
     /**
-     * Creates a store, which creates its client on first use.
+     * Creates a store, which closes the location.
      *
-     * @param prefix the start of all keys; empty, or ending with a slash
      * @param maxChildren the limit on the entries of a listing
      */
-    S3BackupStore(String bucket, String prefix, S3ClientFactory clients, long maxChildren) {
-        this.bucket = bucket;
-        this.prefix = prefix;
-        this.clients = clients;
+    S3BackupStore(S3Location location, long maxChildren) {
+        this.location = location;
+        this.bucket = location.bucket();
+        this.prefix = location.prefix();
         this.maxChildren = maxChildren;
     }
 
@@ -76,7 +63,7 @@ final class S3BackupStore implements BackupStore {
                         content.length,
                         "application/octet-stream");
         String md5 = Md5Utils.md5AsBase64(content);
-        call(
+        location.call(
                 "write",
                 key,
                 s3 -> s3.putObject(put -> put.bucket(bucket).key(key).contentMD5(md5), body));
@@ -85,7 +72,7 @@ final class S3BackupStore implements BackupStore {
     @Override
     public Optional<byte[]> get(String name) throws IOException {
         String key = key(name);
-        return call(
+        return location.call(
                 "read",
                 key,
                 s3 -> {
@@ -94,7 +81,7 @@ final class S3BackupStore implements BackupStore {
                                 s3.getObject(
                                         get -> get.bucket(bucket).key(key), S3BackupStore::read));
                     } catch (S3Exception e) {
-                        if (isMissingKey(e)) return Optional.empty();
+                        if (S3Location.isMissingKey(e)) return Optional.empty();
                         throw e;
                     }
                 });
@@ -124,7 +111,7 @@ final class S3BackupStore implements BackupStore {
     @Override
     public Listing list(String directory) throws IOException {
         String start = directory.isEmpty() ? prefix : key(directory) + "/";
-        return call("list", start, s3 -> list(s3, start));
+        return location.call("list", start, s3 -> list(s3, start));
     }
 
     private Listing list(S3Client s3, String start) throws IOException {
@@ -170,83 +157,25 @@ final class S3BackupStore implements BackupStore {
     @Override
     public void delete(String name) throws IOException {
         String key = key(name);
-        call(
+        location.call(
                 "delete",
                 key,
                 s3 -> {
                     try {
                         s3.deleteObject(delete -> delete.bucket(bucket).key(key));
                     } catch (S3Exception e) {
-                        if (!isMissingKey(e)) throw e;
+                        if (!S3Location.isMissingKey(e)) throw e;
                     }
                     return key;
                 });
-    }
-
-    /** Status 404 alone may also mean a missing bucket, or come from a proxy. */
-    private static boolean isMissingKey(S3Exception e) {
-        return hasCode(e, "NoSuchKey");
-    }
-
-    private static boolean hasCode(S3Exception e, String errorCode) {
-        return e.awsErrorDetails() != null && errorCode.equals(e.awsErrorDetails().errorCode());
     }
 
     private String key(String name) {
         return prefix + ObjectNames.requireValid(name);
     }
 
-    private <T> T call(String operation, String key, Call<T> call) throws IOException {
-        Thread thread = Thread.currentThread();
-        ClassLoader callerLoader = thread.getContextClassLoader();
-        // The SDK finds its parts, such as the HTTP client for STS, through this loader.
-        thread.setContextClassLoader(S3BackupStore.class.getClassLoader());
-        try {
-            return call.run(client());
-        } catch (IOException | RuntimeException e) {
-            throw new IOException(
-                    "cannot %s s3://%s/%s: %s%s"
-                            .formatted(operation, bucket, key, e.getMessage(), advice(e)),
-                    e);
-        } finally {
-            thread.setContextClassLoader(callerLoader);
-        }
-    }
-
-    private static String advice(Exception e) {
-        if (e instanceof NoSuchBucketException) return "; create the bucket, or correct the URL";
-        if (e.getCause() instanceof SSLHandshakeException) {
-            return "; check s3.endpoint and s3.ca-file";
-        }
-        if (e instanceof S3Exception response) {
-            if (hasCode(response, "AuthorizationHeaderMalformed")) return "; check s3.region";
-            return switch (response.statusCode()) {
-                case 301 -> "; check s3.region";
-                case 403 -> "; check the credentials, their permissions and the clock";
-                default -> "";
-            };
-        }
-        return "";
-    }
-
-    /** The lock is only for creation, so {@link #close} never waits for it. */
-    private synchronized S3Client client() throws IOException {
-        S3Client current = client.get();
-        if (current == null && !closed) {
-            current = clients.create();
-            client.set(current);
-        }
-        if (current == null || closed) {
-            close();
-            throw new IOException("the store is closed");
-        }
-        return current;
-    }
-
     @Override
     public void close() {
-        closed = true;
-        S3Client current = client.getAndSet(null);
-        if (current != null) current.close();
+        location.close();
     }
 }

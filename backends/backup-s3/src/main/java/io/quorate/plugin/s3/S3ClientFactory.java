@@ -13,6 +13,7 @@ import software.amazon.awssdk.profiles.ProfileFileSupplier;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
+import software.amazon.awssdk.services.s3.model.S3Exception;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -48,7 +49,7 @@ final class S3ClientFactory {
      *
      * @throws IllegalArgumentException if one is unknown or invalid
      */
-    S3ClientFactory(Settings settings) {
+    S3ClientFactory(Settings settings, Duration defaultTimeout) {
         endpoint = optional(settings, "endpoint").map(S3ClientFactory::parseEndpoint);
         region = optional(settings, "region");
         pathStyle = settings.getBoolean("path-style", endpoint.isPresent());
@@ -57,7 +58,7 @@ final class S3ClientFactory {
         timeout =
                 settings.getDuration(
                         "timeout",
-                        Duration.ofSeconds(30),
+                        defaultTimeout,
                         Duration.ofMillis(100),
                         Duration.ofHours(1));
         settings.rejectUnknown();
@@ -138,7 +139,8 @@ final class S3ClientFactory {
                         .expectContinueEnabled(false);
         trustManagers.ifPresent(managers -> http.tlsTrustManagersProvider(() -> managers));
         var retries =
-                AwsRetryStrategy.standardRetryStrategy().toBuilder().maxAttempts(MAX_ATTEMPTS);
+                AwsRetryStrategy.standardRetryStrategy().toBuilder().maxAttempts(MAX_ATTEMPTS)
+                        .retryOnException(S3ClientFactory::isConflict);
         S3ClientBuilder builder =
                 S3Client.builder()
                         .httpClientBuilder(http)
@@ -156,6 +158,11 @@ final class S3ClientFactory {
         region.or(this::defaultRegion).map(Region::of).ifPresent(builder::region);
         credentialsFile.map(S3ClientFactory::credentials).ifPresent(builder::credentialsProvider);
         return builder.build();
+    }
+
+    /** Status 409 means that a write overlapped another one, and not that its condition failed. */
+    private static boolean isConflict(Throwable failure) {
+        return failure instanceof S3Exception response && response.statusCode() == 409;
     }
 
     /** Most other services ignore the region, but the SDK needs one to sign requests. */

@@ -1,2 +1,2 @@
-/** The backup store for {@code s3:} URLs. */
+/** The backup and witness stores for {@code s3:} URLs. */
 package io.quorate.plugin.s3;

@@ -30,6 +30,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -40,29 +41,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 
 /** Tests the settings, and the reaction to responses that a correct server does not send. */
-@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-class S3BackupStoreTest {
+class S3BackupStoreTest extends ScriptedServerFixture {
     private static final String TRUNCATED = "<ListBucketResult><IsTruncated>true</IsTruncated>";
-
-    @TempDir Path directory;
-
-    private final Map<String, String> settings = new HashMap<>();
-    private final List<String> requests = new CopyOnWriteArrayList<>();
-    private ServerSocket listener;
-
-    @BeforeEach
-    void listen() throws IOException {
-        listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
-        Path credentials = directory.resolve("credentials");
-        Files.writeString(credentials, SeaweedFs.credentials("secret"));
-        settings.put("endpoint", "http://localhost:" + listener.getLocalPort());
-        settings.put("credentials-file", credentials.toString());
-    }
-
-    @AfterEach
-    void stop() throws IOException {
-        listener.close();
-    }
 
     private BackupStore open(String url) {
         return new S3BackupStoreProvider().open(URI.create(url), new Settings("s3", settings));
@@ -70,41 +50,6 @@ class S3BackupStoreTest {
 
     private BackupStore open() {
         return open("s3://bucket/prefix");
-    }
-
-    private static String response(int status, String body) {
-        return response(status, body.length(), body);
-    }
-
-    private static String response(int status, long length, String body) {
-        return "HTTP/1.1 %d X\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s"
-                .formatted(status, length, body);
-    }
-
-    /** Answers one request per connection with the next response, and repeats the last one. */
-    private void serve(String... responses) {
-        Thread.ofPlatform()
-                .daemon()
-                .start(() -> {
-                    for (int i = 0; !listener.isClosed(); i++) {
-                        try (Socket socket = listener.accept()) {
-                            var in =
-                                    new BufferedReader(
-                                            new InputStreamReader(socket.getInputStream(), UTF_8));
-                            var head = new StringBuilder();
-                            for (String line; (line = in.readLine()) != null && !line.isEmpty(); ) {
-                                head.append(line).append('\n');
-                            }
-                            requests.add(head.toString());
-                            String response = responses[Math.min(i, responses.length - 1)];
-                            socket.getOutputStream().write(response.getBytes(UTF_8));
-                            socket.shutdownOutput();
-                            in.skip(Long.MAX_VALUE);
-                        } catch (IOException e) {
-                            // The client or the test has closed the socket.
-                        }
-                    }
-                });
     }
 
     @Test
@@ -197,8 +142,8 @@ class S3BackupStoreTest {
                 response(200, page.formatted(entries, 1)),
                 response(200, page.formatted(entries, 2)),
                 response(200, page.formatted(entries, 3)));
-        var clients = new S3ClientFactory(new Settings("s3", settings));
-        try (var store = new S3BackupStore("bucket", "", clients, 2)) {
+        var location = new S3Location("backup", URI.create("s3://bucket"), new Settings("s3", settings), Duration.ofSeconds(30));
+        try (var store = new S3BackupStore(location, 2)) {
             Exception e = assertThrows(IOException.class, () -> store.list(""));
             assertTrue(e.getMessage().contains("more than 2 entries"), e::toString);
         }

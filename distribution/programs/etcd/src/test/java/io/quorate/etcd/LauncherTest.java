@@ -639,7 +639,8 @@ class LauncherTest {
                         "static        discovery               ",
                         "token         discovery               ",
                         "url           discovery               ",
-                        "file          backup                  ");
+                        "file          backup                  ",
+                        "file          witness                 ");
         assertEquals(expectedPrefixes.size(), lines.size(), text(out));
         for (int i = 0; i < lines.size(); i++) {
             assertTrue(lines.get(i).startsWith(expectedPrefixes.get(i)), lines.get(i));

@@ -23,7 +23,7 @@ record StoreKind(String name, String fileExample) {
 
     /** Validates a URL. An invalid one may have credentials, so no message quotes it. */
     URI parseUrl(String text) {
-        String examples = "--%s-url=%s or s3://BUCKET/PREFIX".formatted(name, fileExample);
+        String examples = fileExample + " or s3://BUCKET/PREFIX";
         URI url;
         try {
             url = new URI(text);

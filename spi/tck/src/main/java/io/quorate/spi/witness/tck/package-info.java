@@ -1,0 +1,2 @@
+/** The contract tests that every witness store must pass. */
+package io.quorate.spi.witness.tck;
