@@ -241,6 +241,47 @@ groups:
           summary: "{{ $labels.job }} has lost its quorum, which automatic membership does not repair."
           runbook_url: docs/operations/monitoring.md#quoratemembershipwaitingforquorum
 
+  - name: quorate-witness
+    rules:
+      - alert: QuorateWitnessMemberAlone
+        expr: max without (state) (quorate_witness_state{job=~".*etcd.*", state="alone"}) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Member {{ $labels.instance }} runs alone, so new writes are on one disk."
+          runbook_url: docs/operations/monitoring.md#quoratewitnessmemberalone
+
+      - alert: QuorateWitnessMemberWaiting
+        expr: |
+          max by (cluster, namespace, job) (quorate_witness_state{job=~".*etcd.*", state="waiting"})
+          - max by (cluster, namespace, job) (etcd_server_has_leader{job=~".*etcd.*"})
+          > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.job }} has no leader, and its witness does not let a member continue alone."
+          runbook_url: docs/operations/monitoring.md#quoratewitnessmemberwaiting
+
+      - alert: QuorateWitnessUnreachable
+        expr: quorate_witness_up{job=~".*etcd.*"} == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Member {{ $labels.instance }} cannot use its witness, so it cannot fail over."
+          runbook_url: docs/operations/monitoring.md#quoratewitnessunreachable
+
+      - alert: QuorateWitnessUnprotected
+        expr: max without (state) (quorate_witness_state{job=~".*etcd.*", state="unprotected"}) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The witness has not protected member {{ $labels.instance }} for 15 minutes."
+          runbook_url: docs/operations/monitoring.md#quoratewitnessunprotected
+
   - name: quorate-backup
     rules:
       - alert: QuorateBackupLagging

@@ -1,4 +1,4 @@
-# The number of pods, from 1 to 9. Use 3 or 5. Changing it restarts no pod.
+# The number of pods, from 1 to 9. Use 3 or 5, or 2 with a witness. Changing it restarts no pod.
 replicaCount: 3
 # The number of members, if it is lower than replicaCount; 0 means replicaCount. Only for the first step of a scale-down
 # that removes half of the members or more.
@@ -84,6 +84,18 @@ backup:
   settings: {}
   retention: 168h
   snapshotInterval: 1h
+
+# Lets one of two members continue without the other (experimental). It must not fail together with a member's node.
+# See docs/operations/two-hosts.md.
+witness:
+  # s3://BUCKET/PREFIX (needs the plugin s3), or file:///witness/DIRECTORY. Never go back to an earlier location.
+  url: ""
+  # For a file URL: a ReadWriteMany claim, which is mounted at /witness. The pods' user must be able to write to
+  # DIRECTORY, which must exist.
+  existingClaim: ""
+  # As for the backup.
+  credentialsSecret: ""
+  settings: {}
 
 restore:
   # Raising this number STOPS ALL MEMBERS AND REPLACES THEIR DATA with the backup, once. Leave it set afterwards.

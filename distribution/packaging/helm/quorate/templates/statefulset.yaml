@@ -6,12 +6,17 @@
 {{- if not $peerTls }}
 {{- $_ := set $secrets "membership" (.Values.membership.existingSecret | default (print $name "-membership")) }}
 {{- end }}
+{{- $witness := .Values.witness }}
+{{- $_ := set $secrets "witness-s3" $witness.credentialsSecret }}
 {{- $ownMemoryLimit := false }}
 {{- range .Values.extraEnv }}
 {{- $ownMemoryLimit = or $ownMemoryLimit (eq .name "ETCD_MEMORY_LIMIT") }}
 {{- end }}
 {{- $plugins := .Values.plugins.required }}
 {{- if hasPrefix "s3://" .Values.backup.url }}
+{{- $plugins = append $plugins "s3" | uniq }}
+{{- end }}
+{{- if hasPrefix "s3://" $witness.url }}
 {{- $plugins = append $plugins "s3" | uniq }}
 {{- end -}}
 apiVersion: apps/v1
@@ -123,6 +128,15 @@ spec:
             {{- range $key, $value := .Values.backup.settings }}
             - {{ print "--backup-setting=" $key "=" $value | quote }}
             {{- end }}
+            {{- if $witness.url }}
+            - {{ print "--witness-url=" $witness.url | quote }}
+            {{- end }}
+            {{- if $witness.credentialsSecret }}
+            - --witness-setting=s3.credentials-file=/etc/etcd/witness-s3/credentials
+            {{- end }}
+            {{- range $key, $value := $witness.settings }}
+            - {{ print "--witness-setting=" $key "=" $value | quote }}
+            {{- end }}
             {{- range .Values.extraArgs }}
             - {{ quote . }}
             {{- end }}
@@ -179,6 +193,9 @@ spec:
             {{- if .Values.backup.existingClaim }}
             - {name: backup, mountPath: /backup}
             {{- end }}
+            {{- if $witness.existingClaim }}
+            - {name: witness, mountPath: /witness}
+            {{- end }}
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -199,6 +216,10 @@ spec:
         {{- end }}
         {{- with .Values.backup.existingClaim }}
         - name: backup
+          persistentVolumeClaim: {claimName: {{ quote . }}}
+        {{- end }}
+        {{- with $witness.existingClaim }}
+        - name: witness
           persistentVolumeClaim: {claimName: {{ quote . }}}
         {{- end }}
         {{- with .Values.extraVolumes }}

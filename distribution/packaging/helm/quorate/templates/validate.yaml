@@ -57,6 +57,17 @@
     {{- fail "backup.settings and restore.id need a backup; set backup.url" }}
   {{- end }}
 {{- end }}
+{{- with .Values.witness }}
+  {{- if and (or .existingClaim (hasPrefix "file:" .url)) (not (and .existingClaim (hasPrefix "file:///witness/" .url))) }}
+    {{- fail "a witness on a volume needs both witness.existingClaim and witness.url=file:///witness/DIRECTORY" }}
+  {{- end }}
+  {{- if and .credentialsSecret (not (hasPrefix "s3://" .url)) }}
+    {{- fail "witness.credentialsSecret is only for S3; set witness.url=s3://BUCKET/PREFIX" }}
+  {{- end }}
+  {{- if and .settings (not .url) }}
+    {{- fail "witness.settings need a witness; set witness.url" }}
+  {{- end }}
+{{- end }}
 {{- with .Values.restore }}
   {{- if and (or .revision .time .history) (not .id) }}
     {{- fail "a restore needs a positive restore.id" }}

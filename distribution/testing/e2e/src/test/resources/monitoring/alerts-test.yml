@@ -392,6 +392,67 @@ tests:
               summary: etcd-bad has lost its quorum, which automatic membership does not repair.
               runbook_url: docs/operations/monitoring.md#quoratemembershipwaitingforquorum
 
+  - name: QuorateWitnessMemberAlone
+    interval: 1m
+    input_series:
+      - {series: 'quorate_witness_state{job="etcd-good", instance="m1", state="alone"}', values: 0x27 1x13}
+      - {series: 'quorate_witness_state{job="etcd-good", instance="m1", state="protected"}', values: 1x27 0x13}
+      - {series: 'quorate_witness_state{job="etcd-bad", instance="m1", state="alone"}', values: 1x40}
+    alert_rule_test:
+      - alertname: QuorateWitnessMemberAlone
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {job: etcd-bad, instance: m1, severity: warning}
+            exp_annotations:
+              summary: Member m1 runs alone, so new writes are on one disk.
+              runbook_url: docs/operations/monitoring.md#quoratewitnessmemberalone
+
+  - name: QuorateWitnessMemberWaiting
+    interval: 1m
+    input_series:
+      - {series: 'quorate_witness_state{job="etcd-good", instance="m1", state="waiting"}', values: 1x40}
+      - {series: 'etcd_server_has_leader{job="etcd-good", instance="m1"}', values: 0x40}
+      - {series: 'etcd_server_has_leader{job="etcd-good", instance="m2"}', values: 1x40}
+      - {series: 'quorate_witness_state{job="etcd-bad", instance="m1", state="waiting"}', values: 1x40}
+      - {series: 'etcd_server_has_leader{job="etcd-bad", instance="m1"}', values: 0x40}
+    alert_rule_test:
+      - alertname: QuorateWitnessMemberWaiting
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {job: etcd-bad, severity: critical}
+            exp_annotations:
+              summary: etcd-bad has no leader, and its witness does not let a member continue alone.
+              runbook_url: docs/operations/monitoring.md#quoratewitnessmemberwaiting
+
+  - name: QuorateWitnessUnreachable
+    interval: 1m
+    input_series:
+      - {series: 'quorate_witness_up{job="etcd-good", instance="m1"}', values: 1x27 0x13}
+      - {series: 'quorate_witness_up{job="etcd-bad", instance="m1"}', values: 0x40}
+    alert_rule_test:
+      - alertname: QuorateWitnessUnreachable
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {job: etcd-bad, instance: m1, severity: warning}
+            exp_annotations:
+              summary: Member m1 cannot use its witness, so it cannot fail over.
+              runbook_url: docs/operations/monitoring.md#quoratewitnessunreachable
+
+  - name: QuorateWitnessUnprotected
+    interval: 1m
+    input_series:
+      - {series: 'quorate_witness_state{job="etcd-good", instance="m1", state="unprotected"}', values: 0x20 1x20}
+      - {series: 'quorate_witness_state{job="etcd-good", instance="m1", state="inactive"}', values: 1x20 0x20}
+      - {series: 'quorate_witness_state{job="etcd-bad", instance="m1", state="unprotected"}', values: 1x40}
+    alert_rule_test:
+      - alertname: QuorateWitnessUnprotected
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {job: etcd-bad, instance: m1, severity: warning}
+            exp_annotations:
+              summary: The witness has not protected member m1 for 15 minutes.
+              runbook_url: docs/operations/monitoring.md#quoratewitnessunprotected
+
   - name: QuorateBackupLagging
     interval: 1m
     input_series:

@@ -1,4 +1,4 @@
-// The memory, backup and automatic membership status of the member that serves the console.
+// The memory, backup, automatic membership and witness status of the member that serves the console.
 import { duration, number, size } from '../core/text.js';
 import { html } from '../core/hooks.js';
 import { Badge, Card, Meter, Table } from './common.js';
@@ -45,6 +45,19 @@ export function Automation({ activity, desiredSize, members }) {
     ['Voting members', number(members.filter(member => !member.learner).length)],
   ];
   return html`<${Card} title="Automatic membership" aside=${badge}><${Table} rows=${rows} /><//>`;
+}
+
+const WITNESS_TONES = { protected: 'good', unprotected: 'warn', alone: 'warn', waiting: 'bad' };
+
+export function Witness({ state, description, error }) {
+  const badge = html`<${Badge} tone=${WITNESS_TONES[state] ?? ''}>${state}<//>`;
+  return html`
+    <${Card} title="Witness" aside=${badge}>
+      <div class="body stack">
+        <p>${description[0].toUpperCase()}${description.slice(1)}.</p>
+        ${error && html`<p><strong>Last error:</strong> ${error}</p>`}
+      </div>
+    <//>`;
 }
 
 function BackupBadge({ lagSeconds, snapshotSeconds }) {

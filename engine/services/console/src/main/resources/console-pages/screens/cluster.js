@@ -3,7 +3,7 @@ import { escapeText, number, pluralize, size } from '../core/text.js';
 import { html, useQuery } from '../core/hooks.js';
 import { Badge, Card, Heading, Meter, QueryResult, Table } from '../components/common.js';
 import { LoadCharts } from '../components/charts.js';
-import { Automation, Backup, Memory } from '../components/resources.js';
+import { Automation, Backup, Memory, Witness } from '../components/resources.js';
 
 const MEMBER_COLUMNS = ['Member', 'Status', 'Version', 'URLs', 'Term', 'Lag', 'DB size', 'Clock offset'];
 
@@ -17,6 +17,7 @@ export default function Cluster() {
       <div class="contents">${warnings.map(warning => html`<${HealthWarning} ...${warning} />`)}</div>
       <${Summary} ...${status} />
       ${status.automation && html`<${Automation} ...${status.automation} members=${status.members} />`}
+      ${status.witness && html`<${Witness} ...${status.witness} />`}
       <${Card} title="Members">
         <${Table} columns=${MEMBER_COLUMNS} rows=${status.members.map(memberRow)} />
       <//>

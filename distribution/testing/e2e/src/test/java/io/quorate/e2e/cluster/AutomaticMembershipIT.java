@@ -15,6 +15,7 @@ import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
+import io.quorate.e2e.framework.WitnessState;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -427,6 +428,53 @@ final class AutomaticMembershipIT {
         // A process that waits to become a member does not reject its peers' ALPN offers.
         for (Member host : hosts) {
             assertFalse(host.log().contains("application layer protocol"), host::diagnostics);
+        }
+    }
+
+    @Test
+    @Tag("nightly")
+    void twoMembersWithAWitnessReplaceALostVolume() {
+        write("desired", "size=2");
+        Member a = automate(create(0), pattern());
+        Member b = automate(create(1), pattern());
+        String witness = "--witness-url=" + members.newDirectory("witness").toUri();
+        all.forEach(member -> member.addFlags(witness, "--election-timeout=3000").launch());
+        for (Member lost : List.of(a, b)) {
+            awaitProtected(a, b);
+            String oldId = memberId(lost);
+            lost.kill();
+            client.putAt(lost == a ? b : a, "key", "without " + lost.name());
+            Members.deleteRecursively(lost.dataDir());
+            lost.launch();
+            awaitActivity("stable", lost, a, b);
+            assertNotEquals(oldId, memberId(lost));
+            assertEquals("without " + lost.name(), client.get(lost, "key"));
+        }
+
+        // The member that is alone loses its volume, and the other follows the advice in its log.
+        awaitProtected(a, b);
+        b.kill();
+        client.putAt(a, "key", "lost");
+        a.kill();
+        Members.deleteRecursively(a.dataDir());
+        var advice = b.whenLogged("start this member once with --force-new-cluster");
+        all.forEach(Member::launch);
+        b.await(advice);
+        awaitActivity("waiting_for_quorum", b);
+        b.stop();
+        b.addFlags("--force-new-cluster").start();
+        b.stop();
+        b.removeFlags("--force-new-cluster").launch();
+        awaitProtected(a, b);
+        assertEquals("without m1", client.get(a, "key"));
+    }
+
+    private void awaitProtected(Member... expected) {
+        awaitActivity("stable", expected);
+        for (Member member : expected) {
+            Cluster.await(
+                    () -> WitnessState.PROTECTED.isReportedBy(member.endpoint()),
+                    member::diagnostics);
         }
     }
 

@@ -57,8 +57,6 @@ final class LinearizabilityIT {
     private static final int SECONDS = Integer.getInteger("history.seconds", 20);
     private static final long SEED = Long.getLong("seed", System.nanoTime());
     private static final List<Fault> FAULTS = configuredFaults();
-    private static final int REGISTER_CLIENTS = 6;
-    private static final int LIST_CLIENTS = 3;
     private static final long RECOVERY_SECONDS = 90;
 
     /** At most one in-memory member: killing two together would lose a majority's data. */
@@ -77,7 +75,6 @@ final class LinearizabilityIT {
     private static final boolean DELAY =
             Boolean.parseBoolean(
                     System.getProperty("history.delay", pick(List.of("false", "true"), SEED / 10)));
-    private static final String LAST_KEY = "z/end";
 
     private enum Fault {
         KILL,
@@ -106,14 +103,6 @@ final class LinearizabilityIT {
     @RegisterExtension final Members members = Members.perTest();
 
     private final Random random = new Random(SEED);
-    private final CountDownLatch stopSignal = new CountDownLatch(1);
-    private final AtomicLong operationCount = new AtomicLong();
-    private final List<RegisterClient> registerClients = new ArrayList<>();
-    private final List<ListClient> listClients = new ArrayList<>();
-    private final List<WatchClient> watches = new ArrayList<>();
-    private final List<Client> clients = new ArrayList<>();
-    private final List<Thread> workers = new ArrayList<>();
-    private final List<Thread> watchThreads = new ArrayList<>();
     private final Map<Fault, Integer> faultCounts = new TreeMap<>();
 
     @Test
@@ -145,89 +134,13 @@ final class LinearizabilityIT {
             if (delay) {
                 System.out.println("history test: one-way delays " + cluster.delayLinks(SEED));
             }
-            startClients(cluster);
-            // The checks need completed operations, however slowly the cluster recovers.
-            Cluster.await(() -> operationCount.get() >= 500, () -> "; seed " + SEED);
-            injectFaults(cluster);
-            recoverAndStop(cluster);
-            checkRegisters();
-            checkLists();
-            checkWatches();
-            assertSameHashes(cluster);
-        } finally {
-            stopSignal.countDown();
-            clients.forEach(Client::close);
-        }
-    }
-
-    private void startClients(FaultInjectingCluster cluster) {
-        int number = 0;
-        for (int i = 0; i < REGISTER_CLIENTS; i++) {
-            // Half of the clients are pinned to one member, to observe it while it is partitioned.
-            RegisterClient client =
-                    new RegisterClient(++number, connect(cluster, i), new Random(SEED + number));
-            registerClients.add(client);
-            workers.add(Thread.ofVirtual().start(() -> runUntilStopped(client::runOperation)));
-        }
-        for (int i = 0; i < LIST_CLIENTS; i++) {
-            ListClient client =
-                    new ListClient(++number, connect(cluster, i), new Random(SEED + number));
-            listClients.add(client);
-            workers.add(Thread.ofVirtual().start(() -> runUntilStopped(client::runOperation)));
-        }
-        List<Client> pinnedClients =
-                cluster.nodes().stream().map(FaultInjectingCluster.Node::client).toList();
-        clients.addAll(pinnedClients);
-        for (Client client : pinnedClients) {
-            for (Client other : pinnedClients) {
-                if (other != client) startReadAfterWrite(client, other);
+            try (var workload = new HistoryWorkload(cluster, SEED)) {
+                workload.start();
+                injectFaults(cluster);
+                System.out.println("history test: " + faultCounts);
+                recover(cluster);
+                workload.stopAndCheck();
             }
-            WatchClient watch = new WatchClient(client, LAST_KEY);
-            watches.add(watch);
-            watchThreads.add(Thread.ofVirtual().start(watch));
-        }
-    }
-
-    /**
-     * Writes through one member, and reads on another as soon as each write is acknowledged. The
-     * key has no other writer, so no concurrent write can make a stale value legal.
-     */
-    private void startReadAfterWrite(Client writeClient, Client readClient) {
-        int number = registerClients.size() + listClients.size() + 1;
-        var writer = new RegisterClient(number, writeClient, new Random(SEED));
-        var reader = new RegisterClient(number + 1, readClient, new Random(SEED));
-        registerClients.addAll(List.of(writer, reader));
-        String key = "w/" + number;
-        Runnable action =
-                () -> {
-                    if (writer.tryWrite(key)) reader.tryRead(key);
-                };
-        workers.add(Thread.ofVirtual().start(() -> runUntilStopped(action)));
-    }
-
-    private Client connect(FaultInjectingCluster cluster, int i) {
-        Client client =
-                i % 2 == 0
-                        ? cluster.client()
-                        : cluster.nodes().get(i / 2 % cluster.nodes().size()).client();
-        clients.add(client);
-        return client;
-    }
-
-    private void runUntilStopped(Runnable action) {
-        Random delayRandom = new Random();
-        while (!sleepUnlessStopped(delayRandom.nextInt(12))) {
-            action.run();
-            operationCount.incrementAndGet();
-        }
-    }
-
-    /** Waits for the given time, and returns true if the test was stopped meanwhile. */
-    private boolean sleepUnlessStopped(long millis) {
-        try {
-            return stopSignal.await(millis, TimeUnit.MILLISECONDS);
-        } catch (InterruptedException e) {
-            throw new AssertionError(e);
         }
     }
 
@@ -237,7 +150,7 @@ final class LinearizabilityIT {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
         int faultIndex = random.nextInt(FAULTS.size());
         while (System.nanoTime() - deadline < 0) {
-            sleepUnlessStopped(300 + random.nextInt(1500));
+            sleep(300 + random.nextInt(1500));
             replaceMissingMembers(cluster);
             Fault fault = FAULTS.get(faultIndex++ % FAULTS.size());
             faultCounts.merge(fault, 1, Integer::sum);
@@ -302,11 +215,11 @@ final class LinearizabilityIT {
         List<FaultInjectingCluster.Node> victims =
                 candidates.stream().filter(victim -> isSafeToKill(cluster, victim)).toList();
         victims.forEach(FaultInjectingCluster.Node::kill);
-        sleepUnlessStopped(random.nextInt(1500));
+        sleep(random.nextInt(1500));
         victims.forEach(victim -> restartOrReplace(cluster, victim));
         // Long enough for most members to recover before the next fault, and short enough that some
         // do not.
-        sleepUnlessStopped(2500);
+        sleep(2500);
     }
 
     /** Restarts a member on its data or, as an operator would, replaces it if it has none. */
@@ -317,13 +230,13 @@ final class LinearizabilityIT {
 
     private void pause(FaultInjectingCluster.Node victim) {
         victim.pause();
-        sleepUnlessStopped(500 + random.nextInt(3500));
+        sleep(500 + random.nextInt(3500));
         victim.resume();
     }
 
     private void isolate(FaultInjectingCluster cluster, FaultInjectingCluster.Node victim) {
         cluster.isolate(victim);
-        sleepUnlessStopped(500 + random.nextInt(4000));
+        sleep(500 + random.nextInt(4000));
         cluster.heal();
     }
 
@@ -337,9 +250,9 @@ final class LinearizabilityIT {
         List<FaultInjectingCluster.Node> followers = cluster.peersByDelay(leader);
         Path stall = Files.createFile(followers.getFirst().process().directory().resolve("stall"));
         for (int i = 0; i < 6; i++) {
-            sleepUnlessStopped(100 + random.nextInt(200));
+            sleep(100 + random.nextInt(200));
             cluster.block(followers.getLast(), leader);
-            sleepUnlessStopped(400);
+            sleep(400);
             cluster.heal();
         }
         Files.delete(stall);
@@ -348,50 +261,28 @@ final class LinearizabilityIT {
     private void replace(FaultInjectingCluster cluster, FaultInjectingCluster.Node victim) {
         // The cluster correctly rejects the change while another member is down.
         if (isSafeToKill(cluster, victim) && cluster.tryReplace(victim)) {
-            sleepUnlessStopped(3000);
+            sleep(3000);
         }
     }
 
     // ---- recovery
 
-    private void recoverAndStop(FaultInjectingCluster cluster) throws InterruptedException {
+    private void recover(FaultInjectingCluster cluster) {
         cluster.heal();
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(RECOVERY_SECONDS);
         while (!restoreMembers(cluster)) {
             if (System.nanoTime() - deadline > 0) {
                 throw new AssertionError("the cluster did not recover; seed " + SEED);
             }
-            sleepUnlessStopped(500);
-        }
-        stopSignal.countDown();
-        for (Thread worker : workers) {
-            worker.join();
-        }
-        for (RegisterClient client : registerClients) {
-            for (String key : List.copyOf(client.histories().keySet())) {
-                retry(() -> client.read(key));
-            }
-        }
-        try (Client client = cluster.client()) {
-            retry(() -> client.kv().put(LAST_KEY, ""));
-        }
-        for (Thread watcher : watchThreads) {
-            watcher.join(TimeUnit.SECONDS.toMillis(RECOVERY_SECONDS));
-            assertFalse(watcher.isAlive(), "a watch did not receive the last key; seed " + SEED);
+            sleep(500);
         }
     }
 
-    /** Retries a request, which may fail while a member is still recovering. */
-    private <T> T retry(Supplier<T> attempt) {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(RECOVERY_SECONDS);
-        while (true) {
-            try {
-                return attempt.get();
-            } catch (StatusRuntimeException e) {
-                if (System.nanoTime() - deadline > 0) {
-                    throw new AssertionError("the cluster did not recover; seed " + SEED, e);
-                }
-            }
+    private static void sleep(long millis) {
+        try {
+            Thread.sleep(millis);
+        } catch (InterruptedException e) {
+            throw new AssertionError(e);
         }
     }
 
@@ -408,7 +299,7 @@ final class LinearizabilityIT {
                     cluster.tryReplace(node);
                 } else {
                     node.start();
-                    sleepUnlessStopped(1500);
+                    sleep(1500);
                 }
             }
         }
@@ -435,161 +326,4 @@ final class LinearizabilityIT {
         }
     }
 
-    // ---- verification
-
-    private void checkRegisters() {
-        Map<String, List<Operation<Input, Output>>> histories = new TreeMap<>();
-        for (RegisterClient client : registerClients) {
-            client.histories()
-                    .forEach((key, history) ->
-                            histories.computeIfAbsent(key, k -> new ArrayList<>()).addAll(history));
-        }
-        long completed = 0;
-        long total = 0;
-        for (Map.Entry<String, List<Operation<Input, Output>>> entry : histories.entrySet()) {
-            List<Operation<Input, Output>> history = RegisterModel.prune(entry.getValue());
-            completed += history.stream().filter(Operation::hasKnownOutcome).count();
-            total += entry.getValue().size();
-            var failure = LinearizabilityChecker.check(new RegisterModel(), history);
-            assertTrue(
-                    failure.isEmpty(),
-                    () -> "seed " + SEED + ", " + entry.getKey() + ": " + failure.get());
-            assertInjectedStaleReadIsDetected(history);
-        }
-        System.out.printf(
-                "history test: %d operations on registers, %d completed; %s%n",
-                total, completed, faultCounts);
-        assertTrue(completed > 100, "too few completed operations for a meaningful check");
-    }
-
-    /** Validates the checker: it must detect a stale read injected into this same history. */
-    private static void assertInjectedStaleReadIsDetected(List<Operation<Input, Output>> history) {
-        Set<String> values = new HashSet<>();
-        for (Operation<Input, Output> operation : history) {
-            if (operation.hasKnownOutcome() && operation.output().value() != null) {
-                values.add(operation.output().value());
-            }
-        }
-        Operation<Input, Output> lastRead = null;
-        for (Operation<Input, Output> operation : history) {
-            boolean isCompletedRead =
-                    operation.input() instanceof RegisterModel.Read && operation.hasKnownOutcome();
-            if (isCompletedRead
-                    && (lastRead == null || operation.returnTime() > lastRead.returnTime())) {
-                lastRead = operation;
-            }
-        }
-        Operation<Input, Output> target = Objects.requireNonNull(lastRead);
-        values.remove(target.output().value());
-        if (values.isEmpty()) {
-            return;
-        }
-        // The final reads of all clients returned the same value, so any other value is stale.
-        List<Operation<Input, Output>> tamperedHistory = new ArrayList<>(history);
-        tamperedHistory.remove(target);
-        tamperedHistory.add(
-                new Operation<>(
-                        target.client(),
-                        target.input(),
-                        Output.observed(values.iterator().next()),
-                        target.callTime(),
-                        target.returnTime()));
-        assertTrue(
-                LinearizabilityChecker.check(new RegisterModel(), tamperedHistory).isPresent(),
-                "the checker missed an injected stale read");
-    }
-
-    private void checkLists() {
-        List<Operation<ListAppendModel.Txn, ListAppendModel.Output>> history = new ArrayList<>();
-        listClients.forEach(client -> history.addAll(client.history()));
-        var failure =
-                LinearizabilityChecker.check(
-                        ListAppendModel.forHistory(history), ListAppendModel.prune(history));
-        assertTrue(failure.isEmpty(), () -> "seed " + SEED + ": " + failure.get());
-        assertInjectedLostUpdateIsDetected(history);
-        System.out.printf("history test: %d transactions on lists%n", history.size());
-    }
-
-    /** Validates the checker by removing one appended element from all reads. */
-    private static void assertInjectedLostUpdateIsDetected(
-            List<Operation<ListAppendModel.Txn, ListAppendModel.Output>> history) {
-        String elementToDrop = null;
-        for (Operation<ListAppendModel.Txn, ListAppendModel.Output> operation : history) {
-            if (operation.hasKnownOutcome() && !operation.output().reads().getFirst().isEmpty()) {
-                elementToDrop = operation.output().reads().getFirst().getFirst();
-            }
-        }
-        String lostElement =
-                Objects.requireNonNull(elementToDrop, "no read returned a non-empty list");
-        List<Operation<ListAppendModel.Txn, ListAppendModel.Output>> tamperedHistory =
-                new ArrayList<>();
-        boolean acknowledged = false;
-        for (Operation<ListAppendModel.Txn, ListAppendModel.Output> operation : history) {
-            acknowledged |=
-                    operation.hasKnownOutcome()
-                            && operation.input().steps().stream()
-                                    .anyMatch(s ->
-                                            s
-                                                            instanceof
-                                                            ListAppendModel.Append(
-                                                                    String k,
-                                                                    String element)
-                                                    && element.equals(lostElement));
-            tamperedHistory.add(
-                    operation.hasKnownOutcome()
-                            ? withoutElement(lostElement, operation)
-                            : operation);
-        }
-        // Losing an append with an unknown outcome is legal.
-        if (acknowledged) {
-            assertTrue(
-                    LinearizabilityChecker.check(
-                                    ListAppendModel.forHistory(tamperedHistory),
-                                    ListAppendModel.prune(tamperedHistory))
-                            .isPresent(),
-                    "the checker missed an injected lost update");
-        }
-    }
-
-    private static Operation<ListAppendModel.Txn, ListAppendModel.Output> withoutElement(
-            String lostElement, Operation<ListAppendModel.Txn, ListAppendModel.Output> operation) {
-        List<List<String>> reads =
-                operation.output().reads().stream()
-                        .map(list -> list.stream().filter(e -> !e.equals(lostElement)).toList())
-                        .toList();
-        return new Operation<>(
-                operation.client(),
-                operation.input(),
-                new ListAppendModel.Output(reads),
-                operation.callTime(),
-                operation.returnTime());
-    }
-
-    private void checkWatches() {
-        Map<Long, List<Change>> changes = watches.getFirst().changes();
-        assertEquals(
-                changes.size(),
-                changes.keySet().stream().mapToLong(r -> r).max().orElseThrow() - 1,
-                "every revision from 2 on must have events");
-        for (WatchClient watch : watches) {
-            assertEquals(List.of(), watch.violations(changes), () -> "seed " + SEED);
-        }
-    }
-
-    private void assertSameHashes(FaultInjectingCluster cluster) {
-        long revision;
-        try (Client client = cluster.client()) {
-            revision = retry(() -> client.kv().put("z/hash", "")).getHeader().getRevision();
-        }
-        Set<Integer> hashes = new HashSet<>();
-        for (FaultInjectingCluster.Node node : cluster.nodes()) {
-            try (Client client = node.client()) {
-                retry(() -> client.kv().get("z/hash"));
-                HashKVResponse hash = retry(() -> client.maintenance().hashKv(revision));
-                assertEquals(revision, hash.getHashRevision());
-                hashes.add(hash.getHash());
-            }
-        }
-        assertEquals(1, hashes.size(), "members differ");
-    }
 }

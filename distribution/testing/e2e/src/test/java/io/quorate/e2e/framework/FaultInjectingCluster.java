@@ -210,6 +210,11 @@ public final class FaultInjectingCluster implements AutoCloseable {
             process.launch();
         }
 
+        /** Returns the value of a metric, summed over all label sets. */
+        public double metric(String metricName) {
+            return Member.metric(endpoint(), metricName, "");
+        }
+
         /** Returns the resident set size in bytes. */
         public long residentBytes() {
             return process.residentBytes();

@@ -381,7 +381,11 @@ public final class Member {
 
     /** Returns the sum of the metric's samples whose line contains {@code label}. */
     public double metric(String name, String label) {
-        URI uri = URI.create("http://" + endpoint() + "/metrics");
+        return metric(endpoint(), name, label);
+    }
+
+    static double metric(String endpoint, String name, String label) {
+        URI uri = URI.create("http://" + endpoint + "/metrics");
         try (InputStream in = uri.toURL().openStream()) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8)
                     .lines()

@@ -171,6 +171,10 @@ final class ChartIT {
                     backup.url=file:///backup/a                            | needs both backup.existingClaim and backup.url
                     backup.url=file:///tmp/a,backup.existingClaim=a        | needs both backup.existingClaim and backup.url
                     backup.credentialsSecret=a                             | only for S3
+                    witness.url=file:///witness/a                          | needs both witness.existingClaim and witness.url
+                    witness.url=file:///tmp/a,witness.existingClaim=a      | needs both witness.existingClaim and witness.url
+                    witness.credentialsSecret=a                            | witness.credentialsSecret is only for S3
+                    witness.settings.a=b                                   | set witness.url
                     restore.id=1                                           | set backup.url
                     restore.revision=5                                     | needs a positive restore.id
                     backup.url=s3://a,restore.id=1,restore.revision=5,restore.time=2026-12-01T08:30:00Z | both revision and time
@@ -195,6 +199,39 @@ final class ChartIT {
                         .results()
                         .map(match -> match.group(1))
                         .toList());
+    }
+
+    @Test
+    void twoMembersGetTheirWitness() {
+        Namespace pair = controlPlane.createNamespace("pair");
+        String notes =
+                succeeded(
+                        pair.install(
+                                """
+                                replicaCount: 2
+                                witness: {url: "s3://bucket/etcd", credentialsSecret: aws, settings: {s3.region: eu-west-1}}
+                                """));
+        assertFalse(notes.contains("witness.url"), notes);
+        Json pod = awaitFirstPod(pair);
+        List<String> args = pod.list("spec.containers").getFirst().texts("args");
+        assertTrue(
+                args.containsAll(
+                        List.of(
+                                "--plugins=s3",
+                                "--witness-url=s3://bucket/etcd",
+                                "--witness-setting=s3.credentials-file=/etc/etcd/witness-s3/credentials",
+                                "--witness-setting=s3.region=eu-west-1")),
+                args::toString);
+        assertTrue(
+                pod.list("spec.volumes").stream()
+                        .anyMatch(volume -> volume.text("secret.secretName").equals("aws")));
+        notes = succeeded(controlPlane.createNamespace("bare").install("replicaCount: 2"));
+        assertTrue(notes.contains("Without witness.url"), notes);
+
+        String rendered =
+                succeeded(template("witness.url=file:///witness/a,witness.existingClaim=share"));
+        assertTrue(rendered.contains("{name: witness, mountPath: /witness}"), rendered);
+        assertTrue(rendered.contains("{claimName: \"share\"}"), rendered);
     }
 
     private static Exec.Result template(String values) {

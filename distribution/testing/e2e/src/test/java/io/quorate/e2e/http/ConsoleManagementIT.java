@@ -166,6 +166,25 @@ final class ConsoleManagementIT {
     }
 
     @Test
+    void clusterScreenShowsWhyTheWitnessCannotBeUsed() throws IOException {
+        Path directory = MEMBERS.newDirectory("witness");
+        String[] flags = {
+            "--witness-url=" + directory.resolve("share").toUri(),
+            "--root-password-file=" + Files.writeString(directory.resolve("root"), PASSWORD),
+            "--bcrypt-cost=4"
+        };
+        var pair = new Cluster(MEMBERS, Binaries.quorate());
+        pair.withMember("a", flags).withMember("b", flags).start();
+
+        openAs("root", pair.member("a"), "cluster")
+                .awaitText("The witness does not protect the cluster.")
+                .awaitText("Witness unprotected The witness cannot be used")
+                .awaitText("Last error:");
+        Files.createDirectory(directory.resolve("share"));
+        browser.awaitText("Witness protected This member and member");
+    }
+
+    @Test
     void clusterScreenShowsAutomaticMembership() throws IOException {
         Path directory = MEMBERS.newDirectory("automatic");
         Path desired = Files.writeString(directory.resolve("desired"), "size=1");

@@ -125,9 +125,12 @@ final class PrometheusIT {
                         .map(host -> host.member().name() + "=" + host.member().peerUrl())
                         .collect(Collectors.joining(",", "--initial-cluster=", ""));
         Path backup = MEMBERS.newDirectory("backup");
+        Path witness = MEMBERS.newDirectory("witness");
         for (ServiceHost host : HOSTS) {
             host.member().addFlags(initialCluster, "--audit-log=audit.log");
             host.member().addFlags("--backup-url=" + backup.toUri());
+            // Three voters do not use it, but export its metrics.
+            host.member().addFlags("--witness-url=" + witness.toUri());
         }
         for (int i = 1; i < HOSTS.size(); i++) {
             HOSTS.get(i).member().addFlags("--listen-metrics-urls=http://" + TARGETS.get(i));

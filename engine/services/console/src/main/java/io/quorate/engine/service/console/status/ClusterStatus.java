@@ -10,6 +10,7 @@ import java.util.Optional;
  * @param compacted the compact revision; -1 if there has been no compaction
  * @param backup empty if this member has no {@code --backup-url}
  * @param automation empty if this member does not use automatic membership
+ * @param witness empty if this member has no {@code --witness-url}
  * @param alarms the types of the active alarms
  */
 public record ClusterStatus(
@@ -21,6 +22,7 @@ public record ClusterStatus(
         Memory memory,
         Optional<Backup> backup,
         Optional<Automation> automation,
+        Optional<Witness> witness,
         List<String> alarms,
         List<Peer> members) {
     /**
@@ -66,6 +68,15 @@ public record ClusterStatus(
      * @param desiredSize the desired number of voting members; 0 if it cannot be read
      */
     public record Automation(String activity, long desiredSize) {}
+
+    /**
+     * The state of the witness, as far as this member knows it.
+     *
+     * @param state as in {@code quorate_witness_state}
+     * @param description the cause of the state and, if it needs one, the operator's next step
+     * @param error why the last call to the store failed; empty if it succeeded
+     */
+    public record Witness(String state, String description, String error) {}
 
     /**
      * A cluster member.

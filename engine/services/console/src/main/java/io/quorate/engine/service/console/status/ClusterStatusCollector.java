@@ -86,6 +86,12 @@ public final class ClusterStatusCollector {
                         metrics.memory(),
                         metrics.backup(),
                         metrics.automation(),
+                        cluster.witnessStatus()
+                                .map(witness ->
+                                        new ClusterStatus.Witness(
+                                                witness.state().toString(),
+                                                witness.description(),
+                                                witness.error())),
                         maintenance.alarms().stream().map(Alarm::typeName).distinct().toList(),
                         status.members().stream()
                                 .sorted(Comparator.comparing(Member::name))

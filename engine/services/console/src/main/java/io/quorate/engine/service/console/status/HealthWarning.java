@@ -56,6 +56,7 @@ public record HealthWarning(
         }
         for (String alarm : status.alarms()) warnings.add(forAlarm(alarm, status));
         status.automation().flatMap(HealthWarning::checkAutomation).ifPresent(warnings::add);
+        status.witness().flatMap(HealthWarning::checkWitness).ifPresent(warnings::add);
         checkDisk(status).ifPresent(warnings::add);
         checkMemory(status).ifPresent(warnings::add);
         status.backup().flatMap(HealthWarning::checkBackup).ifPresent(warnings::add);
@@ -110,6 +111,30 @@ public record HealthWarning(
                     nonCriticalWarning(
                             "Automatic membership cannot read the desired members.",
                             "It changes nothing until it can. Correct the file or the DNS name that the log of this member names.",
+                            "");
+            default -> Optional.empty();
+        };
+    }
+
+    /** The description of the state, which has the details, is shown next to the warning. */
+    private static Optional<HealthWarning> checkWitness(ClusterStatus.Witness witness) {
+        return switch (witness.state()) {
+            case "waiting" ->
+                    Optional.of(
+                            new HealthWarning(
+                                    true,
+                                    "This member cannot continue without the other voter.",
+                                    "Start that member or restore the link, and do not delete any volume; see \"A member is waiting\" in docs/operations/two-hosts.md.",
+                                    ""));
+            case "alone" ->
+                    nonCriticalWarning(
+                            "This member runs alone: new writes are on one disk.",
+                            "Start or replace the other voter. Until then, take snapshots:",
+                            "etcdctl snapshot save snapshot.db");
+            case "unprotected" ->
+                    nonCriticalWarning(
+                            "The witness does not protect the cluster.",
+                            "The failure of one member may stop it. If this lasts, correct the cause that is shown under Witness.",
                             "");
             default -> Optional.empty();
         };

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.engine.node.witness.WitnessStatus;
 
 import org.junit.jupiter.api.Test;
 
@@ -16,6 +17,7 @@ class HealthWarningTest {
             "etcdctl compaction --physical 77 && etcdctl defrag --cluster";
 
     private final MetricRegistry metrics = new MetricRegistry();
+    private Optional<ClusterStatus.Witness> witness = Optional.empty();
 
     private static ClusterStatus.Peer member(
             String id, boolean leader, Optional<ClusterStatus.Progress> progress) {
@@ -47,6 +49,7 @@ class HealthWarningTest {
                         query.memory(),
                         query.backup(),
                         query.automation(),
+                        witness,
                         alarms,
                         List.of(members)));
     }
@@ -161,6 +164,24 @@ class HealthWarningTest {
                 List.of("Member m-b2 is unreachable."),
                 warnings.stream().map(HealthWarning::summary).toList());
         assertEquals(Optional.empty(), warnings.getFirst().lastResort());
+    }
+
+    @Test
+    void witnessIsReportedWhileAFailureWouldStopTheCluster() {
+        for (WitnessStatus.State state : WitnessStatus.State.values()) {
+            witness = Optional.of(new ClusterStatus.Witness(state.toString(), "", ""));
+            List<Boolean> expected =
+                    switch (state) {
+                        case INACTIVE, PROTECTED -> List.of();
+                        case UNPROTECTED, ALONE -> List.of(false);
+                        case WAITING -> List.of(true);
+                    };
+            // The first warning is that of the missing leader.
+            assertEquals(
+                    expected,
+                    warnings(1, List.of()).stream().skip(1).map(HealthWarning::critical).toList(),
+                    state::toString);
+        }
     }
 
     private static ClusterStatus.Peer learner(

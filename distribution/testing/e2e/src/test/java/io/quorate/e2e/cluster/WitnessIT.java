@@ -1,0 +1,217 @@
+package io.quorate.e2e.cluster;
+
+import static io.quorate.e2e.framework.WitnessState.ALONE;
+import static io.quorate.e2e.framework.WitnessState.INACTIVE;
+import static io.quorate.e2e.framework.WitnessState.PROTECTED;
+import static io.quorate.e2e.framework.WitnessState.UNPROTECTED;
+import static io.quorate.e2e.framework.WitnessState.WAITING;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Cluster;
+import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+import io.quorate.e2e.framework.ReleaseArtifacts;
+import io.quorate.e2e.framework.WitnessState;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Runs the procedures of {@code two-hosts.md}. {@code WitnessFaultIT} covers the failovers. */
+@Tag("ci")
+final class WitnessIT {
+    /** Keeps a member of a busy machine from claiming the witness just before it is killed. */
+    private static final String ELECTION_TIMEOUT = "--election-timeout=3000";
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    private final Cluster cluster = new Cluster(members, Binaries.quorate());
+    private String[] flags;
+    private Member a;
+    private Member b;
+
+    @BeforeEach
+    void createMembers() {
+        flags = new String[] {newWitnessFlag(), ELECTION_TIMEOUT};
+        a = cluster.withMember("a", flags).member("a");
+        b = cluster.withMember("b", flags).member("b");
+    }
+
+    @Test
+    void loneMemberIsHealthyAndReplacesItsPeer() throws IOException {
+        start();
+        String lostId = cluster.memberId(b);
+        b.kill();
+        awaitState(ALONE, a);
+        cluster.putAt(a, "key", "written alone");
+        for (String path : List.of("/livez", "/readyz", "/health")) {
+            var connection = URI.create("http://" + a.endpoint() + path).toURL().openConnection();
+            assertEquals(200, ((HttpURLConnection) connection).getResponseCode(), path);
+        }
+        Exec.Result refusal = cluster.etcdctl("member", "add", "c", "--peer-urls=http://c:2380");
+        assertTrue(refusal.stderr().contains("unhealthy cluster"), refusal::stderr);
+
+        remove(b, lostId);
+        Member c = addVoter("c");
+        awaitState(PROTECTED, a, c);
+        assertContinuesWithout(a, c, "written alone");
+    }
+
+    @Test
+    @Tag("nightly")
+    void unsharedDirectoriesProtectNothing() {
+        b.addFlags(newWitnessFlag());
+        cluster.start();
+        for (Member member : List.of(a, b)) member.awaitLog("that its location is shared");
+        cluster.put("key", "value");
+        a.awaitLog("witness does not protect the cluster");
+        awaitState(UNPROTECTED, a, b);
+        b.kill();
+        awaitState(WAITING, a);
+        assertFalse(a.log().contains("\"state\":\"protected\""), a::diagnostics);
+    }
+
+    @Test
+    @Tag("nightly")
+    void rollingRestartNeedsNoPauseBetweenTheMembers() {
+        start();
+        for (int i = 0; i < 6; i++) {
+            Member stopped = i % 2 == 0 ? a : b;
+            stopped.stop();
+            cluster.putAt(cluster.anyMemberExcept(stopped), "key", "value " + i);
+            stopped.start();
+        }
+    }
+
+    @Test
+    @Tag("nightly")
+    void waitingMemberContinuesOnlyWithForceNewCluster() {
+        start();
+        b.kill();
+        cluster.putAt(a, "key", "written alone");
+        a.kill();
+        b.launch();
+        b.awaitLog("start this member once with --force-new-cluster");
+        awaitState(WAITING, b);
+
+        b.stop();
+        b.addFlags("--force-new-cluster").start();
+        b.removeFlags("--force-new-cluster");
+        cluster.excludeMember("a");
+        Member c = addVoter("c");
+        awaitState(PROTECTED, b, c);
+        assertContinuesWithout(b, c, "value");
+    }
+
+    @Test
+    @Tag("nightly")
+    void clusterGrowsToThreeVotersAndBack() {
+        start();
+        Member c = addVoter("c");
+        awaitState(INACTIVE, a, b, c);
+        remove(c, cluster.memberId(c));
+        awaitState(PROTECTED, a, b);
+        assertContinuesWithout(a, b, "value");
+    }
+
+    @Test
+    @Tag("nightly")
+    void restoredClusterIgnoresTheClaimOfItsPredecessor() {
+        start();
+        Path snapshot = members.newDirectory("snapshot").resolve("snapshot.db");
+        assertEquals(0, cluster.etcdctlAt(a, "snapshot", "save", snapshot.toString()).exitCode());
+        b.kill();
+        cluster.putAt(a, "key", "after the snapshot");
+        a.kill();
+        for (Member member : List.of(a, b)) {
+            Members.deleteRecursively(member.dataDir());
+            // With the same token, the members have their former IDs.
+            ReleaseArtifacts.sh(
+                    member.directory(),
+                    "\"$1\" snapshot restore \"$2\" --data-dir=data --name=$3"
+                            + " --initial-advertise-peer-urls=$4 --initial-cluster=a=$5,b=$6"
+                            + " --initial-cluster-token=checks",
+                    Binaries.quorateEtcdutl(),
+                    snapshot,
+                    member.name(),
+                    member.peerUrl(),
+                    a.peerUrl(),
+                    b.peerUrl());
+            member.launch();
+        }
+        awaitState(PROTECTED, a, b);
+        assertContinuesWithout(a, b, "value");
+    }
+
+    @Test
+    @Tag("nightly")
+    void witnessIsMovedAndTurnedOffByRollingRestarts() {
+        start();
+        String moved = newWitnessFlag();
+        for (Member member : List.of(a, b)) {
+            member.stop();
+            member.addFlags(moved).start();
+            cluster.putAt(member, "key", "value");
+        }
+        awaitState(PROTECTED, a, b);
+        for (Member member : List.of(a, b)) {
+            member.stop();
+            member.removeFlags("--witness-url").start();
+            cluster.putAt(member, "key", "value");
+        }
+        assertEquals(0, a.metric("quorate_witness_state"));
+    }
+
+    private String newWitnessFlag() {
+        return "--witness-url=" + members.newDirectory("witness").toUri();
+    }
+
+    private void start() {
+        cluster.start();
+        cluster.put("key", "value");
+        awaitState(PROTECTED, a, b);
+    }
+
+    private Member addVoter(String name) {
+        Member member = cluster.addLearner(name, flags);
+        member.start();
+        change("promote", cluster.memberId(member));
+        return member;
+    }
+
+    private void remove(Member member, String id) {
+        cluster.excludeMember(member.name());
+        change("remove", id);
+    }
+
+    /** Retries until the members have been connected for long enough, and are in sync. */
+    private void change(String operation, String id) {
+        cluster.await(() -> cluster.etcdctl("member", operation, id).exitCode() == 0);
+    }
+
+    private void assertContinuesWithout(Member victim, Member survivor, String expectedValue) {
+        victim.kill();
+        awaitState(ALONE, survivor);
+        cluster.putAt(survivor, "another key", "value");
+        assertEquals(expectedValue, cluster.get(survivor, "key"));
+    }
+
+    private void awaitState(WitnessState state, Member... expected) {
+        Cluster.await(
+                () -> Stream.of(expected).map(Member::endpoint).allMatch(state::isReportedBy),
+                () -> ": " + state);
+    }
+}

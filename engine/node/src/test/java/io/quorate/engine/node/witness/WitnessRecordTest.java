@@ -1,0 +1,47 @@
+package io.quorate.engine.node.witness;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.engine.node.witness.WitnessRecord.State;
+import io.quorate.spi.witness.WitnessStore.Versioned;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class WitnessRecordTest {
+    /** Stores have these values, so they must stay readable. */
+    @ParameterizedTest
+    @CsvSource({
+        "ENROLLING, 1, 0, 1 enrolling 1 0",
+        "ENROLLED, 255, 16, 1 enrolled ff 10",
+        "FREE, -1, 1, 1 free ffffffffffffffff 1",
+        "HELD, 10, -1, 1 held a ffffffffffffffff"
+    })
+    void formatIsStable(State state, long writerId, long nonce, String value) {
+        assertEquals(value, WitnessRecord.format(state, writerId, nonce));
+        assertEquals(
+                new WitnessRecord(state, writerId, "v"),
+                WitnessRecord.parse(new Versioned(value, "v")));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "2 free a 1",
+                "1 absent a 1",
+                "1 free a",
+                "1 free a 1 more",
+                "1 free 10000000000000000 1",
+                "<html>"
+            })
+    void malformedValueIsRejectedWithTheNextStep(String value) {
+        var failure =
+                assertThrows(
+                        IllegalArgumentException.class,
+                        () -> WitnessRecord.parse(new Versioned(value, "v")));
+        assertTrue(failure.getMessage().contains("--witness-url"), failure::getMessage);
+    }
+}
