@@ -93,6 +93,7 @@ final class PeerLink {
     private volatile boolean closed;
     private volatile long connectedSince;
     private boolean dialed;
+    private volatile long lastResponseNanos;
 
     private volatile boolean overflowReported;
 
@@ -177,8 +178,15 @@ final class PeerLink {
         }
     }
 
+    /**
+     * Does not count a connection that has timed out but is still open. After a pause of this
+     * process, senders would otherwise lose messages on it before the reader has closed it.
+     */
     OptionalLong connectedSince() {
-        return connection != null ? OptionalLong.of(connectedSince) : OptionalLong.empty();
+        boolean connected =
+                connection != null
+                        && System.nanoTime() - lastResponseNanos < settings.idleTimeout().toNanos();
+        return connected ? OptionalLong.of(connectedSince) : OptionalLong.empty();
     }
 
     /** Closes the link. Its threads exit shortly afterwards. */
@@ -213,6 +221,7 @@ final class PeerLink {
             queue.resume();
             env.metrics().connected(peer.memberId());
         }
+        lastResponseNanos = System.nanoTime();
         connection = newConnection;
         dialed = isDialed;
         notifyAll();
@@ -301,6 +310,7 @@ final class PeerLink {
             while (true) {
                 FrameCodec.Frame frame =
                         activeConnection.codec().read(FrameCodec.MAX_HANDSHAKE_BYTES);
+                lastResponseNanos = System.nanoTime();
                 if (frame.kind() == FrameCodec.Kind.PONG && frame.payload().length == Long.BYTES) {
                     long sentNanos = ByteBuffer.wrap(frame.payload()).getLong();
                     env.metrics().roundTrip(peer.memberId(), System.nanoTime() - sentNanos);
