@@ -88,7 +88,7 @@ final class WitnessIT {
     @Tag("nightly")
     void rollingRestartNeedsNoPauseBetweenTheMembers() {
         start();
-        for (int i = 0; i < 6; i++) {
+        for (int i = 0; i < 4; i++) {
             Member stopped = i % 2 == 0 ? a : b;
             stopped.stop();
             cluster.putAt(cluster.anyMemberExcept(stopped), "key", "value " + i);

@@ -312,12 +312,12 @@ final class WitnessFaultIT {
     }
 
     private long grantLease() {
-        return retry(client -> client.lease().grant(LEASE_TTL_SECONDS).getID());
+        return retry(client -> client.leases().grant(LEASE_TTL_SECONDS).getID());
     }
 
     /** Returns -1 if the lease has expired. */
     private long timeToLive(long lease) {
-        return retry(client -> client.lease().timeToLive(lease, false).getTTL());
+        return retry(client -> client.leases().timeToLive(lease, false).getTTL());
     }
 
     private long retry(ToLongFunction<Client> request) {
@@ -336,7 +336,7 @@ final class WitnessFaultIT {
 
     private static void renew(Node node, long lease) {
         try (Client client = node.client()) {
-            client.lease().keepAliveOnce(lease);
+            client.leases().keepAliveOnce(lease);
         } catch (StatusRuntimeException unavailable) {
             // The other member may renew it.
         }
