@@ -103,9 +103,11 @@ final class WitnessIT {
         b.kill();
         cluster.putAt(a, "key", "written alone");
         a.kill();
-        b.launch();
+        // The client URLs do not respond until the member has a leader.
+        String metrics = "127.0.0.1:" + Member.freePort();
+        b.addFlags("--listen-metrics-urls=http://" + metrics).launch();
         b.awaitLog("start this member once with --force-new-cluster");
-        awaitState(WAITING, b);
+        cluster.await(() -> WAITING.isReportedBy(metrics));
 
         b.stop();
         b.addFlags("--force-new-cluster").start();

@@ -386,7 +386,7 @@ public final class Member {
 
     static double metric(String endpoint, String name, String label) {
         URI uri = URI.create("http://" + endpoint + "/metrics");
-        try (InputStream in = uri.toURL().openStream()) {
+        try (InputStream in = open(uri)) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8)
                     .lines()
                     .filter(line -> line.startsWith(name + "{") || line.startsWith(name + " "))
@@ -396,6 +396,12 @@ public final class Member {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    private static InputStream open(URI uri) throws IOException {
+        var connection = uri.toURL().openConnection();
+        connection.setReadTimeout((int) TimeUnit.SECONDS.toMillis(START_TIMEOUT_SECONDS));
+        return connection.getInputStream();
     }
 
     /** Returns the resident set size in bytes. */
