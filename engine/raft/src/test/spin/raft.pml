@@ -130,6 +130,13 @@ inline stepDown(n) {
     fi
 }
 
+/* Omits unsynced writes and follower commit, so that a witness can be checked with three members. */
+#ifdef SYNCHRONOUS
+#define AFTER_WRITE(n) sync(n)
+#else
+#define AFTER_WRITE(n) skip
+#endif
+
 /* A leader stops replicating to a member once it has applied its removal. Only a witness relies on that. */
 inline publish(n) {
     sent[term[n]].entries = log[n];
@@ -140,6 +147,7 @@ inline publish(n) {
 
 inline append(n) {
     log[n] = log[n] | (term[n] << (3 * LENGTH(log[n])));
+    AFTER_WRITE(n);
     publish(n)
 }
 
@@ -186,7 +194,8 @@ inline elect(n, votes) {
         stepDown(n); \
         alone[n] = false; \
         term[n] = t; \
-        log[n] = (PREFIX(log[n], k) == PREFIX(sent[t].entries, k) -> log[n] : PREFIX(sent[t].entries, k)) \
+        log[n] = (PREFIX(log[n], k) == PREFIX(sent[t].entries, k) -> log[n] : PREFIX(sent[t].entries, k)); \
+        AFTER_WRITE(n) \
     }
 #define RECEIVE_ANY(n, t) RECEIVE(n, t, 0) RECEIVE(n, t, 1) RECEIVE(n, t, 2) RECEIVE(n, t, 3)
 
@@ -333,8 +342,10 @@ end:
     ROLL_BACK(_pid, 0) ROLL_BACK(_pid, 1)
 
     LEADER_COMMIT(_pid, 1) LEADER_COMMIT(_pid, 2) LEADER_COMMIT(_pid, 3)
+#ifndef SYNCHRONOUS
     :: d_step { leads[_pid] && MAY_ANNOUNCE(_pid) -> sent[term[_pid]].announced = DURABLE_INDEX(_pid) }
     FOLLOWER_COMMIT(_pid, 1) FOLLOWER_COMMIT(_pid, 2) FOLLOWER_COMMIT(_pid, 3)
+#endif
 
     /* A leader that has committed in its term assigns an index that misses a committed entry. */
     :: d_step {

@@ -7,6 +7,7 @@
  *
  * - There are no versions. A write on an outdated version has no effect, so members decide on the
  *   current value, and each write that takes effect cancels all others.
+ * - An enrollment takes effect at once. A member that may enroll could still do so at any later time.
  * - There are no timeouts. A member may do whatever the rules allow, at any time.
  */
 
@@ -103,8 +104,8 @@ inline write(n, value) {
 #endif
 
 #define WITNESS_STEPS(n) \
-    :: d_step { USES_WITNESS(n) && MAY_ENROLL(n) && record == ABSENT -> write(n, ENROLLING(n)) } \
-    :: d_step { USES_WITNESS(n) && MAY_ENROLL(n) && record == ENROLLING(1 - n) -> write(n, ENROLLED) } \
+    :: d_step { USES_WITNESS(n) && MAY_ENROLL(n) && record == ABSENT -> record = ENROLLING(n) } \
+    :: d_step { USES_WITNESS(n) && MAY_ENROLL(n) && record == ENROLLING(1 - n) -> record = ENROLLED } \
     :: d_step { \
         USES_WITNESS(n) && (record == FREE || record == HELD(n)) -> \
         write(n, HELD(n)); \
@@ -128,5 +129,4 @@ inline write(n, value) {
         lost[n] = true; \
         term[n] = 0; diskTerm[n] = 0; log[n] = 0; diskLog[n] = 0; changed[n] = false; saved[n] = false \
     } \
-    TAKE_EFFECT(ENROLLING(0)) TAKE_EFFECT(ENROLLING(1)) TAKE_EFFECT(ENROLLED) \
     TAKE_EFFECT(FREE) TAKE_EFFECT(HELD(0)) TAKE_EFFECT(HELD(1))

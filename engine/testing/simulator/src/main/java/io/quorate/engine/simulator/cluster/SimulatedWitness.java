@@ -1,5 +1,6 @@
 package io.quorate.engine.simulator.cluster;
 
+import java.util.function.Consumer;
 import io.quorate.engine.node.Cluster;
 import io.quorate.engine.node.witness.WitnessClient;
 import io.quorate.engine.node.witness.WitnessStatus;
@@ -39,6 +40,7 @@ final class SimulatedWitness {
     /** The record of each running member's last call. */
     private final Map<Machine, String> recordInUse = new HashMap<>();
 
+    private Consumer<Machine> onRelease = _ -> {};
     private int failurePercent;
     private long unreachableUntil;
     private long writeCount;
@@ -52,9 +54,14 @@ final class SimulatedWitness {
         this.random = cluster.random();
     }
 
-    /** Sets the share of calls that time out. Half of those take effect, some of them later. */
+    /** Sets the share of calls that time out. Most of those take effect, some of them later. */
     void setFailurePercent(int percent) {
         failurePercent = percent;
+    }
+
+    /** Sets the action to take when a member starts to free a record. */
+    void onRelease(Consumer<Machine> action) {
+        onRelease = action;
     }
 
     /** Makes all calls time out without an effect for the given time. */
@@ -88,6 +95,7 @@ final class SimulatedWitness {
             @Override
             public CompletableFuture<Optional<String>> compareAndSet(
                     String name, @Nullable String expectedVersion, String value) {
+                if (value.contains("free")) onRelease.accept(caller.machine());
                 return call(caller, name, value, () -> write(name, expectedVersion, value));
             }
         };
@@ -109,7 +117,7 @@ final class SimulatedWitness {
         }
         caller.executeAfter(TIMEOUT_NANOS, "witness times out", () ->
                 result.completeExceptionally(new IOException("timed out")));
-        if (reachable && random.nextBoolean()) {
+        if (reachable && random.nextInt(4) > 0) {
             long delay = random.nextLong(random.nextBoolean() ? TIMEOUT_NANOS : MAX_LATENESS_NANOS);
             scheduler.schedule(delay, event + ", without a response", () -> {
                 long writesBefore = writeCount;

@@ -76,25 +76,45 @@ public record SimulationSettings(
                 generalSettings.faultWeights.put(Nemesis.Fault.LOSE_VOLUME, 400);
                 yield generalSettings;
             }
-            case WITNESS -> generalSettings.withTwoVoters();
+            case WITNESS -> generalSettings.withTwoVoters(random);
             case AUTOMATION, AUTOMATION_WITH_WITNESS -> generalSettings.withAutomaticMembership(random);
             case RELIABLE -> generalSettings.withReliableNetwork(3);
         };
     }
 
     /** Leaves changes of the voters to the {@link WitnessNemesis}. */
-    private SimulationSettings withTwoVoters() {
-        initialCluster.clear();
-        initialCluster.putAll(initialCluster(2));
+    private SimulationSettings withTwoVoters(RandomGenerator random) {
         Stream.of(
                         Nemesis.Fault.ADD_MEMBER,
+                        Nemesis.Fault.ADD_LEARNER,
                         Nemesis.Fault.PROMOTE,
                         Nemesis.Fault.REMOVE_MEMBER,
                         Nemesis.Fault.CHANGE_MANY)
                 .forEach(faultWeights::remove);
         faultWeights.put(Nemesis.Fault.LOSE_VOLUME, 60);
-        faultWeights.put(Nemesis.Fault.CHANGE_PROTOCOL, 20);
-        return this;
+        faultWeights.put(Nemesis.Fault.CHANGE_PROTOCOL, 10);
+        return new SimulationSettings(
+                initialCluster(2),
+                snapshotCount,
+                catchUpEntries,
+                preVote,
+                strictReconfigCheck,
+                clients,
+                keys,
+                (20 + random.nextInt(400)) * MILLI,
+                lossPercent,
+                duplicatePercent,
+                latencyNanos,
+                stragglerPercent,
+                3 * faultIntervalNanos,
+                backlogNanos,
+                inlineRunPercent,
+                stallAfterElectionPercent,
+                faultWeights,
+                0,
+                random.nextInt(2) * random.nextInt(8),
+                0,
+                commitsPerFlush);
     }
 
     private SimulationSettings withMembershipCrashes(RandomGenerator random) {

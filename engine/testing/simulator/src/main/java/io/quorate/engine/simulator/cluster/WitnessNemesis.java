@@ -1,5 +1,6 @@
 package io.quorate.engine.simulator.cluster;
 
+import io.quorate.engine.node.witness.WitnessStatus.State;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Member;
@@ -24,8 +25,12 @@ final class WitnessNemesis {
         this.cluster = cluster;
         this.witness = witness;
         this.random = cluster.random();
-        this.changePercent = random.nextInt(3) * random.nextInt(20);
-        witness.setFailurePercent(random.nextInt(3) * random.nextInt(20));
+        this.changePercent = random.nextInt(3) * random.nextInt(30);
+        witness.setFailurePercent(random.nextInt(3) * random.nextInt(25));
+        // A member should need its claim again while its release is in flight.
+        witness.onRelease(machine -> {
+            if (!stopped && random.nextInt(3) == 0) cluster.nemesis().isolate(machine);
+        });
     }
 
     void start() {
@@ -53,7 +58,8 @@ final class WitnessNemesis {
         Node node = leader.incarnation().node();
         List<Member> members = node.state().membership().members();
         List<Member> voters = members.stream().filter(member -> !member.learner()).toList();
-        if (voters.size() == 2 && random.nextInt(100) >= changePercent) return;
+        boolean isSettled = SimulatedWitness.stateOf(leader) == State.PROTECTED;
+        if (voters.size() == 2 && random.nextInt(isSettled ? 60 : 400) >= changePercent) return;
         if (voters.size() > 2 || (voters.size() == 2 && random.nextInt(3) == 0)) {
             // Removing the newest member brings back an earlier pair.
             List<Member> candidates = voters.size() > 2 ? voters : members;
