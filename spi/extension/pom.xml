@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-spi-extension</artifactId>
   <name>Quorate spi/extension</name>
-  <description>The admission, audit, authentication, backup and discovery SPIs.</description>
+  <description>The admission, audit, authentication, backup, discovery and witness SPIs.</description>
 
   <properties>
     <publish.skip>false</publish.skip>

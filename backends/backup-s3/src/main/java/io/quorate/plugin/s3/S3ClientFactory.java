@@ -57,10 +57,7 @@ final class S3ClientFactory {
         trustManagers = optional(settings, "ca-file").map(S3ClientFactory::readCertificates);
         timeout =
                 settings.getDuration(
-                        "timeout",
-                        defaultTimeout,
-                        Duration.ofMillis(100),
-                        Duration.ofHours(1));
+                        "timeout", defaultTimeout, Duration.ofMillis(100), Duration.ofHours(1));
         settings.rejectUnknown();
         credentialsFile.ifPresent(S3ClientFactory::checkCredentials);
     }
@@ -139,7 +136,8 @@ final class S3ClientFactory {
                         .expectContinueEnabled(false);
         trustManagers.ifPresent(managers -> http.tlsTrustManagersProvider(() -> managers));
         var retries =
-                AwsRetryStrategy.standardRetryStrategy().toBuilder().maxAttempts(MAX_ATTEMPTS)
+                AwsRetryStrategy.standardRetryStrategy().toBuilder()
+                        .maxAttempts(MAX_ATTEMPTS)
                         .retryOnException(S3ClientFactory::isConflict);
         S3ClientBuilder builder =
                 S3Client.builder()

@@ -37,14 +37,17 @@ final class S3WitnessStore implements WitnessStore {
     public Optional<Versioned> read(String name) throws IOException {
         String key = key(name);
         var get = GetObjectRequest.builder().bucket(location.bucket()).key(key).build();
-        return location.call("read", key, s3 -> {
-            try {
-                return Optional.of(s3.getObject(get, S3WitnessStore::parse));
-            } catch (S3Exception e) {
-                if (S3Location.isMissingKey(e)) return Optional.empty();
-                throw e;
-            }
-        });
+        return location.call(
+                "read",
+                key,
+                s3 -> {
+                    try {
+                        return Optional.of(s3.getObject(get, S3WitnessStore::parse));
+                    } catch (S3Exception e) {
+                        if (S3Location.isMissingKey(e)) return Optional.empty();
+                        throw e;
+                    }
+                });
     }
 
     /** Reads a body within the call, so that the SDK's timeout and retries cover it. */
@@ -76,19 +79,24 @@ final class S3WitnessStore implements WitnessStore {
                         .contentMD5(Md5Utils.md5AsBase64(content))
                         .ifMatch(expectedVersion)
                         .ifNoneMatch(expectedVersion == null ? "*" : null)
-                        // After status 412, MinIO drops the connection, which would fail a later call.
+                        // After status 412, MinIO drops the connection, which would fail a later
+                        // call.
                         .overrideConfiguration(call -> call.putHeader("Connection", "close"))
                         .build();
-        return location.call("write", key, s3 -> {
-            try {
-                return Optional.of(version(s3.putObject(put, RequestBody.fromBytes(content)).eTag()));
-            } catch (S3Exception e) {
-                // Amazon S3 answers If-Match with 404 if the object does not exist.
-                boolean missing = expectedVersion != null && S3Location.isMissingKey(e);
-                if (missing || e.statusCode() == 412) return Optional.empty();
-                throw e;
-            }
-        });
+        return location.call(
+                "write",
+                key,
+                s3 -> {
+                    try {
+                        return Optional.of(
+                                version(s3.putObject(put, RequestBody.fromBytes(content)).eTag()));
+                    } catch (S3Exception e) {
+                        // Amazon S3 answers If-Match with 404 if the object does not exist.
+                        boolean missing = expectedVersion != null && S3Location.isMissingKey(e);
+                        if (missing || e.statusCode() == 412) return Optional.empty();
+                        throw e;
+                    }
+                });
     }
 
     /** A weak ETag, which a proxy may substitute, never satisfies {@code If-Match}. */

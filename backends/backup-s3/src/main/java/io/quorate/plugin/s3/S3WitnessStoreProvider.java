@@ -1,8 +1,8 @@
 package io.quorate.plugin.s3;
 
+import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.witness.WitnessStore;
 import io.quorate.spi.witness.WitnessStoreProvider;
-import io.quorate.spi.plugin.Settings;
 
 import java.net.URI;
 import java.time.Duration;

@@ -11,20 +11,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.quorate.spi.backup.BackupStore;
 import io.quorate.spi.plugin.Settings;
 
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Files;
@@ -32,11 +24,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashMap;
-import java.util.List;
 import java.util.Locale;
-import java.util.Map;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 
@@ -142,7 +130,12 @@ class S3BackupStoreTest extends ScriptedServerFixture {
                 response(200, page.formatted(entries, 1)),
                 response(200, page.formatted(entries, 2)),
                 response(200, page.formatted(entries, 3)));
-        var location = new S3Location("backup", URI.create("s3://bucket"), new Settings("s3", settings), Duration.ofSeconds(30));
+        var location =
+                new S3Location(
+                        "backup",
+                        URI.create("s3://bucket"),
+                        new Settings("s3", settings),
+                        Duration.ofSeconds(30));
         try (var store = new S3BackupStore(location, 2)) {
             Exception e = assertThrows(IOException.class, () -> store.list(""));
             assertTrue(e.getMessage().contains("more than 2 entries"), e::toString);

@@ -56,6 +56,12 @@ class S3WitnessStoreIT extends WitnessStoreContract {
         return settings;
     }
 
+    /** SeaweedFS delays the losers of a race by a second or more. */
+    @Override
+    protected int rounds() {
+        return 3;
+    }
+
     @Override
     protected URI newLocation() {
         return URI.create("s3://witness/" + LOCATIONS.incrementAndGet());

@@ -44,7 +44,8 @@ class S3WitnessStoreTest extends ScriptedServerFixture {
     @Test
     void conflictIsRetriedWithTheSameCondition() throws IOException {
         try (WitnessStore store =
-                openServing(RECORD, error(409, "ConditionalRequestConflict"), success("\"2\"", ""))) {
+                openServing(
+                        RECORD, error(409, "ConditionalRequestConflict"), success("\"2\"", ""))) {
             assertEquals(Optional.of("\"2\""), store.compareAndSet("a", VERSION, "value"));
         }
         assertEquals(3, requests.size());

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InterruptedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
@@ -32,8 +33,8 @@ import java.util.regex.Pattern;
  * Thread-safe. Takes no locks and keeps no state.
  *
  * <p>The file is a hard link to a synced temporary file. The file server creates a link atomically,
- * and only if the name is unused, so one of the writers that expect write N creates file N + 1
- * (RFC 1813, section 3.3.15). No client cache takes part in that decision.
+ * and only if the name is unused, so one of the writers that expect write N creates file N + 1 (RFC
+ * 1813, section 3.3.15). No client cache takes part in that decision.
  *
  * <p>A client that has cached the absence of a file may read an old version. A write that expects
  * it fails, and its link attempt evicts the cached absence, so the next read returns a later one.
@@ -61,6 +62,16 @@ final class FileWitnessStore implements WitnessStore {
 
         default void create(Path link, Path existing) throws IOException {
             Files.createLink(link, existing);
+        }
+
+        /** Waits for the file server's clock, which on Linux ticks at least every 10 ms. */
+        default void awaitNextTimestamp() throws IOException {
+            try {
+                Thread.sleep(20);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new InterruptedIOException("interrupted");
+            }
         }
     }
 
@@ -127,8 +138,11 @@ final class FileWitnessStore implements WitnessStore {
             }
             if (!link(file, temporary, version)) return Optional.empty();
             // SMB and FUSE clients may ignore the sync of a directory, but forward that of a file.
-            sync(file, WRITE);
+            sync(temporary, WRITE);
             sync(root, READ);
+            // An NFSv3 client keeps its cached entries while the directory's timestamps are
+            // unchanged. Deleting the temporary file a tick later is sure to change them.
+            links.awaitNextTimestamp();
             return Optional.of(version);
         } catch (IOException e) {
             throw failure("write", name, e);

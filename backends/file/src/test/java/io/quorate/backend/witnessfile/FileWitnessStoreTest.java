@@ -52,7 +52,11 @@ class FileWitnessStoreTest extends WitnessStoreContract {
     }
 
     private WitnessStore store() {
-        return store(new Links() {});
+        return store(
+                new Links() {
+                    @Override
+                    public void awaitNextTimestamp() {}
+                });
     }
 
     private String append(String version, int count) throws IOException {
@@ -112,6 +116,22 @@ class FileWitnessStoreTest extends WitnessStoreContract {
     }
 
     @Test
+    void directoryChangesAgainOneTickAfterTheLink() throws IOException {
+        Set<String> beforeTick = new HashSet<>();
+        WitnessStore store =
+                store(
+                        new Links() {
+                            @Override
+                            public void awaitNextTimestamp() {
+                                beforeTick.addAll(List.of(root.toFile().list()));
+                            }
+                        });
+        store.compareAndSet("a", null, "value");
+        assertTrue(beforeTick.contains("a.1") && beforeTick.size() == 2, beforeTick::toString);
+        assertEquals(List.of("a.1"), List.of(root.toFile().list()));
+    }
+
+    @Test
     void readNeedsLogarithmicNumberOfLookups() throws IOException {
         String version = append(null, 100);
         var links = new CachingLinks();
@@ -122,13 +142,14 @@ class FileWitnessStoreTest extends WitnessStoreContract {
     @Test
     void retransmittedLinkSucceeds() throws IOException {
         WitnessStore store =
-                store(new Links() {
-                    @Override
-                    public void create(Path link, Path existing) throws IOException {
-                        Files.createLink(link, existing);
-                        throw new FileAlreadyExistsException(link.toString());
-                    }
-                });
+                store(
+                        new Links() {
+                            @Override
+                            public void create(Path link, Path existing) throws IOException {
+                                Files.createLink(link, existing);
+                                throw new FileAlreadyExistsException(link.toString());
+                            }
+                        });
         String version = store.compareAndSet("a", null, "first").orElseThrow();
         assertEquals(Optional.empty(), store.compareAndSet("a", null, "second"));
         assertEquals(Optional.of(new Versioned("first", version)), store.read("a"));
@@ -138,12 +159,14 @@ class FileWitnessStoreTest extends WitnessStoreContract {
     @Test
     void otherLinkErrorIsFailedConditionOnlyIfNameIsTaken() throws IOException {
         WitnessStore store =
-                store(new Links() {
-                    @Override
-                    public void create(Path link, Path existing) throws IOException {
-                        throw new FileSystemException(null, null, "Operation not permitted");
-                    }
-                });
+                store(
+                        new Links() {
+                            @Override
+                            public void create(Path link, Path existing) throws IOException {
+                                throw new FileSystemException(
+                                        null, null, "Operation not permitted");
+                            }
+                        });
         assertFails("supports hard links", () -> store.compareAndSet("a", null, "first"));
         append(null, 1);
         assertEquals(Optional.empty(), store.compareAndSet("a", null, "second"));

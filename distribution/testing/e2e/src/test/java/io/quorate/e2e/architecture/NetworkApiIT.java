@@ -29,7 +29,8 @@ final class NetworkApiIT {
                         "api/jersey/JerseyApplication",
                         // Downloads of plugins.
                         "plugins/PluginSource",
-                        // The URL of a store, which names no member and is passed to a plugin as a URI.
+                        // The URL of a store, which names no member and is passed to a plugin as a
+                        // URI.
                         "engine/server/plugin/StoreKind",
                         // Loopback addresses.
                         "etcd/aot/WarmupWorkload");

@@ -8,7 +8,8 @@ import java.util.Map;
 
 /** Opens the plugin that {@code --witness-url} selects. */
 public final class WitnessPlugins {
-    private static final StoreKind WITNESS = new StoreKind("witness", "--witness-url=file:///mnt/share/witness");
+    private static final StoreKind WITNESS =
+            new StoreKind("witness", "--witness-url=file:///mnt/share/witness");
 
     private WitnessPlugins() {}
 

@@ -51,8 +51,8 @@ public abstract class WitnessStoreContract {
     }
 
     /**
-     * Returns the URL at which the second member finds a location; by default the same one. Override
-     * it to test through a second mount or gateway, which has its own caches and locks.
+     * Returns the URL at which the second member finds a location; by default the same one.
+     * Override it to test through a second mount or gateway, which has its own caches and locks.
      */
     protected URI peerLocation(URI location) throws Exception {
         return location;
@@ -155,7 +155,8 @@ public abstract class WitnessStoreContract {
                 current = write(store, NAME, current.version(), "value " + i);
             }
             for (String old : oldVersions) {
-                assertEquals(Optional.empty(), store.compareAndSet(NAME, old, "late " + old.hashCode()));
+                assertEquals(
+                        Optional.empty(), store.compareAndSet(NAME, old, "late " + old.hashCode()));
             }
             assertEquals(Optional.of(current), store.read(NAME));
         }
