@@ -53,7 +53,8 @@ class PluginRegistryTest {
                         "discovery static",
                         "discovery token",
                         "discovery url",
-                        "backup file"),
+                        "backup file",
+                        "witness file"),
                 listedPlugins);
     }
 
