@@ -98,7 +98,7 @@ final class WitnessSession {
         if (call != null && ticksSinceCall >= OVERDUE_TIMEOUTS * electionTicks) {
             error = "the store does not respond";
         }
-        boolean undecided = call != null && error.isEmpty() && (record == null || !peer.keepsUp());
+        boolean undecided = error.isEmpty() && (record == null || (call != null && !peer.keepsUp()));
         return undecided && !raft.isAlone() ? Optional.empty() : Optional.of(status(raft));
     }
 
@@ -141,7 +141,7 @@ final class WitnessSession {
                 return;
             }
         }
-        int pauseTicks = known != null ? electionTicks : error.isEmpty() ? 0 : electionTicks / 4 + 1;
+        int pauseTicks = known != null ? electionTicks : error.isEmpty() ? 1 : electionTicks / 4 + 1;
         if (ticksSinceCall >= pauseTicks || peerJustFailed) read();
     }
 
