@@ -9,7 +9,6 @@ import io.quorate.api.client.Client;
 import io.quorate.api.proto.HashKVResponse;
 import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.FaultInjectingCluster;
-import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.history.ListClient;
 import io.quorate.e2e.framework.history.RegisterClient;
 import io.quorate.e2e.framework.history.WatchClient;
@@ -21,19 +20,11 @@ import io.quorate.engine.checker.RegisterModel.Input;
 import io.quorate.engine.checker.RegisterModel.Output;
 import io.quorate.engine.checker.WatchValidator.Change;
 
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
-
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
@@ -99,8 +90,7 @@ final class HistoryWorkload implements AutoCloseable {
             workers.add(Thread.ofVirtual().start(() -> runUntilStopped(client::runOperation)));
         }
         for (int i = 0; i < LIST_CLIENTS; i++) {
-            ListClient client =
-                    new ListClient(++number, connect(i), new Random(seed + number));
+            ListClient client = new ListClient(++number, connect(i), new Random(seed + number));
             listClients.add(client);
             workers.add(Thread.ofVirtual().start(() -> runUntilStopped(client::runOperation)));
         }
@@ -215,8 +205,7 @@ final class HistoryWorkload implements AutoCloseable {
             assertInjectedStaleReadIsDetected(history);
         }
         System.out.printf(
-                "history test: %d operations on registers, %d completed%n",
-                total, completed);
+                "history test: %d operations on registers, %d completed%n", total, completed);
         assertTrue(completed > 100, "too few completed operations for a meaningful check");
     }
 

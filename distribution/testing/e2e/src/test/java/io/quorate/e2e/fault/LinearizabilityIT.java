@@ -1,25 +1,9 @@
 package io.quorate.e2e.fault;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
-
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Client;
-import io.quorate.api.proto.HashKVResponse;
-import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.FaultInjectingCluster;
 import io.quorate.e2e.framework.Members;
-import io.quorate.e2e.framework.history.ListClient;
-import io.quorate.e2e.framework.history.RegisterClient;
-import io.quorate.e2e.framework.history.WatchClient;
-import io.quorate.engine.checker.LinearizabilityChecker;
-import io.quorate.engine.checker.ListAppendModel;
-import io.quorate.engine.checker.Operation;
-import io.quorate.engine.checker.RegisterModel;
-import io.quorate.engine.checker.RegisterModel.Input;
-import io.quorate.engine.checker.RegisterModel.Output;
-import io.quorate.engine.checker.WatchValidator.Change;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -28,19 +12,12 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Supplier;
 
 /**
  * Runs clients against three members that are killed, paused, partitioned, stalled and replaced.
@@ -325,5 +302,4 @@ final class LinearizabilityIT {
             return false;
         }
     }
-
 }

@@ -4,7 +4,6 @@ import static io.quorate.e2e.framework.WitnessState.ALONE;
 import static io.quorate.e2e.framework.WitnessState.PROTECTED;
 import static io.quorate.e2e.framework.WitnessState.WAITING;
 
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.StatusRuntimeException;
@@ -32,7 +31,6 @@ import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -121,7 +119,8 @@ final class WitnessFaultIT {
             flags.add("--plugins-dir=" + plugins);
             flags.add("--witness-url=s3://witness/etcd");
             s3.settings()
-                    .forEach((key, value) -> flags.add("--witness-setting=s3." + key + "=" + value));
+                    .forEach(
+                            (key, value) -> flags.add("--witness-setting=s3." + key + "=" + value));
             witness = new Witness(flags, s3::pause, s3::resume);
             run("s3", firstRepetition);
         }
@@ -171,8 +170,8 @@ final class WitnessFaultIT {
     }
 
     /**
-     * Injects a fault. On a busy machine, a member may find its peer slow and claim the witness just
-     * before it is stopped. That is a second failure, so the attempt does not count.
+     * Injects a fault. On a busy machine, a member may find its peer slow and claim the witness
+     * just before it is stopped. That is a second failure, so the attempt does not count.
      */
     private void injectWhileProtected(Fault fault) throws IOException {
         for (int attempt = 1; !inject(fault, awaitProtected()); attempt++) {

@@ -89,7 +89,8 @@ class CheckedWitnessClientTest {
         public Optional<String> compareAndSet(
                 String name, @Nullable String expectedVersion, String value) throws IOException {
             boolean holds =
-                    Objects.equals(expectedVersion, read(name).map(Versioned::version).orElse(null));
+                    Objects.equals(
+                            expectedVersion, read(name).map(Versioned::version).orElse(null));
             boolean accepted =
                     switch (defect) {
                         case NONE, UNREACHABLE -> holds;
