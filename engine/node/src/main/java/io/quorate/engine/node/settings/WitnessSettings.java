@@ -4,12 +4,12 @@ import io.quorate.api.common.ConfigException;
 
 /** Settings for the witness of a cluster with two voters. etcd has no equivalents. */
 public final class WitnessSettings {
-    static final Section WITNESS = new Section("Witness (Quorate, experimental)");
+    static final Section WITNESS = new Section("Witness (Quorate)");
 
     public static final Setting<String> WITNESS_URL =
             WITNESS.string("witness-url", "")
                     .help(
-                            "Location of the record that lets one of two voters continue without the other: file:///DIR or s3://BUCKET/PREFIX.",
+                            "Experimental. Location of the record that lets one of two voters continue without the other: file:///DIR or s3://BUCKET/PREFIX.",
                             "Set the same location on both. It must not fail together with a member. s3:// needs the plugin s3.");
     public static final Setting<PluginOptions> WITNESS_SETTING =
             WITNESS.pluginOptions("witness-setting")
