@@ -159,16 +159,20 @@ final class SimulatedWitness {
         for (Machine machine : cluster.machines()) {
             if (!machine.isUp() || stateOf(machine) != State.ALONE) continue;
             Cluster member = machine.incarnation().node().cluster();
-            String name = recordInUse.getOrDefault(machine, "");
-            Versioned record = records.get(name);
-            if (record == null || !record.value().contains("held %x ".formatted(machine.id()))) {
-                throw new InvariantViolationError(
-                        "alone without the witness: %s, but the record is %s".formatted(machine, record));
-            }
             List<Member> peers =
                     member.membership().members().stream()
                             .filter(other -> !other.learner() && other.id() != machine.id())
                             .toList();
+            if (peers.size() > 1) {
+                throw new InvariantViolationError("added a voter alone: " + machine);
+            }
+            String name = recordInUse.getOrDefault(machine, "");
+            Versioned record = records.get(name);
+            String claim = "held " + Long.toHexString(machine.id()) + " ";
+            if (record == null || !record.value().contains(claim)) {
+                throw new InvariantViolationError(
+                        "alone without the witness: %s, but the record is %s".formatted(machine, record));
+            }
             if (peers.size() == 1 && member.leader() == machine.id()) {
                 loneCommits.put(name, new LoneCommit(member.committedIndex(), peers.getFirst().id()));
             }
