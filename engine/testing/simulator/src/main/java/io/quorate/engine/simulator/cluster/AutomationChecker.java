@@ -1,5 +1,6 @@
 package io.quorate.engine.simulator.cluster;
 
+import io.quorate.engine.node.automation.Activity;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.engine.node.Node;
@@ -302,6 +303,13 @@ final class AutomationChecker {
                     || (restoreId == 0
                             ? backup.holdsHistory()
                             : !backup.holdsHistory() || restoreId <= backup.lastRestoreId());
+        }
+        // The only founder with data has moved to a surplus host, and asks for the operator.
+        if (cluster.machines().isEmpty()
+                && allData()
+                        .map(ManagedMachine::host)
+                        .anyMatch(host -> host.progress().activity() == Activity.NOT_DESIRED)) {
+            return true;
         }
         Predicate<Member> up =
                 member ->

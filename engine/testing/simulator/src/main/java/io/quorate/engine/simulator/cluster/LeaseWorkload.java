@@ -1,5 +1,7 @@
 package io.quorate.engine.simulator.cluster;
 
+import java.util.ArrayList;
+import java.util.List;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.PeerService;
 import io.quorate.engine.simulator.trace.InvariantViolationError;
@@ -41,8 +43,8 @@ final class LeaseWorkload {
     private static final long SECOND = 1_000 * MILLI;
     private static final long LIVENESS_PERIOD_NANOS = 500 * MILLI;
 
-    /** The delay after which a leader repeats a failed revocation: the request timeout. */
-    private static final long REVOCATION_RETRY_NANOS = 7 * SECOND;
+    /** Also the delay after which a leader repeats a failed revocation. */
+    private static final long REQUEST_TIMEOUT_NANOS = 7 * SECOND;
 
     /** Covers a new leader's extension of one second, its scan interval and the revocation. */
     private static final long EXPIRY_SLACK_NANOS = 4 * SECOND;
@@ -80,6 +82,8 @@ final class LeaseWorkload {
         private final long id;
         private final long ttlSeconds;
         private final long clockJumpsAtGrant;
+        // For each renewal in progress, until when its member may send it again.
+        private final List<Long> pendingRenewals = new ArrayList<>();
         private long renewalRequestTime;
         private long clockJumpsAtRenewal;
         // When the liveness check first saw the lease, or a renewal last started or completed.
@@ -193,9 +197,14 @@ final class LeaseWorkload {
         long clockJumps = cluster.totalClockJumpNanos();
         boolean hadEnded = lease.ended;
         lease.lastActivityTime = requestTime;
-        // A forwarded renewal can take effect although it fails.
+        // A forwarded renewal can take effect although it fails, or before its response is lost.
+        Long retriedUntil = requestTime + REQUEST_TIMEOUT_NANOS;
+        lease.pendingRenewals.add(retriedUntil);
         CompletableFuture<Long> response = request.get();
-        response.whenComplete((_, _) -> lease.lastActivityTime = now());
+        response.whenComplete((_, _) -> {
+            lease.pendingRenewals.remove(retriedUntil);
+            lease.lastActivityTime = now();
+        });
         onSuccess(
                 member,
                 response,
@@ -323,8 +332,9 @@ final class LeaseWorkload {
         TrackedLease lease = leasesByKey.get(KEY_PREFIX + stored.id());
         if (lease == null) return;
         if (lease.lastActivityTime == 0) lease.lastActivityTime = now();
-        long idleNanos = now() - Math.max(lease.lastActivityTime, availableSince);
-        long dueNanos = Math.max(lease.ttlSeconds * SECOND, REVOCATION_RETRY_NANOS);
+        long activeUntil = lease.pendingRenewals.stream().reduce(lease.lastActivityTime, Math::max);
+        long idleNanos = now() - Math.max(activeUntil, availableSince);
+        long dueNanos = Math.max(lease.ttlSeconds * SECOND, REQUEST_TIMEOUT_NANOS);
         if (idleNanos > dueNanos * MAX_CLOCK_RATE_RATIO + EXPIRY_SLACK_NANOS) {
             throw violation(
                     "lease not expired: lease %d with a TTL of %d s was not renewed for %d ms"
