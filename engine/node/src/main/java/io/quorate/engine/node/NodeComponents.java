@@ -580,7 +580,7 @@ final class NodeComponents {
                 new WitnessController.Host() {
                     @Override
                     public Optional<VoterPair> voterPair() {
-                        return VoterPair.find(state, identityGate);
+                        return VoterPair.find(state, identity.memberId(), identityGate::directoryOf);
                     }
 
                     @Override

@@ -1,12 +1,12 @@
 package io.quorate.engine.node.witness;
 
-import io.quorate.engine.node.membership.IdentityGate;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.model.Member;
 
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.LongFunction;
 
 /**
  * A configuration of two voters, as one of them sees it.
@@ -20,19 +20,21 @@ public record VoterPair(long peerId, String recordName) {
     /**
      * Returns the applied configuration. It is empty unless this member is one of two voters, knows
      * the other's directory, and the protocol version rules out etcd members.
+     *
+     * @param directoryOf maps the ID of a member to that of its data directory, if it is known
      */
-    public static Optional<VoterPair> find(StateReader state, IdentityGate identities) {
+    public static Optional<VoterPair> find(StateReader state, long memberId, LongFunction<OptionalLong> directoryOf) {
         List<Long> voterIds =
                 state.membership().members().stream()
                         .filter(member -> !member.learner())
                         .map(Member::id)
                         .toList();
-        int position = voterIds.indexOf(identities.memberId());
+        int position = voterIds.indexOf(memberId);
         if (voterIds.size() != 2 || position < 0 || state.protocol().isEtcdCompatible()) {
             return Optional.empty();
         }
-        OptionalLong first = identities.directoryOf(voterIds.getFirst());
-        OptionalLong second = identities.directoryOf(voterIds.getLast());
+        OptionalLong first = directoryOf.apply(voterIds.getFirst());
+        OptionalLong second = directoryOf.apply(voterIds.getLast());
         if (first.isEmpty() || second.isEmpty()) return Optional.empty();
         // Read after the members, so that a concurrent removal cannot yield an earlier name.
         int removals = state.membership().removedCount();
