@@ -1,10 +1,10 @@
 package io.quorate.engine.node;
 
-import io.quorate.engine.node.witness.WitnessStatus;
-import io.quorate.engine.node.witness.WitnessController;
 import io.quorate.engine.node.metrics.AppendStatistics;
 import io.quorate.engine.node.peer.PeerClient;
 import io.quorate.engine.node.raft.RaftEvent;
+import io.quorate.engine.node.witness.WitnessController;
+import io.quorate.engine.node.witness.WitnessStatus;
 import io.quorate.engine.raft.ElectionFloor;
 import io.quorate.engine.raft.protocol.EntryId;
 import io.quorate.engine.state.MembershipReader;

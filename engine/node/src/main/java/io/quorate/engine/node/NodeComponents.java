@@ -1,8 +1,5 @@
 package io.quorate.engine.node;
 
-import io.quorate.engine.node.witness.VoterPair;
-import io.quorate.engine.node.witness.WitnessClient;
-import io.quorate.engine.node.witness.WitnessController;
 import static io.quorate.engine.node.settings.ClusteringSettings.PRE_VOTE;
 import static io.quorate.engine.node.settings.FeatureSettings.MAX_LEARNERS;
 import static io.quorate.engine.node.settings.FeatureSettings.WARNING_APPLY_DURATION;
@@ -81,6 +78,9 @@ import io.quorate.engine.node.snapshot.VersionedSnapshotFormat;
 import io.quorate.engine.node.storage.DiskSpaceMonitor;
 import io.quorate.engine.node.storage.InstrumentedStateStore;
 import io.quorate.engine.node.storage.RaftLogStorage;
+import io.quorate.engine.node.witness.VoterPair;
+import io.quorate.engine.node.witness.WitnessClient;
+import io.quorate.engine.node.witness.WitnessController;
 import io.quorate.engine.raft.RaftConfig;
 import io.quorate.engine.raft.RaftStatus;
 import io.quorate.engine.raft.RawNode;
@@ -580,7 +580,8 @@ final class NodeComponents {
                 new WitnessController.Host() {
                     @Override
                     public Optional<VoterPair> voterPair() {
-                        return VoterPair.find(state, identity.memberId(), identityGate::directoryOf);
+                        return VoterPair.find(
+                                state, identity.memberId(), identityGate::directoryOf);
                     }
 
                     @Override
@@ -594,7 +595,12 @@ final class NodeComponents {
                     }
                 };
         return new WitnessController(
-                identity.memberId(), config.electionTicks(), client, host, runtime.random(), registry);
+                identity.memberId(),
+                config.electionTicks(),
+                client,
+                host,
+                runtime.random(),
+                registry);
     }
 
     private RaftLoop createRaftLoop(

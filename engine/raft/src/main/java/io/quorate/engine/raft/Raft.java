@@ -1,8 +1,7 @@
 package io.quorate.engine.raft;
 
-import io.quorate.engine.raft.confchange.ConfChangeCodec;
-import java.util.function.Predicate;
 import io.quorate.engine.raft.confchange.ConfChange;
+import io.quorate.engine.raft.confchange.ConfChangeCodec;
 import io.quorate.engine.raft.confchange.ConfChanger;
 import io.quorate.engine.raft.protocol.ConfState;
 import io.quorate.engine.raft.protocol.Entry;
@@ -20,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * The state of one member (Raft figure 2) and the rules common to all roles: terms, votes and role

@@ -288,9 +288,10 @@ public final class RawNode {
     }
 
     /**
-     * Returns whether this member is one of two voters, may become the leader, is not stalled, and has no unapplied
-     * configuration change in its log that it must not commit alone. It may commit the removal of
-     * the other voter, the addition of a learner and updates. Reads the unapplied entries.
+     * Returns whether this member is one of two voters, may become the leader, is not stalled, and
+     * has no unapplied configuration change in its log that it must not commit alone. It may commit
+     * the removal of the other voter, the addition of a learner and updates. Reads the unapplied
+     * entries.
      */
     public boolean canActAlone() {
         return raft.canActAlone();

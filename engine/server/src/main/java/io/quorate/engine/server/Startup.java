@@ -1,8 +1,5 @@
 package io.quorate.engine.server;
 
-import io.quorate.engine.node.witness.CheckedWitnessClient;
-import io.quorate.spi.witness.WitnessStore;
-import io.quorate.engine.server.plugin.WitnessPlugins;
 import static io.quorate.engine.node.settings.BackupSettings.BACKUP_MAX_LOG_SIZE;
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
 import static io.quorate.engine.node.settings.FeatureSettings.BOOTSTRAP_DEFRAG_THRESHOLD_MEGABYTES;
@@ -39,6 +36,7 @@ import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.node.membership.IdentityStore;
 import io.quorate.engine.node.metrics.StorageMetrics;
 import io.quorate.engine.node.settings.FeatureGate;
+import io.quorate.engine.node.witness.CheckedWitnessClient;
 import io.quorate.engine.server.bootstrap.InitialMembership;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.lifecycle.ServerLifecycle;
@@ -58,6 +56,7 @@ import io.quorate.engine.server.plugin.AuthenticationPluginsFactory;
 import io.quorate.engine.server.plugin.ContinuousBackupFactory;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.plugin.PluginRegistry.StoragePlugin;
+import io.quorate.engine.server.plugin.WitnessPlugins;
 import io.quorate.engine.server.process.MemoryLock;
 import io.quorate.engine.server.storage.DataDirectory;
 import io.quorate.engine.server.storage.DiskMetrics;
@@ -76,6 +75,7 @@ import io.quorate.spi.storage.LogIdentity;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.StorageProvider.Part;
 import io.quorate.spi.transport.TransportException;
+import io.quorate.spi.witness.WitnessStore;
 
 import java.util.List;
 import java.util.Map;
@@ -338,7 +338,8 @@ final class Startup {
         return Stores.isDurable(config.storage(), plugins);
     }
 
-    private Node startNode(Cluster found, Stores stores, PeerNetwork network, Optional<WitnessStore> witness) {
+    private Node startNode(
+            Cluster found, Stores stores, PeerNetwork network, Optional<WitnessStore> witness) {
         try {
             if (isDurable()) DataDirectory.guardAgainstEtcd(MemberLayout.of(config));
             // Repeat discovery if an earlier first start was interrupted after writing only the

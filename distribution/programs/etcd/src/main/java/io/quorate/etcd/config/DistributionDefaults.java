@@ -1,6 +1,5 @@
 package io.quorate.etcd.config;
 
-import static io.quorate.engine.node.settings.WitnessSettings.WITNESS_URL;
 import static io.quorate.engine.node.settings.BackupSettings.BACKUP_URL;
 import static io.quorate.engine.node.settings.PluginSettings.ADMISSION_PLUGIN;
 import static io.quorate.engine.node.settings.PluginSettings.AUTHENTICATION_PLUGIN;
@@ -11,6 +10,7 @@ import static io.quorate.engine.node.settings.PluginSettings.STORAGE_LOG;
 import static io.quorate.engine.node.settings.PluginSettings.STORAGE_STATE;
 import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
 import static io.quorate.engine.node.settings.PolicySettings.AUDIT_PLUGIN;
+import static io.quorate.engine.node.settings.WitnessSettings.WITNESS_URL;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.cli.flag.UsageException;

@@ -1,6 +1,5 @@
 package io.quorate.engine.node.membership;
 
-import java.util.OptionalLong;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
 
 import static java.lang.System.Logger.Level.WARNING;
@@ -25,6 +24,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;

@@ -1,6 +1,5 @@
 package io.quorate.engine.node.membership;
 
-import java.util.function.BooleanSupplier;
 import static io.quorate.engine.node.settings.ClusteringSettings.STRICT_RECONFIG_CHECK;
 import static io.quorate.engine.node.settings.FeatureSettings.MAX_LEARNERS;
 
@@ -24,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -146,7 +146,8 @@ public final class ReconfigValidator {
         Optional<Member> member = member(id);
         boolean isLearner = member.isPresent() && member.get().learner();
         if (isLearner || id == memberId) requireBothVoters("remove", id);
-        if (member.isEmpty() && isAlone.getAsBoolean()) throw EtcdError.MEMBER_NOT_FOUND.exception();
+        if (member.isEmpty() && isAlone.getAsBoolean())
+            throw EtcdError.MEMBER_NOT_FOUND.exception();
         if (!settings.get(STRICT_RECONFIG_CHECK) || isLearner) {
             return;
         }

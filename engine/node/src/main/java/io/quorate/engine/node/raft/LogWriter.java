@@ -1,7 +1,5 @@
 package io.quorate.engine.node.raft;
 
-import java.util.concurrent.CompletableFuture;
-import java.util.Optional;
 import io.quorate.engine.node.snapshot.ReceivedSnapshot;
 import io.quorate.engine.node.storage.DiskSpaceMonitor;
 import io.quorate.engine.node.storage.LogWriteQueue;
@@ -9,6 +7,8 @@ import io.quorate.engine.node.storage.RaftLogStorage;
 import io.quorate.engine.raft.protocol.Message;
 import io.quorate.spi.storage.LogPosition;
 
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**

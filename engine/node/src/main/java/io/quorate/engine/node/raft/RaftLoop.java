@@ -1,9 +1,5 @@
 package io.quorate.engine.node.raft;
 
-import io.quorate.engine.node.witness.WitnessController;
-import org.jspecify.annotations.Nullable;
-import java.util.function.Consumer;
-import java.util.Optional;
 import static java.lang.System.Logger.Level.INFO;
 
 import io.quorate.api.common.LogFields;
@@ -11,6 +7,7 @@ import io.quorate.engine.node.runtime.EventLoop;
 import io.quorate.engine.node.runtime.Mailbox;
 import io.quorate.engine.node.snapshot.ReceivedSnapshot;
 import io.quorate.engine.node.storage.LogWriteQueue;
+import io.quorate.engine.node.witness.WitnessController;
 import io.quorate.engine.raft.ProposalDroppedException;
 import io.quorate.engine.raft.RaftRole;
 import io.quorate.engine.raft.RawNode;
@@ -25,11 +22,15 @@ import io.quorate.engine.raft.protocol.MessageType;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.spi.storage.LogPosition;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**

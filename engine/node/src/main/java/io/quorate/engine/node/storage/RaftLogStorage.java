@@ -1,6 +1,5 @@
 package io.quorate.engine.node.storage;
 
-import java.util.Optional;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.engine.node.snapshot.OutgoingSnapshots;
@@ -18,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;

@@ -50,14 +50,17 @@ public final class CheckedWitnessClient implements WitnessClient {
     /** Uses a platform thread, because a hung network file system blocks it in the kernel. */
     private <T> CompletableFuture<T> call(Callable<T> operation) {
         var result = new CompletableFuture<T>();
-        Thread.ofPlatform().daemon().name("witness").start(() -> {
-            try {
-                requireConditionalWrites();
-                result.complete(operation.call());
-            } catch (Throwable t) {
-                result.completeExceptionally(t);
-            }
-        });
+        Thread.ofPlatform()
+                .daemon()
+                .name("witness")
+                .start(() -> {
+                    try {
+                        requireConditionalWrites();
+                        result.complete(operation.call());
+                    } catch (Throwable t) {
+                        result.completeExceptionally(t);
+                    }
+                });
         return result;
     }
 

@@ -23,7 +23,8 @@ public record VoterPair(long peerId, String recordName) {
      *
      * @param directoryOf maps the ID of a member to that of its data directory, if it is known
      */
-    public static Optional<VoterPair> find(StateReader state, long memberId, LongFunction<OptionalLong> directoryOf) {
+    public static Optional<VoterPair> find(
+            StateReader state, long memberId, LongFunction<OptionalLong> directoryOf) {
         List<Long> voterIds =
                 state.membership().members().stream()
                         .filter(member -> !member.learner())

@@ -20,8 +20,8 @@ import java.util.random.RandomGenerator;
 
 /**
  * One process's part in the witness protocol for one configuration (ADR 48). The record is a lock
- * without expiry, whose holder is a quorum by itself. Every write is conditional on the version that
- * its decision was based on. Not thread-safe.
+ * without expiry, whose holder is a quorum by itself. Every write is conditional on the version
+ * that its decision was based on. Not thread-safe.
  *
  * <pre>
  * record             condition                                               write
@@ -98,7 +98,8 @@ final class WitnessSession {
         if (call != null && ticksSinceCall >= OVERDUE_TIMEOUTS * electionTicks) {
             error = "the store does not respond";
         }
-        boolean undecided = error.isEmpty() && (record == null || (call != null && !peer.keepsUp()));
+        boolean undecided =
+                error.isEmpty() && (record == null || (call != null && !peer.keepsUp()));
         return undecided && !raft.isAlone() ? Optional.empty() : Optional.of(status(raft));
     }
 
@@ -141,7 +142,8 @@ final class WitnessSession {
                 return;
             }
         }
-        int pauseTicks = known != null ? electionTicks : error.isEmpty() ? 1 : electionTicks / 4 + 1;
+        int pauseTicks =
+                known != null ? electionTicks : error.isEmpty() ? 1 : electionTicks / 4 + 1;
         if (ticksSinceCall >= pauseTicks || peerJustFailed) read();
     }
 
@@ -205,8 +207,8 @@ final class WitnessSession {
         start(
                 precondition
                         .get()
-                        .thenCompose(
-                                _ -> client.compareAndSet(pair.recordName(), known.version(), value))
+                        .thenCompose(_ ->
+                                client.compareAndSet(pair.recordName(), known.version(), value))
                         .thenApply(written ->
                                 written.map(version -> new WitnessRecord(next, memberId, version))),
                 next == HELD);

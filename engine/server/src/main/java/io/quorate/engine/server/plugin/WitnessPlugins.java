@@ -2,13 +2,14 @@ package io.quorate.engine.server.plugin;
 
 import static io.quorate.engine.node.settings.WitnessSettings.WITNESS_SETTING;
 import static io.quorate.engine.node.settings.WitnessSettings.WITNESS_URL;
-import io.quorate.engine.server.config.ServerConfig;
-import java.util.Optional;
+
 import io.quorate.api.common.ConfigException;
+import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.spi.witness.WitnessStore;
 import io.quorate.spi.witness.WitnessStoreProvider;
 
 import java.util.Map;
+import java.util.Optional;
 
 /** Opens the plugin that {@code --witness-url} selects. */
 public final class WitnessPlugins {

@@ -1,9 +1,9 @@
 package io.quorate.engine.simulator.cluster;
 
-import io.quorate.engine.node.automation.Activity;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.engine.node.Node;
+import io.quorate.engine.node.automation.Activity;
 import io.quorate.engine.node.automation.Origin;
 import io.quorate.engine.node.automation.PeerStatus;
 import io.quorate.engine.node.automation.PeerStatus.Running;

@@ -1,7 +1,5 @@
 package io.quorate.engine.simulator.cluster;
 
-import java.util.ArrayList;
-import java.util.List;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.PeerService;
 import io.quorate.engine.simulator.trace.InvariantViolationError;
@@ -13,7 +11,9 @@ import io.quorate.engine.state.model.EtcdException;
 
 import org.jspecify.annotations.Nullable;
 
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;

@@ -2,7 +2,7 @@ package io.quorate.engine.simulator.cluster;
 
 import static io.quorate.engine.node.witness.WitnessStatus.State.INACTIVE;
 import static io.quorate.engine.node.witness.WitnessStatus.State.PROTECTED;
-import java.util.stream.Stream;
+
 import io.quorate.engine.node.Node;
 import io.quorate.engine.simulator.trace.InvariantViolationError;
 import io.quorate.engine.state.model.Member;
@@ -10,6 +10,7 @@ import io.quorate.engine.state.model.Member;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 
 /**
  * Checks that a healthy quorum commits entries and expires leases within a bound, while one member
@@ -58,7 +59,8 @@ final class LivenessChecker {
                     BOUND_NANOS,
                     () ->
                             Stream.of(leader, followers.getFirst())
-                                    .allMatch(voter -> SimulatedWitness.stateOf(voter) == PROTECTED),
+                                    .allMatch(
+                                            voter -> SimulatedWitness.stateOf(voter) == PROTECTED),
                     "the witness did not protect the cluster");
             boolean hitsLeader = cluster.random().nextBoolean();
             check(

@@ -1,6 +1,5 @@
 package io.quorate.engine.simulator.cluster;
 
-import java.util.function.Consumer;
 import io.quorate.engine.node.Cluster;
 import io.quorate.engine.node.witness.WitnessClient;
 import io.quorate.engine.node.witness.WitnessStatus;
@@ -17,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
@@ -109,21 +109,32 @@ final class SimulatedWitness {
         String event = "witness: " + description + " from " + caller;
         boolean reachable = scheduler.now() >= unreachableUntil;
         if (reachable && random.nextInt(100) >= failurePercent) {
-            scheduler.schedule(randomLatency(), event, () -> {
-                T response = operation.get();
-                caller.executeAfter(randomLatency(), "witness responds", () -> result.complete(response));
-            });
+            scheduler.schedule(
+                    randomLatency(),
+                    event,
+                    () -> {
+                        T response = operation.get();
+                        caller.executeAfter(
+                                randomLatency(),
+                                "witness responds",
+                                () -> result.complete(response));
+                    });
             return result;
         }
-        caller.executeAfter(TIMEOUT_NANOS, "witness times out", () ->
-                result.completeExceptionally(new IOException("timed out")));
+        caller.executeAfter(
+                TIMEOUT_NANOS,
+                "witness times out",
+                () -> result.completeExceptionally(new IOException("timed out")));
         if (reachable && random.nextInt(4) > 0) {
             long delay = random.nextLong(random.nextBoolean() ? TIMEOUT_NANOS : MAX_LATENESS_NANOS);
-            scheduler.schedule(delay, event + ", without a response", () -> {
-                long writesBefore = writeCount;
-                var _ = operation.get();
-                if (writeCount > writesBefore && delay > TIMEOUT_NANOS) lateWriteCount++;
-            });
+            scheduler.schedule(
+                    delay,
+                    event + ", without a response",
+                    () -> {
+                        long writesBefore = writeCount;
+                        var _ = operation.get();
+                        if (writeCount > writesBefore && delay > TIMEOUT_NANOS) lateWriteCount++;
+                    });
         }
         return result;
     }
@@ -150,7 +161,8 @@ final class SimulatedWitness {
         if (commit == null || peer == null || peer.hasLostVolume()) return;
         if (peer.disk().durableLog().lastIndex() < commit.index) {
             throw new InvariantViolationError(
-                    "freed too early: %s lacks the committed entry %d".formatted(peer, commit.index));
+                    "freed too early: %s lacks the committed entry %d"
+                            .formatted(peer, commit.index));
         }
     }
 
@@ -171,10 +183,12 @@ final class SimulatedWitness {
             String claim = "held " + Long.toHexString(machine.id()) + " ";
             if (record == null || !record.value().contains(claim)) {
                 throw new InvariantViolationError(
-                        "alone without the witness: %s, but the record is %s".formatted(machine, record));
+                        "alone without the witness: %s, but the record is %s"
+                                .formatted(machine, record));
             }
             if (peers.size() == 1 && member.leader() == machine.id()) {
-                loneCommits.put(name, new LoneCommit(member.committedIndex(), peers.getFirst().id()));
+                loneCommits.put(
+                        name, new LoneCommit(member.committedIndex(), peers.getFirst().id()));
             }
         }
     }

@@ -77,7 +77,8 @@ public record SimulationSettings(
                 yield generalSettings;
             }
             case WITNESS -> generalSettings.withTwoVoters(random);
-            case AUTOMATION, AUTOMATION_WITH_WITNESS -> generalSettings.withAutomaticMembership(random);
+            case AUTOMATION, AUTOMATION_WITH_WITNESS ->
+                    generalSettings.withAutomaticMembership(random);
             case RELIABLE -> generalSettings.withReliableNetwork(3);
         };
     }

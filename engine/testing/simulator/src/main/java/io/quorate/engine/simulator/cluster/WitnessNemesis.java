@@ -1,7 +1,7 @@
 package io.quorate.engine.simulator.cluster;
 
-import io.quorate.engine.node.witness.WitnessStatus.State;
 import io.quorate.engine.node.Node;
+import io.quorate.engine.node.witness.WitnessStatus.State;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Member;
 
@@ -34,13 +34,18 @@ final class WitnessNemesis {
     }
 
     void start() {
-        cluster.scheduler().schedule(random.nextLong(1000 * MILLI), "---- next change", () -> {
-            if (stopped) return;
-            if (random.nextInt(40) == 0) witness.cutOff(random.nextLong(4000 * MILLI));
-            Machine leader = cluster.leader();
-            if (leader != null) changeVoters(leader);
-            start();
-        });
+        cluster.scheduler()
+                .schedule(
+                        random.nextLong(1000 * MILLI),
+                        "---- next change",
+                        () -> {
+                            if (stopped) return;
+                            if (random.nextInt(40) == 0)
+                                witness.cutOff(random.nextLong(4000 * MILLI));
+                            Machine leader = cluster.leader();
+                            if (leader != null) changeVoters(leader);
+                            start();
+                        });
     }
 
     void stop() {
@@ -78,10 +83,16 @@ final class WitnessNemesis {
         leader.incarnation().scheduleReadyLoops();
         // The moment at which the members disagree about the configuration.
         if (random.nextBoolean()) {
-            cluster.scheduler().schedule(random.nextLong(15 * MILLI), "---- isolate a voter", () -> {
-                Machine voter = cluster.findMachine(voters.get(random.nextInt(voters.size())).id());
-                if (voter != null && !stopped) cluster.nemesis().isolate(voter);
-            });
+            cluster.scheduler()
+                    .schedule(
+                            random.nextLong(15 * MILLI),
+                            "---- isolate a voter",
+                            () -> {
+                                Machine voter =
+                                        cluster.findMachine(
+                                                voters.get(random.nextInt(voters.size())).id());
+                                if (voter != null && !stopped) cluster.nemesis().isolate(voter);
+                            });
         }
     }
 }
