@@ -60,6 +60,7 @@ public final class AutoDiscoveryProvider implements DiscoveryProvider {
         Settings settings = env.settings();
         String peerUrl = settings.getString("peer-url", "");
         String file = settings.getString("file", "");
+        var replicas = new ReplicaPattern(settings.getString("replica-peer-url", ""), env.name());
         Optional<DesiredState> fixed = DesiredState.read(settings);
         settings.rejectUnknown();
         if (fixed.isPresent() != file.isEmpty()) {
@@ -71,7 +72,7 @@ public final class AutoDiscoveryProvider implements DiscoveryProvider {
                 fixed.isPresent() ? fixed::get : () -> DesiredState.load(Path.of(file));
         return Optional.of(
                 peerUrl.contains(PatternSource.PLACEHOLDER)
-                        ? new PatternSource(peerUrl, env.name(), state)
-                        : new DnsSource(peerUrl, env.peerUrls(), state, resolver));
+                        ? new PatternSource(peerUrl, env.name(), state, replicas)
+                        : new DnsSource(peerUrl, env.peerUrls(), state, replicas, resolver));
     }
 }

@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +23,7 @@ import java.util.OptionalLong;
 import java.util.Properties;
 
 /** The settings that may be kept in a file, so that they can change while the members run. */
-record DesiredState(int size, Optional<Restore> restore) {
+record DesiredState(int size, Optional<Restore> restore, int replicas) {
     /** The largest cluster. etcd recommends at most seven members. */
     static final int MAX_SIZE = 9;
 
@@ -37,7 +38,12 @@ record DesiredState(int size, Optional<Restore> restore) {
     static Optional<DesiredState> read(Settings settings) {
         int size = (int) settings.getLong("size", 0, 1, MAX_SIZE);
         Optional<Restore> restore = readRestore(settings);
-        if (size > 0) return Optional.of(new DesiredState(size, restore));
+        int replicas = (int) settings.getLong("replicas", 0, 0, DesiredMembership.MAX_REPLICAS);
+        if (size > 0) return Optional.of(new DesiredState(size, restore, replicas));
+        if (replicas > 0) {
+            throw new IllegalArgumentException(
+                    "replicas is set without size; set both in the same place");
+        }
         if (restore.isEmpty()) return Optional.empty();
         throw new IllegalArgumentException(
                 "restore-id is set without size; set both in the same place");
@@ -101,7 +107,17 @@ record DesiredState(int size, Optional<Restore> restore) {
         }
     }
 
-    DesiredMembership with(List<String> peerUrls) {
-        return new DesiredMembership(peerUrls, size, restore);
+    /** Throws {@link DiscoveryException} if the URLs do not suit the number of replicas. */
+    DesiredMembership with(List<String> peerUrls, List<String> replicaUrls) {
+        if (replicas > replicaUrls.size()) {
+            throw new DiscoveryException(
+                    "replicas=%d needs their peer URLs; %s"
+                            .formatted(replicas, ReplicaPattern.ADVICE));
+        }
+        if (!Collections.disjoint(peerUrls, replicaUrls)) {
+            throw new DiscoveryException(
+                    "a replica and a voter have the same peer URL; " + ReplicaPattern.ADVICE);
+        }
+        return new DesiredMembership(peerUrls, size, restore, replicaUrls, replicas);
     }
 }

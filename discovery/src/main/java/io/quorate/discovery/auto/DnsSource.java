@@ -28,6 +28,7 @@ final class DnsSource implements MembershipSource {
     private final MemberUrl url;
     private final List<String> advertisedUrls;
     private final Supplier<DesiredState> state;
+    private final ReplicaPattern replicas;
     private final Resolver resolver;
 
     /** Throws {@link IllegalArgumentException} if the URL is invalid. */
@@ -35,10 +36,12 @@ final class DnsSource implements MembershipSource {
             String url,
             List<String> advertisedUrls,
             Supplier<DesiredState> state,
+            ReplicaPattern replicas,
             Resolver resolver) {
         this.url = PatternSource.parsePeerUrl(url);
         this.advertisedUrls = advertisedUrls;
         this.state = state;
+        this.replicas = replicas;
         this.resolver = resolver;
     }
 
@@ -54,10 +57,15 @@ final class DnsSource implements MembershipSource {
     }
 
     @Override
+    public String localReplicaUrl() {
+        return replicas.localUrl();
+    }
+
+    @Override
     public DesiredMembership desired() {
         DesiredState desired = state.get();
         List<String> peerUrls = urlsOf(resolve().stream()).toList();
-        if (peerUrls.size() == desired.size()) return desired.with(peerUrls);
+        if (peerUrls.size() == desired.size()) return desired.with(peerUrls, replicas.urls());
         throw new DiscoveryException(
                 "the desired size is %d, but %s has %d addresses; change one of them"
                         .formatted(desired.size(), url.host(), peerUrls.size()));

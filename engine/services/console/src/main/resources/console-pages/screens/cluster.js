@@ -65,10 +65,12 @@ const Summary = ({ members, term, revision, compacted, alarms, disk }) => html`
     <//>
   </div>`;
 
-function RoleBadge({ name, reachable, leader, learner }) {
+function RoleBadge({ name, reachable, leader, learner, progress }) {
   if (!name) return html`<${Badge} tone="warn">not started<//>`;
   if (!reachable) return html`<${Badge} tone="bad">unreachable<//>`;
-  return html`<${Badge} tone=${leader ? 'accent' : ''}>${leader ? 'leader' : learner ? 'learner' : 'follower'}<//>`;
+  const role = leader ? 'leader' : progress?.replica ? 'replica' : learner ? 'learner' : 'follower';
+  const priority = progress?.priority > 0 && html`<div><small>priority ${progress.priority}</small></div>`;
+  return html`<${Badge} tone=${leader ? 'accent' : ''}>${role}<//>${priority}`;
 }
 
 function memberRow(member) {

@@ -48,8 +48,11 @@ public final class Cluster {
      * That time ends two election timeouts after the last contact with the previous leader, which
      * is how long an etcd follower may still regard it as the leader. A request that requires a
      * leader is accepted while this is true, and waits for the election like any other.
+     *
+     * <p>A replica that has paused replication expects none, so that its watchers move elsewhere.
      */
     public boolean expectsLeader() {
+        if (isReplicationPaused()) return false;
         return leader() != 0
                 || node.replica.hadLeaderContactWithin(2 * electionTimeout().toNanos());
     }
@@ -78,6 +81,21 @@ public final class Cluster {
     /** Returns whether this member is a learner in its applied configuration. */
     public boolean isLearner() {
         return node.replica.view().conf().learners().contains(node.identity.memberId());
+    }
+
+    /** Returns whether this member runs with {@code --replica}, and is not a voter. */
+    public boolean isReplica() {
+        return node.replica.isReadReplica();
+    }
+
+    /** Returns whether this member is a replica that has no room for further entries. */
+    public boolean isReplicationPaused() {
+        return node.replica.isReplicationPaused();
+    }
+
+    /** Returns this member's leader priority, from 0 to 100; 0 while it is unfit to lead. */
+    public int leaderPriority() {
+        return node.roles.local().priority();
     }
 
     /**

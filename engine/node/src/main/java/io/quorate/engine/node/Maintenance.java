@@ -41,10 +41,10 @@ public final class Maintenance {
 
     /**
      * Returns the active alarms. A member with a full disk includes its own NOSPACE alarm even if
-     * it could not replicate the alarm yet.
+     * it could not replicate the alarm yet, and so does a replica, which never replicates it.
      */
     public List<Alarm> alarms() {
-        return node.diskMonitor.alarms();
+        return node.replicaSpace.alarms();
     }
 
     /**

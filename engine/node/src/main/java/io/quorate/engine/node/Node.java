@@ -164,8 +164,13 @@ public final class Node implements AutoCloseable {
         components.negotiator.tick();
         components.versionMonitor.tick();
         components.admission.tick();
+        components.replicaSpace.tick();
         components.diskMonitor.tick(
-                alarm -> components.proposer.proposeIdempotent(new Command.RaiseAlarm(alarm)),
+                alarm ->
+                        components.replica.isReadReplica()
+                                ? CompletableFuture.completedFuture(null)
+                                : components.proposer.proposeIdempotent(
+                                        new Command.RaiseAlarm(alarm)),
                 components.applyLoop::retryCommit);
         components.shutdown.tick();
     }
@@ -357,7 +362,7 @@ public final class Node implements AutoCloseable {
         if (transferLeadershipOnClose
                 && !components.shutdown.isStopping()
                 && !components.shutdown.isRemoved()) {
-            components.leadershipTransfer.transferOnShutdown();
+            components.leadershipTransfer.transferOnShutdown(components.stallDetector.successor());
         }
         components.shutdown.beginGracefulShutdown();
         periodicTasks.close();

@@ -1,6 +1,7 @@
 package io.quorate.engine.node;
 
 import static io.quorate.engine.node.settings.ClusteringSettings.PRE_VOTE;
+import static io.quorate.engine.node.settings.ClusteringSettings.REPLICA;
 import static io.quorate.engine.node.settings.FeatureSettings.MAX_LEARNERS;
 import static io.quorate.engine.node.settings.FeatureSettings.WARNING_APPLY_DURATION;
 import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
@@ -17,6 +18,7 @@ import io.quorate.engine.node.apply.Checkpointer;
 import io.quorate.engine.node.apply.CompactionScheduler;
 import io.quorate.engine.node.apply.CompactionThrottle;
 import io.quorate.engine.node.apply.EntryApplier;
+import io.quorate.engine.node.codec.MemberRole;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.lease.LeaderConfirmation;
 import io.quorate.engine.node.lease.LeaseForwarder;
@@ -30,6 +32,7 @@ import io.quorate.engine.node.maintenance.MaintenanceOperations;
 import io.quorate.engine.node.maintenance.PeerHashClient;
 import io.quorate.engine.node.maintenance.PeerHashes;
 import io.quorate.engine.node.maintenance.PeriodicTasks;
+import io.quorate.engine.node.maintenance.ReplicaSpace;
 import io.quorate.engine.node.maintenance.SpaceAlarm;
 import io.quorate.engine.node.maintenance.StateMemoryLimit;
 import io.quorate.engine.node.maintenance.V2KeyExpirer;
@@ -46,6 +49,7 @@ import io.quorate.engine.node.metrics.AppendStatistics;
 import io.quorate.engine.node.metrics.MemoryMetrics;
 import io.quorate.engine.node.metrics.NodeMetrics;
 import io.quorate.engine.node.peer.PeerClient;
+import io.quorate.engine.node.peer.PeerRoles;
 import io.quorate.engine.node.peer.StandalonePeerClient;
 import io.quorate.engine.node.peer.TransportFactory;
 import io.quorate.engine.node.proposal.ProposalSubmitter;
@@ -54,6 +58,7 @@ import io.quorate.engine.node.proposal.RequestIdGenerator;
 import io.quorate.engine.node.proposal.TimeoutClassifier;
 import io.quorate.engine.node.protocol.ProtocolGate;
 import io.quorate.engine.node.protocol.ProtocolNegotiator;
+import io.quorate.engine.node.raft.FollowerMonitor;
 import io.quorate.engine.node.raft.HeartbeatDelayDetector;
 import io.quorate.engine.node.raft.LeadershipTransfer;
 import io.quorate.engine.node.raft.LogCompactor;
@@ -68,6 +73,7 @@ import io.quorate.engine.node.raft.RaftInbox;
 import io.quorate.engine.node.raft.RaftLoggerAdapter;
 import io.quorate.engine.node.raft.RaftLoop;
 import io.quorate.engine.node.raft.ReadIndexQueue;
+import io.quorate.engine.node.raft.ReplicaSnapshots;
 import io.quorate.engine.node.raft.ReplicaState;
 import io.quorate.engine.node.raft.StallDetector;
 import io.quorate.engine.node.runtime.NodeRuntime;
@@ -149,6 +155,8 @@ final class NodeComponents {
     final DiskSpaceMonitor diskMonitor;
     final ReplicaState replica;
     final RaftInbox inbox;
+    final PeerRoles roles;
+    final ReplicaSpace replicaSpace;
     final ProposalSubmitter submitter;
     final Proposer proposer;
     final AdmissionGate admission;
@@ -232,6 +240,9 @@ final class NodeComponents {
                 new ReplicaState(memberId, bootstrap.conf(), state.applied(), metrics, nanoTime);
         replica.setLastEntry(log.term(log.lastIndex()), log.lastIndex());
         replica.setSuspended(cluster.automatic());
+        replica.setServesAsLearner(config.get(REPLICA));
+        this.roles =
+                new PeerRoles(new MemberRole(config.get(REPLICA), 0), () -> replica.view().conf());
         this.inbox = new RaftInbox(config, nanoTime, shutdown::isStopping);
         var requestIds = new RequestIdGenerator(memberId, runtime.wallClock().millis());
         this.quota =
@@ -241,6 +252,7 @@ final class NodeComponents {
                         state.kv()::hasCompactedHistory);
         this.stateMemory = registerMemoryShares(config, log, store, state, registry);
         this.diskMonitor = new DiskSpaceMonitor(memberId, state::alarms);
+        this.replicaSpace = new ReplicaSpace(state, replica, quota, stateMemory, diskMonitor);
         this.pendingProposals = new PendingProposals(metrics);
         this.submitter =
                 new ProposalSubmitter(
@@ -259,7 +271,7 @@ final class NodeComponents {
                                 factory.openClient(
                                         identity.clusterId(), identityGate::identity, timeout))
                         .orElseGet(StandalonePeerClient::new);
-        var hashClient = new PeerHashClient(memberId, state.membership()::members, peerClient);
+        var hashClient = new PeerHashClient(memberId, this::membersExceptReplicas, peerClient);
         boolean standalone = transport.isEmpty();
         this.corruptionChecker =
                 createCorruptionChecker(
@@ -353,6 +365,9 @@ final class NodeComponents {
                         config,
                         () -> applyLoop.pollProgress() || maintenance.isDefragmenting(),
                         diskMonitor::isDiskFull,
+                        () -> reconfigValidator.isConnectedSince(memberId, nanoTime.getAsLong()),
+                        roles,
+                        new FollowerMonitor(config, roles, registry),
                         nanoTime.getAsLong());
         this.raftLoop = createRaftLoop(rawNode, storage, snapshots, requestIds.next());
 
@@ -399,8 +414,16 @@ final class NodeComponents {
                         revision -> proposer.propose(new Command.Compact(revision, false))),
                 corruptionChecker,
                 replica::isLeader,
+                replica::isReadReplica,
+                shutdown::fail,
                 nanoTime,
                 runtime.ticker());
+    }
+
+    private List<Member> membersExceptReplicas() {
+        return state.membership().members().stream()
+                .filter(member -> !roles.isReplica(member.id()))
+                .toList();
     }
 
     private CorruptionChecker createCorruptionChecker(
@@ -485,6 +508,7 @@ final class NodeComponents {
                 shutdown,
                 new ProtocolGate(state, negotiator),
                 identityGate,
+                roles,
                 snapshots,
                 appendStatistics,
                 handler -> transport.open(identity.clusterId(), self, handler));
@@ -586,6 +610,7 @@ final class NodeComponents {
                 new PeerOutbox(
                         peers.<PeerSender>map(present -> present).orElse(PeerSender.NONE),
                         snapshots,
+                        new ReplicaSnapshots(roles::isReplica, config.electionTicks()),
                         new HeartbeatDelayDetector(config.tick(), metrics.lateHeartbeats),
                         nanoTime);
         var reads = new ReadIndexQueue(metrics, initialReadId, nanoTime);

@@ -21,6 +21,14 @@ final class NodeGauges {
                 "Whether or not this member is a learner. 1 if is, 0 otherwise.",
                 () -> node.cluster().isLearner() ? 1 : 0);
         registry.gauge(
+                "quorate_server_is_replica",
+                "Whether this member is a read replica. 1 if it is, 0 otherwise.",
+                () -> node.cluster().isReplica() ? 1 : 0);
+        registry.gauge(
+                "quorate_server_leader_priority",
+                "The leader priority that this member advertises. 0 while it is unfit to lead.",
+                () -> node.cluster().leaderPriority());
+        registry.gauge(
                 "etcd_server_proposals_committed_total",
                 "The total number of consensus proposals committed.",
                 () -> node.cluster().committedIndex());

@@ -11,6 +11,7 @@ import io.quorate.engine.node.codec.RaftMessageCodec;
 import io.quorate.engine.node.membership.IdentityGate;
 import io.quorate.engine.node.metrics.AppendStatistics;
 import io.quorate.engine.node.peer.PeerHandler;
+import io.quorate.engine.node.peer.PeerRoles;
 import io.quorate.engine.node.peer.VoterConnections;
 import io.quorate.engine.node.proposal.ProposalValidator;
 import io.quorate.engine.node.protocol.ProtocolGate;
@@ -98,6 +99,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
     private final AppendStatistics appendStatistics;
 
     private final VoterConnections voterConnections;
+    private final PeerRoles roles;
     private final Transport transport;
 
     // Encoded messages awaiting the next flush, by member ID. Confined to the Raft thread.
@@ -135,6 +137,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
             ShutdownCoordinator shutdown,
             ProtocolGate gate,
             IdentityGate identityGate,
+            PeerRoles roles,
             SnapshotTransfers snapshots,
             AppendStatistics appendStatistics,
             Function<PeerHandler, Transport> transportOpener) {
@@ -144,6 +147,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
         this.shutdown = shutdown;
         this.gate = gate;
         this.identityGate = identityGate;
+        this.roles = roles;
         this.snapshots = snapshots;
         this.appendStatistics = appendStatistics;
         this.voterConnections = new VoterConnections(localId, VOTER_LIST_TICKS, this::isConnected);
@@ -288,7 +292,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
     public void send(Message message) {
         Optional<Envelope> envelope = gate.wrap(message).filter(this::isDeliverable);
         if (envelope.isEmpty()) return;
-        byte[] bytes = encode(voterConnections.addTo(envelope.get()));
+        byte[] bytes = encode(roles.addTo(voterConnections.addTo(envelope.get())));
         appendStatistics.sent(message, bytes.length);
         unsentMessages.computeIfAbsent(message.to(), to -> new ArrayList<>()).add(bytes);
     }
@@ -450,6 +454,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
                     return;
                 }
                 voterConnections.onReceived(from, envelope);
+                roles.onReceived(from, envelope);
                 appendStatistics.received(message, bytes.length);
                 if (message.type() == MessageType.PROP) {
                     addValidProposalEntries(from, message, target);

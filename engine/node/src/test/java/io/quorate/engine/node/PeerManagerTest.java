@@ -7,18 +7,21 @@ import com.google.protobuf.ByteString;
 
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.backend.memory.MemoryStorageProvider;
+import io.quorate.engine.node.codec.MemberRole;
 import io.quorate.engine.node.codec.RaftMessageCodec;
 import io.quorate.engine.node.membership.ClusterEnvironment;
 import io.quorate.engine.node.membership.IdentityGate;
 import io.quorate.engine.node.metrics.AppendStatistics;
 import io.quorate.engine.node.metrics.NodeMetrics;
 import io.quorate.engine.node.peer.PeerHandler;
+import io.quorate.engine.node.peer.PeerRoles;
 import io.quorate.engine.node.protocol.ProtocolGate;
 import io.quorate.engine.node.protocol.ProtocolNegotiator;
 import io.quorate.engine.node.raft.RaftEvent;
 import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.node.snapshot.SnapshotFormat;
 import io.quorate.engine.node.storage.DiskSpaceMonitor;
+import io.quorate.engine.raft.protocol.ConfState;
 import io.quorate.engine.raft.protocol.Message;
 import io.quorate.engine.raft.protocol.MessageType;
 import io.quorate.engine.state.StateWriter;
@@ -207,6 +210,7 @@ final class PeerManagerTest {
                 shutdown,
                 gate,
                 identityGate(state, restored),
+                new PeerRoles(MemberRole.DEFAULT, () -> ConfState.EMPTY),
                 snapshots,
                 new AppendStatistics(() -> 0),
                 opener);

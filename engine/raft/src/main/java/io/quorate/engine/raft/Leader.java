@@ -525,13 +525,13 @@ final class Leader implements RoleHandler {
 
     private void beat() {
         respondedSinceBeat.clear();
-        broadcastHeartbeat();
+        broadcastHeartbeat(/* includeLearners= */ true);
     }
 
-    private void broadcastHeartbeat() {
+    private void broadcastHeartbeat(boolean includeLearners) {
         var heartbeatContext = readOnly.heartbeatContext();
         for (var progress : raft.tracker.members()) {
-            if (progress.id == raft.id) continue;
+            if (progress.id == raft.id || (progress.isLearner() && !includeLearners)) continue;
             // Never exceed the match index, or the follower could commit a conflicting entry.
             long commit = Math.min(progress.match(), log.committed());
             raft.send(
@@ -621,7 +621,8 @@ final class Leader implements RoleHandler {
         }
         readOnly.add(m, index);
         readOnly.acknowledge(raft.id, readOnly.heartbeatContext());
-        broadcastHeartbeat();
+        // A learner's response confirms nothing.
+        broadcastHeartbeat(/* includeLearners= */ !raft.config.reduceMessages());
     }
 
     /**

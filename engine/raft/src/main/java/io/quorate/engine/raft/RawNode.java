@@ -245,6 +245,14 @@ public final class RawNode {
     }
 
     /**
+     * Forgets the leader if it has been silent for an election timeout. A voter does that by
+     * campaigning, which a learner never does.
+     */
+    public void forgetSilentLeader() {
+        if (raft.electionElapsed >= raft.config.electionTicks()) forgetLeader();
+    }
+
+    /**
      * Reports that a member appears to be down. If it is the leader, this member forgets it and
      * takes part in an early election (ADR 36). A false report does not affect safety. Has no
      * effect without pre-vote or with lease-based reads.

@@ -1,5 +1,6 @@
 package io.quorate.engine.server;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.REPLICA;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_PLUGIN;
 import static io.quorate.engine.node.settings.PluginSettings.PLUGINS_DIR;
@@ -85,6 +86,8 @@ public final class ManagedServer implements Server {
             MembershipSource source,
             Consumer<Node> beforeServing) {
         AutomationConfig.checkStorage(config, plugins);
+
+        if (config.get(REPLICA)) requireReplicaSupport(source);
         // Reports a bad password file now, and not when the cluster has formed.
         var _ = RootAccount.read(config);
         ServerTls tls = wrapConfigErrors(() -> ServerTls.of(config));
@@ -123,10 +126,20 @@ public final class ManagedServer implements Server {
         return server;
     }
 
+    private static void requireReplicaSupport(MembershipSource source) {
+        try {
+            var _ = source.localReplicaUrl();
+        } catch (DiscoveryException notKnownYet) {
+            // The membership thread asks again, and reports it.
+        } catch (IllegalArgumentException e) {
+            throw new ConfigException(e.getMessage(), e);
+        }
+    }
+
     private void run(ServerConfig named) {
         try (exchange;
                 standby) {
-            Optional<MemberUrl> peerUrl = awaitPeerUrl();
+            Optional<MemberUrl> peerUrl = awaitPeerUrl(named.get(REPLICA));
             if (peerUrl.isEmpty()) return;
             var rounds =
                     new Rounds(AutomationConfig.withPeerUrl(named, peerUrl.get()), peerUrl.get());
@@ -138,10 +151,12 @@ public final class ManagedServer implements Server {
         }
     }
 
-    private Optional<MemberUrl> awaitPeerUrl() {
+    private Optional<MemberUrl> awaitPeerUrl(boolean replica) {
         do {
             try {
-                return Optional.of(MemberUrl.parse(source.localPeerUrl()));
+                return Optional.of(
+                        MemberUrl.parse(
+                                replica ? source.localReplicaUrl() : source.localPeerUrl()));
             } catch (DiscoveryException e) {
                 reportUnknownConfiguration(e);
             }
@@ -254,9 +269,10 @@ public final class ManagedServer implements Server {
                 return;
             }
             progress.setDesiredSize(desired.size());
-            if (!desired.peerUrls().contains(peerUrl)) requireSamePeerUrl();
+            if (!config.get(REPLICA) && !desired.peerUrls().contains(peerUrl)) requireSamePeerUrl();
             var statuses = askPeers(Optional.of(desired));
-            if (!closing.get()) controller.step(desired, statuses);
+            var replicas = exchange.poll(controller.replicasToAsk(desired), controller.request());
+            if (!closing.get()) controller.step(desired, statuses, replicas);
         }
 
         private Map<String, PeerStatus> askPeers(Optional<DesiredMembership> desired) {

@@ -1,6 +1,7 @@
 package io.quorate.spi.discovery;
 
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -14,12 +15,28 @@ import java.util.Set;
  *     is formed, in case the size has just been reduced
  * @param size the desired number of voting members, from 1 to the number of URLs
  * @param restore the operator's latest request to restore the cluster, if any
+ * @param replicaUrls the distinct peer URLs at which read replicas may run, none of which is in
+ *     {@code peerUrls}. The first {@code replicas} are desired
+ * @param replicas the desired number of read replicas, from 0 to {@link #MAX_REPLICAS}
  */
-public record DesiredMembership(List<String> peerUrls, int size, Optional<Restore> restore) {
+public record DesiredMembership(
+        List<String> peerUrls,
+        int size,
+        Optional<Restore> restore,
+        List<String> replicaUrls,
+        int replicas) {
+    /** The most read replicas that a cluster supports. */
+    public static final int MAX_REPLICAS = 8;
+
+    /** Creates a membership without read replicas. */
+    public DesiredMembership(List<String> peerUrls, int size, Optional<Restore> restore) {
+        this(peerUrls, size, restore, List.of(), 0);
+    }
+
     /**
      * Validates the membership.
      *
-     * @throws IllegalArgumentException if the size is out of range, or a URL is repeated
+     * @throws IllegalArgumentException if a number is out of range, or a URL is repeated
      */
     public DesiredMembership {
         peerUrls = List.copyOf(peerUrls);
@@ -28,11 +45,25 @@ public record DesiredMembership(List<String> peerUrls, int size, Optional<Restor
                     "a size of %d needs that many distinct peer URLs, but there are %s"
                             .formatted(size, peerUrls));
         }
+        replicaUrls = List.copyOf(replicaUrls);
+        if (replicas < 0
+                || replicas > Math.min(MAX_REPLICAS, replicaUrls.size())
+                || Set.copyOf(replicaUrls).size() < replicaUrls.size()
+                || !Collections.disjoint(peerUrls, replicaUrls)) {
+            throw new IllegalArgumentException(
+                    "%d replicas (at most %d) need that many peer URLs of their own, but there are %s"
+                            .formatted(replicas, MAX_REPLICAS, replicaUrls));
+        }
     }
 
     /** Returns the peer URLs of the desired members. */
     public List<String> desiredUrls() {
         return peerUrls.subList(0, size);
+    }
+
+    /** Returns the peer URLs of the desired read replicas. */
+    public List<String> desiredReplicaUrls() {
+        return replicaUrls.subList(0, replicas);
     }
 
     /** Returns the ID of the requested restore, or 0 if there is none. */

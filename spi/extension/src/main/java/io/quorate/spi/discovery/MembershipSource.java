@@ -17,6 +17,19 @@ public interface MembershipSource {
     String localPeerUrl();
 
     /**
+     * Like {@link #localPeerUrl}, for a member that runs with {@code --replica}. The URL is spelled
+     * as in {@link DesiredMembership#replicaUrls}.
+     *
+     * @throws IllegalArgumentException if the source is not configured for replicas. The member
+     *     exits
+     * @since 1.2
+     */
+    default String localReplicaUrl() {
+        throw new IllegalArgumentException(
+                "this discovery plugin does not support --replica; remove the flag");
+    }
+
+    /**
      * Returns the desired membership. Called up to a few times per second while the member runs.
      *
      * <p>The result must reflect the operator's intent, not the health of the members, because a

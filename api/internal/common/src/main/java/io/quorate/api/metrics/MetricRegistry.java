@@ -73,6 +73,12 @@ public final class MetricRegistry {
         if (family != null) PrometheusText.write(family, out);
     }
 
+    /** Removes a series, if it exists. */
+    public void remove(String name, String... labels) {
+        Family family = families.get(name);
+        if (family != null) family.seriesByLabels.remove(toSortedLabels(labels));
+    }
+
     private Series getOrRegisterSeries(
             String name, String help, Type type, Series newSeries, String[] labels) {
         Series existingSeries =

@@ -137,7 +137,8 @@ public final class EntryApplier {
         }
         reclaimSpace.accept(command);
         long start = nanoTime.getAsLong();
-        boolean withinQuota = quota.admits(command, state.uncommittedBytes());
+        boolean withinQuota =
+                replica.isReadReplica() || quota.admits(command, state.uncommittedBytes());
         try {
             long inlineBytes = proposal == null ? 0 : INLINE_RESULT_BYTES;
             Result result = state.apply(command, request.caller(), position, inlineBytes);

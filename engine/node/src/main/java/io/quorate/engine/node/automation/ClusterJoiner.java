@@ -230,6 +230,9 @@ final class ClusterJoiner {
     }
 
     private Optional<Progress> findObstacle(DesiredMembership desired, Peers peers) {
+        if (desired.replicaUrls().contains(status.peerUrl())) {
+            return Optional.of(ReplicaPlanner.pendingProgress(desired, status.peerUrl()));
+        }
         List<String> urls = desired.desiredUrls();
         if (!urls.contains(status.peerUrl())) {
             return Optional.of(

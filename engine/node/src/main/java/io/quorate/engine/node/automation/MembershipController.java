@@ -84,6 +84,9 @@ public final class MembershipController {
 
     private volatile boolean unconfirmedCopy;
 
+    /** The replicas' URLs in the last desired membership that was known. */
+    private List<String> replicaUrls = List.of();
+
     private record Started(LocalMember member, Optional<Origin> origin, Reconciler reconciler) {}
 
     /**
@@ -164,6 +167,7 @@ public final class MembershipController {
      * @param desired empty if it is unknown
      */
     public List<String> peersToAsk(Optional<DesiredMembership> desired) {
+        desired.ifPresent(known -> replicaUrls = known.replicaUrls());
         Started running = started;
         Stream<String> desiredUrls =
                 desired.stream().flatMap(known -> known.desiredUrls().stream());
@@ -184,21 +188,35 @@ public final class MembershipController {
                                 running.member.cluster().membership().members().stream()
                                         .flatMap(member -> member.peerUrls().stream()));
         return Stream.concat(urls, reportedUrls.stream())
-                .filter(url -> !url.equals(peerUrl))
+                .filter(url -> !url.equals(peerUrl) && !replicaUrls.contains(url))
                 .distinct()
                 .toList();
+    }
+
+    /**
+     * Returns the URLs of the replicas whose status the leader needs. A step must not wait for
+     * them, so their responses may be to requests from before the previous step.
+     */
+    public List<String> replicasToAsk(DesiredMembership desired) {
+        return status().orElse(null) instanceof Running own && own.leader()
+                ? desired.desiredReplicaUrls()
+                : List.of();
     }
 
     /**
      * Takes the next step. Blocks while it starts or stops the member, or reads the backup.
      *
      * @param statuses the responses by peer URL, to requests that were sent after the previous step
+     * @param replicas the responses of the {@link #replicasToAsk} that have arrived since then
      */
-    public void step(DesiredMembership desired, Map<String, PeerStatus> statuses) {
+    public void step(
+            DesiredMembership desired,
+            Map<String, PeerStatus> statuses,
+            Map<String, PeerStatus> replicas) {
         desiredSize = desired.size();
         Started running = started;
         if (running != null) {
-            supervise(running, desired, statuses);
+            supervise(running, desired, statuses, new Peers(new TreeMap<>(replicas)));
         } else if (isStartable()
                 && !(hasStoppedForRestore() && desired.restoreId() > volume.restoreId())) {
             startIfUnique(desired.desiredUrls(), statuses);
@@ -351,7 +369,10 @@ public final class MembershipController {
     }
 
     private void supervise(
-            Started running, DesiredMembership desired, Map<String, PeerStatus> statuses) {
+            Started running,
+            DesiredMembership desired,
+            Map<String, PeerStatus> statuses,
+            Peers replicas) {
         if (running.origin.isEmpty()) {
             adopt(running, desired.restoreId());
             return;
@@ -359,7 +380,9 @@ public final class MembershipController {
         Running own = statusOf(running, 0);
         Peers peers = Peers.of(statuses, own);
         obsolescence = findObsolescence(running.member, own, desired, peers);
-        boolean restorePending = desired.restoreId() > own.restoreId();
+        // A replica serves until the restored cluster supersedes it.
+        boolean isReplica = running.member.cluster().isReplica();
+        boolean restorePending = desired.restoreId() > own.restoreId() && !isReplica;
         restoreCheck.setRequest(desired.restore().filter(_ -> restorePending));
         Optional<Progress> restoreObstacle =
                 restorePending && obsolescence.isEmpty()
@@ -381,9 +404,9 @@ public final class MembershipController {
         }
         Progress progress =
                 connect(running, desired.desiredUrls(), own, peers)
-                        .orElseGet(() -> running.reconciler.step(desired, own, peers));
+                        .orElseGet(() -> running.reconciler.step(desired, own, peers, replicas));
         listener.accept(restoreObstacle.orElse(progress));
-        if (own.restoreId() > 0 && own.isReady()) recordRestore(own);
+        if (own.restoreId() > 0 && own.isReady() && !isReplica) recordRestore(own);
     }
 
     private void adopt(Started running, long restoreId) {

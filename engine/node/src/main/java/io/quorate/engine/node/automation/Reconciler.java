@@ -43,7 +43,10 @@ import java.util.stream.Stream;
  * does not
  * a pending member responds at a desired URL       add it as a learner
  * all desired members vote, and another remains    remove it
+ * the voters are as desired                        see {@link ReplicaPlanner}
  * </pre>
+ *
+ * <p>The other rows do not see the replicas.
  *
  * <p>A voter is thus removed because it says that it has lost its data, or because it is not
  * desired, but never because it is silent.
@@ -73,8 +76,7 @@ final class Reconciler {
     private @Nullable Running previous;
 
     /** What to report, and what the leader does, if anything. */
-    private record Plan(
-            Progress progress, Optional<Function<Cluster, CompletableFuture<?>>> change) {
+    record Plan(Progress progress, Optional<Function<Cluster, CompletableFuture<?>>> change) {
         static Plan await(Progress progress) {
             return new Plan(progress, Optional.empty());
         }
@@ -88,8 +90,14 @@ final class Reconciler {
         this.cluster = cluster;
     }
 
-    /** Starts the next change if this member is the leader and none is in progress. */
-    Progress step(DesiredMembership desired, Running own, Peers peers) {
+    /**
+     * Starts the next change if this member is the leader and none is in progress.
+     *
+     * @param replicas the processes at the replicas' URLs, which are not among the {@code peers}
+     */
+    Progress step(DesiredMembership desired, Running own, Peers peers, Peers replicas) {
+        if (cluster.isReplica())
+            return ReplicaPlanner.progress(desired, own, cluster.leader() != 0);
         if (cluster.leader() == 0) {
             boolean hasLeader =
                     peers.running()
@@ -101,7 +109,11 @@ final class Reconciler {
         // A status says nothing about a member that was added after it was read.
         boolean current = previous != null && previous.memberIds().equals(own.memberIds());
         previous = own;
-        Plan plan = new Round(desired, own, peers, before.appliedIndex()).plan();
+        Plan voterPlan = new Round(desired, own, peers, before.appliedIndex()).plan();
+        Plan plan =
+                voterPlan.progress.activity() == STABLE
+                        ? ReplicaPlanner.plan(desired, own, replicas).orElse(voterPlan)
+                        : voterPlan;
         if (own.leader() && current && plan.change.isPresent() && isIdle()) {
             lastChange =
                     plan.change
@@ -302,8 +314,12 @@ final class Reconciler {
                                             .formatted(desired.size())));
         }
 
+        /** Leaves out the replicas, except for one whose data has been started as a voter. */
         private Stream<Member> members() {
-            return own.cluster().members().stream();
+            return own.cluster().members().stream()
+                    .filter(member ->
+                            !ReplicaPlanner.isReplica(member, desired)
+                                    || statusOf(member).isPresent());
         }
 
         private Stream<Running> clusterPeers() {

@@ -13,19 +13,27 @@ import io.quorate.engine.raft.protocol.Message;
  * @param identity the cluster identity that the sender knows (ADR 41), or no bytes
  * @param connectedVoters the IDs of the voters that the sender is connected to, as big-endian
  *     64-bit integers, or no bytes
+ * @param role the role of the sender
  */
 public record Envelope(
         Message message,
         boolean restricted,
         int requestedVersion,
         ByteString identity,
-        ByteString connectedVoters) {
+        ByteString connectedVoters,
+        MemberRole role) {
     /** Denotes an absent version field. */
     public static final int NO_VERSION = -1;
 
     /** Creates an envelope without an identity and connected voters. */
     public Envelope(Message message, boolean restricted, int requestedVersion) {
-        this(message, restricted, requestedVersion, ByteString.EMPTY, ByteString.EMPTY);
+        this(
+                message,
+                restricted,
+                requestedVersion,
+                ByteString.EMPTY,
+                ByteString.EMPTY,
+                MemberRole.DEFAULT);
     }
 
     /** Returns an envelope without a requested version. */
@@ -35,11 +43,18 @@ public record Envelope(
 
     /** Returns a copy with another {@link #identity}. */
     public Envelope withIdentity(ByteString newIdentity) {
-        return new Envelope(message, restricted, requestedVersion, newIdentity, connectedVoters);
+        return new Envelope(
+                message, restricted, requestedVersion, newIdentity, connectedVoters, role);
     }
 
     /** Returns a copy with other {@link #connectedVoters}. */
     public Envelope withConnectedVoters(ByteString voters) {
-        return new Envelope(message, restricted, requestedVersion, identity, voters);
+        return new Envelope(message, restricted, requestedVersion, identity, voters, role);
+    }
+
+    /** Returns a copy with another {@link #role}. */
+    public Envelope withRole(MemberRole newRole) {
+        return new Envelope(
+                message, restricted, requestedVersion, identity, connectedVoters, newRole);
     }
 }

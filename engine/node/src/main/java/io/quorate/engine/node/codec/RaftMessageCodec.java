@@ -27,7 +27,7 @@ import java.util.List;
  *
  * <p>The type is written first, so that a transport can inspect it. Numeric fields are written even
  * if they are 0, as in etcd 3.5 and 3.6, and are optional when decoding. The responses of storage
- * messages are local and are not encoded. An {@link Envelope} adds three fields, which etcd
+ * messages are local and are not encoded. An {@link Envelope} adds its own fields, which etcd
  * ignores, and may add an offset to the type.
  */
 public final class RaftMessageCodec {
@@ -54,6 +54,7 @@ public final class RaftMessageCodec {
     private static final int REQUESTED_VERSION = 1001 << 3 | VARINT;
     private static final int IDENTITY = 1002 << 3 | BYTES;
     private static final int CONNECTED_VOTERS = 1003 << 3 | BYTES;
+    private static final int ROLE = 1004 << 3 | VARINT;
 
     /** Added to the type of a restricted message. */
     private static final int RESTRICTED_TYPE_OFFSET = 64;
@@ -94,9 +95,11 @@ public final class RaftMessageCodec {
                         ? null
                         : SnapshotMetadataCodec.toProto(message.snapshot());
         int snapshotBytes = snapshot == null ? 0 : 1 + computeMessageSizeNoTag(snapshot);
+        int role = envelope.role().encode();
         long size =
                 encodedSize(message)
                         + snapshotBytes
+                        + (role == 0 ? 0 : 2 + CodedOutputStream.computeUInt32SizeNoTag(role))
                         + extensionSize(envelope.identity())
                         + extensionSize(envelope.connectedVoters())
                         + versionSize(envelope.requestedVersion());
@@ -129,6 +132,7 @@ public final class RaftMessageCodec {
             writeVersion(out, REQUESTED_VERSION, envelope.requestedVersion());
             writeExtension(out, IDENTITY, envelope.identity());
             writeExtension(out, CONNECTED_VOTERS, envelope.connectedVoters());
+            if (role != 0) out.writeUInt32(WireFormat.getTagFieldNumber(ROLE), role);
         } catch (IOException e) {
             throw new AssertionError("computed message size is too small", e);
         }
@@ -252,6 +256,7 @@ public final class RaftMessageCodec {
         int requestedVersion = Envelope.NO_VERSION;
         ByteString identity = ByteString.EMPTY;
         ByteString connectedVoters = ByteString.EMPTY;
+        MemberRole role = MemberRole.DEFAULT;
         long to = 0;
         long from = 0;
         long term = 0;
@@ -297,6 +302,7 @@ public final class RaftMessageCodec {
                 case REQUESTED_VERSION -> requestedVersion = in.readUInt32();
                 case IDENTITY -> identity = in.readBytes();
                 case CONNECTED_VOTERS -> connectedVoters = in.readBytes();
+                case ROLE -> role = MemberRole.decode(in.readUInt32());
                 default -> in.skipField(tag);
             }
         }
@@ -317,7 +323,7 @@ public final class RaftMessageCodec {
                         rejectHint,
                         context,
                         List.of());
-        return new Envelope(message, restricted, requestedVersion, identity, connectedVoters);
+        return new Envelope(message, restricted, requestedVersion, identity, connectedVoters, role);
     }
 
     private static Entry readEntry(CodedInputStream in) throws IOException {

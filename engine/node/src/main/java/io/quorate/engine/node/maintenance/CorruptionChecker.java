@@ -89,6 +89,29 @@ public final class CorruptionChecker {
         LOG.log(INFO, "initial corruption checking passed; no corruption", localMemberLogFields());
     }
 
+    /**
+     * Runs a check on a replica, which the leader's checks leave out (ADR 47).
+     *
+     * @param compactionHash whether to compare the last compaction hash instead of the current one
+     * @throws StorageException.CorruptionException if most voters have a different hash
+     */
+    void replicaCheck(boolean compactionHash) {
+        List<KvHash> hashes =
+                compactionHash ? host.compactionHashes.get() : List.of(host.hash.apply(0));
+        if (hashes.isEmpty()) return;
+        KvHash localHash = hashes.getLast();
+        List<PeerHash> voters = peerHashes.fetch(localHash.hashRevision());
+        long mismatches =
+                voters.stream().filter(peer -> hasInitialMismatch(localHash, peer)).count();
+        if (Math.max(mismatches, v2Checker.findMismatchesAtStartup().size()) > voters.size() / 2) {
+            throw new StorageException.CorruptionException(
+                    "the data of replica "
+                            + hex(memberId)
+                            + " differs from that of the voters; replace this member, starting with an empty data directory",
+                    null);
+        }
+    }
+
     private boolean hasInitialMismatch(KvHash localHash, PeerHash peer) {
         return switch (peer) {
             case Available(long id, KvHash hash) -> {

@@ -1,6 +1,7 @@
 package io.quorate.engine.node.maintenance;
 
 import static io.quorate.engine.node.settings.ClusteringSettings.AUTO_COMPACTION_RETENTION;
+import static io.quorate.engine.node.settings.ClusteringSettings.REPLICA;
 
 import static java.lang.System.Logger.Level.WARNING;
 
@@ -8,11 +9,13 @@ import io.quorate.api.common.LogFields;
 import io.quorate.engine.node.runtime.Ticker;
 import io.quorate.engine.node.settings.AutoCompaction;
 import io.quorate.engine.node.settings.Configuration;
+import io.quorate.spi.storage.StorageException;
 
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /** Schedules automatic compaction and the periodic corruption checks, each on its own ticker. */
@@ -24,13 +27,17 @@ public final class PeriodicTasks implements AutoCloseable {
     /**
      * Starts the configured tasks.
      *
-     * @param isLeader whether this member is the leader; only the leader runs the checks
+     * @param isLeader whether this member is the leader; only the leader checks the voters
+     * @param isReplica whether this member is a replica, which checks itself
+     * @param onCorruptReplica stops the member
      */
     public PeriodicTasks(
             Configuration config,
             AutoCompactor.Host compactionHost,
             CorruptionChecker checker,
             BooleanSupplier isLeader,
+            BooleanSupplier isReplica,
+            Consumer<Throwable> onCorruptReplica,
             LongSupplier nanoTime,
             Ticker ticker) {
         switch (config.get(AUTO_COMPACTION_RETENTION)) {
@@ -43,6 +50,21 @@ public final class PeriodicTasks implements AutoCloseable {
         CorruptCheck corruptionCheck = CorruptCheck.of(config);
         start(ticker, corruptionCheck.period(), isLeader, checker::periodicCheck);
         start(ticker, corruptionCheck.compactionPeriod(), isLeader, checker::compactionCheck);
+        if (!config.get(REPLICA)) return;
+        Consumer<Boolean> replicaCheck =
+                compactionHash -> {
+                    try {
+                        checker.replicaCheck(compactionHash);
+                    } catch (StorageException.CorruptionException e) {
+                        onCorruptReplica.accept(e);
+                    }
+                };
+        start(ticker, corruptionCheck.period(), isReplica, () -> replicaCheck.accept(false));
+        start(
+                ticker,
+                corruptionCheck.compactionPeriod(),
+                isReplica,
+                () -> replicaCheck.accept(true));
     }
 
     private void start(Ticker ticker, AutoCompactor compactor) {
@@ -50,7 +72,7 @@ public final class PeriodicTasks implements AutoCloseable {
     }
 
     private void start(
-            Ticker ticker, Duration period, BooleanSupplier isLeader, Runnable corruptionCheck) {
+            Ticker ticker, Duration period, BooleanSupplier isDue, Runnable corruptionCheck) {
         if (period.isZero()) {
             return;
         }
@@ -58,7 +80,7 @@ public final class PeriodicTasks implements AutoCloseable {
                 ticker.start(
                         period,
                         () -> {
-                            if (isLeader.getAsBoolean()) {
+                            if (isDue.getAsBoolean()) {
                                 runCheck(corruptionCheck);
                             }
                         }));

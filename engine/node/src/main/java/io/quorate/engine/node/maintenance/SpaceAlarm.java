@@ -11,8 +11,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 
 /**
- * Raises this member's NOSPACE alarm when the state exceeds the quota or its share of the memory.
- * Thread-safe, except for {@link #checkMemory}.
+ * Raises this member's NOSPACE alarm when the state exceeds the quota or its share of the memory. A
+ * replica never does; see {@link ReplicaSpace}. Thread-safe, except for {@link #checkMemory}.
  */
 public final class SpaceAlarm {
     private final StateReader state;
@@ -65,7 +65,7 @@ public final class SpaceAlarm {
     }
 
     private CompletableFuture<?> raise(Runnable logCause) {
-        if (isActive() || !inFlight.compareAndSet(false, true)) {
+        if (replica.isReadReplica() || isActive() || !inFlight.compareAndSet(false, true)) {
             return CompletableFuture.completedFuture(null);
         }
         logCause.run();

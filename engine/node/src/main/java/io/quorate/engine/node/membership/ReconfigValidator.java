@@ -15,6 +15,7 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Member;
+import io.quorate.spi.discovery.DesiredMembership;
 
 import java.time.Duration;
 import java.util.Collections;
@@ -97,10 +98,11 @@ public final class ReconfigValidator {
 
     private void checkAdd(Member member) {
         if (settings.get(STRICT_RECONFIG_CHECK)) checkQuorumAfterAdd(member);
+        long limit =
+                settings.get(MAX_LEARNERS)
+                        + (automatic ? (long) DesiredMembership.MAX_REPLICAS : 0);
         // A duplicate member gets its own, more specific error when the change is applied.
-        if (member.learner()
-                && countLearners() >= settings.get(MAX_LEARNERS)
-                && !isExistingMember(member)) {
+        if (member.learner() && countLearners() >= limit && !isExistingMember(member)) {
             throw EtcdError.TOO_MANY_LEARNERS.exception();
         }
     }
@@ -203,8 +205,8 @@ public final class ReconfigValidator {
             return true;
         }
         if (leaderId == memberId) {
-            List<Member> members = state.membership().members();
-            return countConnectedSince(sinceNanos, members) >= quorum(members.size());
+            List<Member> voters = voters();
+            return countConnectedSince(sinceNanos, voters) >= quorum(voters.size());
         }
         return isPeerConnectedSince(leaderId, sinceNanos);
     }

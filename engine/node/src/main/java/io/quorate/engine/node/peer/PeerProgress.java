@@ -7,6 +7,8 @@ package io.quorate.engine.node.peer;
  * @param clockMillis its wall clock, in milliseconds since the epoch
  * @param release its Quorate release; empty if it is not reported
  * @param backend the name of its storage backend; empty if it is not reported
+ * @param replica whether it is a read replica
+ * @param priority the leader priority that it advertises
  */
 public record PeerProgress(
         long term,
@@ -15,4 +17,6 @@ public record PeerProgress(
         long dbBytes,
         long clockMillis,
         String release,
-        String backend) {}
+        String backend,
+        boolean replica,
+        int priority) {}

@@ -8,6 +8,7 @@ import io.quorate.engine.node.membership.ReconfigValidator;
 import io.quorate.engine.state.model.EtcdError;
 
 import java.time.Duration;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -82,11 +83,17 @@ public final class LeadershipTransfer {
     }
 
     /**
-     * Transfers leadership to the longest-connected voter, so that the other members need not wait
-     * for an election timeout.
+     * Transfers leadership, so that the other members need not wait for an election timeout.
+     *
+     * @param preferred the voter that leader priority prefers; if there is none, or it is not
+     *     connected, the longest-connected voter takes over
      */
-    public void transferOnShutdown() {
-        OptionalLong transferee = reconfigValidator.longestConnectedVoter();
+    public void transferOnShutdown(Optional<Long> preferred) {
+        OptionalLong transferee =
+                preferred
+                        .filter(id -> reconfigValidator.isConnectedSince(id, nanoTime.getAsLong()))
+                        .map(OptionalLong::of)
+                        .orElseGet(reconfigValidator::longestConnectedVoter);
         if (!isLeader() || reconfigValidator.hasAtMostOneVoter() || transferee.isEmpty()) {
             return;
         }

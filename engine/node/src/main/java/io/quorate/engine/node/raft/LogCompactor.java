@@ -76,6 +76,10 @@ public final class LogCompactor {
         return Math.min(index, checkpointIndex);
     }
 
+    boolean isOversized(long logBytes) {
+        return logBytes > maxLogBytes;
+    }
+
     /** Returns how many entries up to a checkpoint are retained while there is room. */
     long retainedEntries(long checkpointIndex) {
         return Math.max(catchUpEntries, subscriberEntries(checkpointIndex));

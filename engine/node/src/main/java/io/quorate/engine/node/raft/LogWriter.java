@@ -69,4 +69,9 @@ public final class LogWriter {
     void compact(LogPosition checkpoint) {
         if (!snapshotApplier.ownsLog()) compactor.compact(storage, checkpoint, writes.isDiskFull());
     }
+
+    /** Like {@link #compact}, but only if the log exceeds its size limit or the disk is full. */
+    void compactIfOversized(LogPosition checkpoint) {
+        if (writes.isDiskFull() || compactor.isOversized(storage.sizeOnDisk())) compact(checkpoint);
+    }
 }

@@ -228,7 +228,7 @@ public final class RaftLoop implements EventLoop {
                     onSnapshotReceived(snapshot);
             case RaftEvent.SnapshotInstalled(LogPosition position) -> onSnapshotInstalled(position);
             case RaftEvent.SnapshotSent(long to, boolean received) -> {
-                peers.onSnapshotSent();
+                peers.onSnapshotSent(to, received);
                 raft.reportSnapshot(to, received);
             }
             case RaftEvent.Unreachable(long peer) -> raft.reportUnreachable(peer);
@@ -246,9 +246,10 @@ public final class RaftLoop implements EventLoop {
             case RaftEvent.GetStatus(var future) -> future.complete(raft.status());
             case RaftEvent.EntriesApplied appliedEvent -> onEntriesApplied(appliedEvent);
             // Do not compact while a snapshot is being sent, because its receiver needs the
-            // following entries.
+            // following entries. For a replica, that holds only up to the log's size limit.
             case RaftEvent.Checkpointed(LogPosition position) -> {
                 if (!peers.isSendingSnapshot()) log.compact(position);
+                else if (!peers.isSendingSnapshotToVoter()) log.compactIfOversized(position);
             }
             case RaftEvent.Signal.TICK -> handleTick();
             // These only wake the loop; every iteration checks the writes and the proposals.
@@ -261,6 +262,8 @@ public final class RaftLoop implements EventLoop {
         if (replica.isSuspended()) return;
         if (replica.isLeader() || message.from() == replica.leader()) replica.onLeaderContact();
         if (writes.backlog() >= MAX_WRITE_BACKLOG && mayWaitForLog(message)) return;
+        // Even an empty append, because a response would make the leader send the entries again.
+        if (message.type() == MessageType.APP && replica.isReplicationPaused()) return;
         if (message.type() == MessageType.HEARTBEAT_RESP) {
             stallDetector.onHeartbeatResponse(raft, message.from(), message.index());
         }
@@ -299,10 +302,11 @@ public final class RaftLoop implements EventLoop {
     private void handleTick() {
         tickPosted.set(false);
         if (!isWaiting()) raft.tick();
+        if (replica.isReadReplica()) raft.forgetSilentLeader();
         campaignIfSoleVoter();
         long now = nanoTime.getAsLong();
         proposals.tick(now, applied.term(), this::step);
-        peers.tick();
+        peers.tick(raft);
         reads.tick(raft);
         transfers.removeIf(transfer -> transfer.failIfExpired(now));
         writes.tick();

@@ -32,6 +32,8 @@ public final class ReplicaState {
     private volatile long leaderContactAt;
     private volatile EntryId lastEntry = new EntryId(0, 0);
     private volatile boolean suspended;
+    private volatile boolean servesAsLearner;
+    private volatile boolean replicationPaused;
 
     /**
      * A consistent view of the Raft state.
@@ -169,6 +171,25 @@ public final class ReplicaState {
         View current = view;
         return current.leader != 0
                 && termBeforeRestart.getOrDefault(current.leader, 0L) < current.term;
+    }
+
+    /** Records the value of {@code --replica}. */
+    public void setServesAsLearner(boolean value) {
+        servesAsLearner = value;
+    }
+
+    /** Returns whether this member runs with {@code --replica}, and is not a voter (ADR 47). */
+    public boolean isReadReplica() {
+        return servesAsLearner && !view.conf.voters().contains(memberId);
+    }
+
+    /** Sets whether this read replica ignores appends, because it has no room for them. */
+    public void setReplicationPaused(boolean value) {
+        replicationPaused = value;
+    }
+
+    public boolean isReplicationPaused() {
+        return replicationPaused;
     }
 
     /** Records the last entry of the log. */

@@ -1,14 +1,19 @@
 package io.quorate.engine.node.raft;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.LEADER_PRIORITY;
+
+import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.node.peer.PeerRoles;
 import io.quorate.engine.raft.RaftRole;
 import io.quorate.engine.raft.RaftStatus;
 import io.quorate.engine.raft.RawNode;
 
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -30,9 +35,15 @@ import java.util.function.BooleanSupplier;
  * lagging for 5 election timeouts                  the same, at most once in 300 of them
  * log stalled for 5, and a follower's is longer    the same, unless the disk is full
  * no progress for the request timeout              fail health checks, unless the disk is full
+ * a voter with a higher priority has kept up       transfer leadership to it
+ * for 30 election timeouts
  * </pre>
  *
- * <p>Confined to the Raft thread, except for {@link #stallReason}.
+ * <p>Health overrides priority (ADR 47). A member has priority 0 while it is stalled, has a full
+ * disk or is not connected to a quorum, and for 300 election timeouts after it has given up
+ * leadership by one of the other rows.
+ *
+ * <p>Confined to the Raft thread, except for {@link #stallReason} and {@link #successor}.
  */
 public final class StallDetector {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
@@ -42,6 +53,7 @@ public final class StallDetector {
     private static final int APPLY_STALL_TIMEOUTS = 2;
     private static final int SLOW_TIMEOUTS = 5;
     private static final int HOLD_DOWN_TIMEOUTS = 300;
+    private static final int PRIORITY_TIMEOUTS = 30;
 
     /** The lag of a healthy follower as the leader sees it, because it reports once per tick. */
     private static final int REPORT_TICKS = 2;
@@ -57,6 +69,10 @@ public final class StallDetector {
     private final long requestTimeoutNanos;
     private final BooleanSupplier pollApplyProgress;
     private final BooleanSupplier isDiskFull;
+    private final BooleanSupplier reachesQuorum;
+    private final int priority;
+    private final PeerRoles roles;
+    private final FollowerMonitor followers;
 
     // The ticks since pending work last made progress.
     private long logIdleTicks;
@@ -71,27 +87,37 @@ public final class StallDetector {
     private long allowanceTicks;
     private long slowTicks;
     private long holdDownTicks;
+    private long priorityHoldDownTicks;
 
     // The result of the last tick, for other threads.
     private volatile long lastTickNanos;
     private volatile Optional<String> stallReason = Optional.empty();
+    private volatile Optional<Long> successor = Optional.empty();
 
     /**
      * Creates a detector.
      *
      * @param pollApplyProgress returns whether the state has been worked on since the last call
+     * @param reachesQuorum returns whether this member is connected to a quorum
      * @param now the monotonic time in nanoseconds
      */
     public StallDetector(
             NodeConfig config,
             BooleanSupplier pollApplyProgress,
             BooleanSupplier isDiskFull,
+            BooleanSupplier reachesQuorum,
+            PeerRoles roles,
+            FollowerMonitor followers,
             long now) {
         this.electionTicks = config.electionTicks();
         this.tickNanos = config.tick().toNanos();
         this.requestTimeoutNanos = config.requestTimeout().toNanos();
         this.pollApplyProgress = pollApplyProgress;
         this.isDiskFull = isDiskFull;
+        this.reachesQuorum = reachesQuorum;
+        this.priority = config.get(LEADER_PRIORITY);
+        this.roles = roles;
+        this.followers = followers;
         this.lastTickNanos = now;
     }
 
@@ -105,6 +131,11 @@ public final class StallDetector {
         return now - lastTickNanos > requestTimeoutNanos
                 ? Optional.of("the Raft loop is stalled")
                 : stallReason;
+    }
+
+    /** Returns the other voter with the highest positive priority that keeps up. Thread-safe. */
+    public Optional<Long> successor() {
+        return successor;
     }
 
     /** Records that a log write has completed, or that none is pending. */
@@ -150,6 +181,7 @@ public final class StallDetector {
             allowanceTicks = 0;
             slowTicks = 0;
         }
+        followPriority(raft, status, stalled);
         stallReason = isDiskFull.getAsBoolean() ? Optional.empty() : findLongStall();
         lastTickNanos = now;
         appliedByFollower.clear();
@@ -198,6 +230,7 @@ public final class StallDetector {
                         && match(status, follower) > match(status, status.id());
         if (!overtaken && !blocking) return;
         if (!stalled) holdDownTicks = ticks(HOLD_DOWN_TIMEOUTS);
+        priorityHoldDownTicks = ticks(HOLD_DOWN_TIMEOUTS);
         LOG.log(
                 WARNING,
                 "leader is stalled or much slower than a follower; transferring leadership",
@@ -213,6 +246,31 @@ public final class StallDetector {
                         "commit-index",
                         raft.commitIndex()));
         raft.transferLeader(follower);
+    }
+
+    /** Updates this member's priority, and starts a transfer to a voter with a higher one. */
+    private void followPriority(RawNode raft, RaftStatus status, boolean stalled) {
+        boolean fit = --priorityHoldDownTicks < 0 && !stalled && !isDiskFull.getAsBoolean();
+        int ownPriority = priority > 0 && fit && reachesQuorum.getAsBoolean() ? priority : 0;
+        roles.setLocalPriority(ownPriority);
+        List<Long> others =
+                status.progress().keySet().stream().filter(id -> id != status.id()).toList();
+        followers.tick(others, appliedByFollower, raft.commitIndex());
+        List<Long> voters = status.conf().voters();
+        successor = followers.preferred(voters, 0, 1);
+        // The table decides about a stalled leader, whose followers may only seem to keep up.
+        Optional<Long> target = followers.preferred(voters, ownPriority, PRIORITY_TIMEOUTS);
+        if (target.isEmpty() || stalled || raft.status().leadTransferee() != 0) return;
+        LOG.log(
+                INFO,
+                "transferring leadership to a member with a higher priority",
+                LogFields.of(
+                        "local-member-id", Long.toHexString(status.id()),
+                        "local-priority", ownPriority,
+                        "transferee-member-id", Long.toHexString(target.get()),
+                        "transferee-priority", roles.priorityOf(target.get())));
+        followers.onTransferStarted(target.get());
+        raft.transferLeader(target.get());
     }
 
     /**

@@ -67,6 +67,9 @@ public final class StatusExchange implements AutoCloseable {
     /** The unfinished requests by URL. A DNS lookup can outlast any timeout. */
     private final Map<String, CompletableFuture<?>> inFlight = new ConcurrentHashMap<>();
 
+    /** The requests of {@link #poll} whose responses have not been returned, by URL. */
+    private final Map<String, CompletableFuture<Optional<PeerStatus>>> polls = new HashMap<>();
+
     /** The last logged error by URL. */
     private final Map<String, String> errors = new ConcurrentHashMap<>();
 
@@ -145,14 +148,11 @@ public final class StatusExchange implements AutoCloseable {
             List<String> urls, List<String> desiredUrls, StatusRequest asker) {
         Map<String, CompletableFuture<Optional<PeerStatus>>> requests = new HashMap<>();
         inFlight.values().removeIf(CompletableFuture::isDone);
-        errors.keySet().retainAll(desiredUrls);
+        errors.keySet().removeIf(url -> !desiredUrls.contains(url) && !polls.containsKey(url));
         peerFlags.values().forEach(Map::clear);
         for (String url : urls) {
             if (inFlight.containsKey(url)) continue;
-            var request =
-                    CompletableFuture.supplyAsync(
-                            () -> tryFetch(url, asker, desiredUrls.contains(url)),
-                            Thread.ofVirtual().name("membership-status")::start);
+            var request = startFetch(url, asker, desiredUrls.contains(url));
             inFlight.put(url, request);
             requests.put(
                     url,
@@ -164,6 +164,30 @@ public final class StatusExchange implements AutoCloseable {
         requests.forEach(
                 (url, request) -> request.join().ifPresent(status -> statuses.put(url, status)));
         return statuses;
+    }
+
+    /**
+     * Returns the authentic responses that have arrived since the last call, by URL, and asks those
+     * peers again that have no request in flight. Does not block. Only the thread that calls {@link
+     * #ask} may call it.
+     */
+    public Map<String, PeerStatus> poll(List<String> urls, StatusRequest asker) {
+        Map<String, PeerStatus> statuses = new HashMap<>();
+        polls.keySet().retainAll(urls);
+        for (String url : urls) {
+            var request = polls.get(url);
+            if (request != null && !request.isDone()) continue;
+            if (request != null) request.join().ifPresent(status -> statuses.put(url, status));
+            polls.put(url, startFetch(url, asker, true));
+        }
+        return statuses;
+    }
+
+    private CompletableFuture<Optional<PeerStatus>> startFetch(
+            String url, StatusRequest asker, boolean logFailure) {
+        return CompletableFuture.supplyAsync(
+                () -> tryFetch(url, asker, logFailure),
+                Thread.ofVirtual().name("membership-status")::start);
     }
 
     /** Returns the values of a flag in the responses to the last {@link #ask}, by URL. */

@@ -1,6 +1,7 @@
 package io.quorate.engine.server.bootstrap;
 
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
+import static io.quorate.engine.node.settings.ClusteringSettings.REPLICA;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
@@ -9,9 +10,11 @@ import io.quorate.engine.node.membership.FirstStartValidator;
 import io.quorate.engine.node.membership.MemberIds;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.network.ServerTls;
+import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.LogIdentity;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /** Decides whether a member without data bootstraps a new cluster or joins a running one. */
@@ -36,7 +39,15 @@ public final class ClusterJoiner {
             ServerTls tls,
             Optional<LogIdentity> storedIdentity) {
         boolean joinExisting = config.joinsExistingCluster();
-        var probe = new ClusterProbe(joinExisting ? JOIN_TIMEOUT : BOOTSTRAP_TIMEOUT, tls.peer());
+        if (config.get(REPLICA) && !joinExisting) {
+            throw new ConfigException(
+                    "a replica cannot be an initial member; add it to a running cluster with \"etcdctl member add --learner\", and start it with the printed settings");
+        }
+        var probe =
+                new ClusterProbe(
+                        joinExisting ? JOIN_TIMEOUT : BOOTSTRAP_TIMEOUT,
+                        tls.peer(),
+                        config.get(REPLICA));
         var validator =
                 new FirstStartValidator(
                         storedIdentity,
@@ -47,13 +58,27 @@ public final class ClusterJoiner {
                         MemberIds.memberId(membership.localPeerUrls(), membership.token()));
                 return Optional.empty();
             }
-            return Optional.of(
+            List<String> ownUrls = MemberUrl.toStrings(config.get(INITIAL_ADVERTISE_PEER_URLS));
+            ExistingCluster cluster =
                     validator.clusterToJoin(
-                            MemberUrl.toStrings(config.get(INITIAL_ADVERTISE_PEER_URLS)),
+                            ownUrls,
                             membership.peerUrlsByName().values(),
-                            InitialMembership::isSameUrlSet));
+                            InitialMembership::isSameUrlSet);
+            // An interrupted first start has passed this check.
+            if (config.get(REPLICA) && storedIdentity.isEmpty()) requireLearner(cluster, ownUrls);
+            return Optional.of(cluster);
         } catch (IllegalArgumentException e) {
             throw new ConfigException(e.getMessage(), e);
+        }
+    }
+
+    private static void requireLearner(ExistingCluster cluster, List<String> ownUrls) {
+        for (Member member : cluster.members()) {
+            if (member.learner() || !InitialMembership.isSameUrlSet(ownUrls, member.peerUrls()))
+                continue;
+            throw new ConfigException(
+                    "member %x was added as a voter, but --replica needs a learner; run \"etcdctl member remove %1$x\", and add it again with --learner"
+                            .formatted(member.id()));
         }
     }
 }

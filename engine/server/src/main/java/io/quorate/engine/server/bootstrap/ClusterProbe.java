@@ -41,14 +41,17 @@ final class ClusterProbe {
 
     private final Duration timeout;
     private final Optional<TlsContexts> tls;
+    private final boolean replica;
 
     /**
      * Creates a probe.
      *
      * @param timeout the connect and read timeout
      * @param tls the TLS contexts for peers with https URLs
+     * @param replica whether this member joins as a replica
      */
-    ClusterProbe(Duration timeout, Optional<TlsContexts> tls) {
+    ClusterProbe(Duration timeout, Optional<TlsContexts> tls, boolean replica) {
+        this.replica = replica;
         this.timeout = timeout;
         this.tls = tls;
     }
@@ -58,7 +61,7 @@ final class ClusterProbe {
      *
      * @param joining whether this member is about to join. If so, an unreachable peer is logged as
      *     a warning, and the cluster's versions are checked
-     * @throws ConfigException if the cluster is too new for this build
+     * @throws ConfigException if the cluster is too new for this build, or cannot have replicas
      */
     Optional<ExistingCluster> fetchCluster(List<MemberUrl> peers, boolean joining) {
         for (MemberUrl peer : peers) {
@@ -116,6 +119,10 @@ final class ClusterProbe {
                 members.header(PeerHeaders.PROTOCOL_VERSION)
                         .map(Integer::parseInt)
                         .orElse(ClusterProtocol.ETCD);
+        if (replica && protocolVersion == ClusterProtocol.ETCD) {
+            throw new ConfigException(
+                    "the cluster is in etcd compatibility mode, which does not support --replica; finish the migration from etcd, and restart members that have --transport=rafthttp without it");
+        }
         if (!ClusterProtocol.isSupported(protocolVersion)) {
             throw new ConfigException(
                     "incompatible with current running cluster: "

@@ -309,6 +309,11 @@ final class HealthEndpoints implements HttpService {
     }
 
     private String checkNotLearner() {
+        if (cluster.isReplica()) {
+            return cluster.isReplicationPaused()
+                    ? "the replica is out of disk space or memory"
+                    : "";
+        }
         boolean learner =
                 cluster.membership().members().stream()
                         .anyMatch(member -> member.id() == cluster.memberId() && member.learner());

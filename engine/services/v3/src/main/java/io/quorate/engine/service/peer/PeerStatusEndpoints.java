@@ -106,7 +106,9 @@ final class PeerStatusEndpoints implements HttpService {
                         maintenance.storage().sizeOnDisk(),
                         clock.millis(),
                         ServerVersion.release(),
-                        backend);
+                        backend,
+                        cluster.isReplica(),
+                        cluster.leaderPriority());
         response.header(PlainResponses.APPLICATION_JSON);
         PlainResponses.send(request, response, StatusCodec.toJson(progress));
     }

@@ -39,6 +39,8 @@ final class StatusCodec {
         json.name("millis").value(progress.clockMillis());
         json.name("version").value(progress.release());
         json.name("backend").value(progress.backend());
+        json.name("replica").value(progress.replica());
+        json.name("priority").value(progress.priority());
         return json.endObject().toString();
     }
 
@@ -51,7 +53,9 @@ final class StatusCodec {
                 number(fields, "bytes"),
                 number(fields, "millis"),
                 text(fields, "version"),
-                text(fields, "backend"));
+                text(fields, "backend"),
+                Boolean.TRUE.equals(fields.get("replica")),
+                (int) number(fields, "priority"));
     }
 
     /** Returns the release in a response of {@link VersionEndpoint}, or an empty string. */

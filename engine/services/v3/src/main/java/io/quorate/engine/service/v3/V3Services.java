@@ -84,7 +84,7 @@ public final class V3Services {
                         new Preconditions(
                                 () -> cluster.membership().clusterVersion().isPresent(),
                                 cluster::expectsLeader,
-                                cluster::isLearner,
+                                () -> cluster.isLearner() && !cluster.isReplica(),
                                 metrics),
                         new LeaderMonitor(
                                 cluster::expectsLeader, cluster.electionTimeout().toNanos(), timer),

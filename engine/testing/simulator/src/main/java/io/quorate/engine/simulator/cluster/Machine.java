@@ -2,7 +2,9 @@ package io.quorate.engine.simulator.cluster;
 
 import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
+import static io.quorate.engine.node.settings.ClusteringSettings.LEADER_PRIORITY;
 import static io.quorate.engine.node.settings.ClusteringSettings.PRE_VOTE;
+import static io.quorate.engine.node.settings.ClusteringSettings.REPLICA;
 import static io.quorate.engine.node.settings.ClusteringSettings.STRICT_RECONFIG_CHECK;
 import static io.quorate.engine.node.settings.FeatureSettings.MAX_LEARNERS;
 import static io.quorate.engine.node.settings.FeatureSettings.SNAPSHOT_CATCHUP_ENTRIES;
@@ -65,6 +67,11 @@ sealed class Machine permits ManagedMachine {
      * Whether the member is configured for etcd's transport, and so requests protocol version 0.
      */
     boolean requestsEtcdProtocol;
+
+    /** The values of {@code --replica} and {@code --leader-priority} at the next start. */
+    boolean replica;
+
+    int leaderPriority;
 
     Machine(
             SimulatedCluster cluster,
@@ -206,7 +213,9 @@ sealed class Machine permits ManagedMachine {
                         .with(SNAPSHOT_CATCHUP_ENTRIES, settings.catchUpEntries())
                         .with(PRE_VOTE, settings.preVote())
                         .with(STRICT_RECONFIG_CHECK, settings.strictReconfigCheck())
-                        .with(MAX_LEARNERS, 2);
+                        .with(REPLICA, replica)
+                        .with(LEADER_PRIORITY, leaderPriority)
+                        .with(MAX_LEARNERS, cluster.hasReplicas ? 3 : 2);
         NodeConfig config =
                 NodeConfig.of(
                                 values,

@@ -212,7 +212,7 @@ final class ManagedHost {
             return;
         }
         member().ifPresent(machine -> deployment.checker().onStep(machine, read));
-        process.step(read, others);
+        process.step(read, others, Map.of());
     }
 
     private Optional<PeerStatus> respond(ManagedHost asker, StatusRequest request) {

@@ -152,6 +152,10 @@ final class NodeIncarnation implements NodeListener, Workers {
         }
     }
 
+    MetricRegistry metrics() {
+        return metrics;
+    }
+
     Node node() {
         return node;
     }

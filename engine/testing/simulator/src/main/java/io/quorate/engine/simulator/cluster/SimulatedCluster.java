@@ -60,6 +60,10 @@ public final class SimulatedCluster {
     private final Set<Long> retiredIds = new HashSet<>();
     private long totalClockJumpNanos;
     private boolean finalWriteDone;
+
+    /** Whether the members that join run with {@code --replica}. */
+    boolean hasReplicas;
+
     private @Nullable InvariantViolationError firstViolation;
 
     public SimulatedCluster(Scenario scenario, long seed) {
@@ -73,6 +77,9 @@ public final class SimulatedCluster {
      */
     SimulatedCluster(Scenario scenario, long seed, StableStorage.Factory storageFactory) {
         this(random -> SimulationSettings.generate(scenario, random), seed, storageFactory);
+        hasReplicas = scenario == Scenario.REPLICAS;
+        if (hasReplicas)
+            machines.forEach(machine -> machine.leaderPriority = 50 * random.nextInt(3));
     }
 
     /** Creates a cluster of the given size for scripted faults. */
@@ -223,6 +230,7 @@ public final class SimulatedCluster {
                 ExistingCluster existingCluster =
                         new ExistingCluster(node.cluster().clusterId(), members);
                 Machine newMachine = new Machine(this, name, id, Optional.of(existingCluster));
+                newMachine.replica = hasReplicas;
                 machines.add(newMachine);
                 newMachine.start();
                 return;

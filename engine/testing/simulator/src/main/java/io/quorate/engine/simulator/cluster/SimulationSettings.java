@@ -76,6 +76,11 @@ public record SimulationSettings(
                 generalSettings.faultWeights.put(Nemesis.Fault.LOSE_VOLUME, 400);
                 yield generalSettings;
             }
+            case REPLICAS -> {
+                generalSettings.faultWeights.put(Nemesis.Fault.ADD_LEARNER, 1500);
+                generalSettings.faultWeights.put(Nemesis.Fault.PROMOTE, 1);
+                yield generalSettings;
+            }
             case AUTOMATION -> generalSettings.withAutomaticMembership(random);
             case RELIABLE -> generalSettings.withReliableNetwork(3);
         };

@@ -10,6 +10,8 @@ public enum Scenario {
     PROTOCOL,
     /** Frequent restarts of a member on an empty disk. */
     LOST_VOLUME,
+    /** All faults, in a cluster with up to three read replicas and with leader priorities. */
+    REPLICAS,
     /** Automatic membership under lost volumes, changes of the size, and restores. */
     AUTOMATION,
     /** Three members on a network that loses nothing, for tests that inject their own faults. */

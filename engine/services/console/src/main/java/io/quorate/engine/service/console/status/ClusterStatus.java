@@ -95,6 +95,9 @@ public record ClusterStatus(
      * @param lag the number of committed entries that it has not applied
      * @param clockMillis a lower bound on how far its clock is ahead of this member's; negative if
      *     it is behind
+     * @param replica whether it is a read replica
+     * @param priority the leader priority that it advertises
      */
-    public record Progress(long term, long lag, long bytes, long clockMillis) {}
+    public record Progress(
+            long term, long lag, long bytes, long clockMillis, boolean replica, int priority) {}
 }

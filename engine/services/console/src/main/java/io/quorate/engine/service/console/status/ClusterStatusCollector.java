@@ -125,7 +125,7 @@ public final class ClusterStatusCollector {
         return ("Quorate " + version).strip();
     }
 
-    private static ClusterStatus.Progress localProgress(
+    private ClusterStatus.Progress localProgress(
             NodeStatus status, Map<Long, PeerResponse> responsesById) {
         long committedIndex =
                 responsesById.values().stream()
@@ -135,7 +135,9 @@ public final class ClusterStatusCollector {
                 status.term(),
                 Math.max(0, committedIndex - status.appliedIndex()),
                 status.dbSize(),
-                0);
+                0,
+                cluster.isReplica(),
+                cluster.leaderPriority());
     }
 
     private synchronized Map<Long, PeerResponse> pollPeers() {
@@ -182,7 +184,9 @@ public final class ClusterStatusCollector {
                         Math.max(0, committedIndex - peer.appliedIndex()),
                         peer.dbBytes(),
                         peer.clockMillis()
-                                - Math.clamp(peer.clockMillis(), sentMillis, receivedMillis));
+                                - Math.clamp(peer.clockMillis(), sentMillis, receivedMillis),
+                        peer.replica(),
+                        peer.priority());
         return new PeerResponse(
                 peer.committedIndex(),
                 quorateVersion(peer.release()),

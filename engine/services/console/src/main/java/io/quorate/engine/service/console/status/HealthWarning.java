@@ -213,7 +213,7 @@ public record HealthWarning(
                     "Certificate and token expiry depend on the clock. Check it on both hosts.",
                     "timedatectl status");
         }
-        if (!member.learner() || !manual) return Optional.empty();
+        if (!member.learner() || progress.replica() || !manual) return Optional.empty();
         return nonCriticalWarning(
                 name + " is a learner that has caught up.",
                 "Promote it to a voting member.",

@@ -53,7 +53,7 @@ class HealthWarningTest {
 
     private List<String> remediationCommands(
             long dbSize, long lag, long clockMillis, String... alarms) {
-        var progress = new ClusterStatus.Progress(2, lag, dbSize, clockMillis);
+        var progress = new ClusterStatus.Progress(2, lag, dbSize, clockMillis, false, 0);
         return warnings(dbSize, List.of(alarms), member("a1", true, Optional.of(progress))).stream()
                 .map(HealthWarning::command)
                 .toList();
@@ -74,7 +74,7 @@ class HealthWarningTest {
 
     @Test
     void removalOfUnreachableMemberIsOnlyALastResortAndNeedsALeader() {
-        var progress = Optional.of(new ClusterStatus.Progress(2, 0, 1, 0));
+        var progress = Optional.of(new ClusterStatus.Progress(2, 0, 1, 0, false, 0));
         var deadMember = member("b2", false, Optional.empty());
 
         HealthWarning warning =
@@ -125,7 +125,8 @@ class HealthWarningTest {
 
     @Test
     void waitingAutomationIsReportedWithTheNextStep() {
-        var leader = member("a1", true, Optional.of(new ClusterStatus.Progress(2, 0, 1, 0)));
+        var leader =
+                member("a1", true, Optional.of(new ClusterStatus.Progress(2, 0, 1, 0, false, 0)));
         Map.of(
                         "waiting_for_configuration",
                         "Correct the file",
@@ -145,7 +146,7 @@ class HealthWarningTest {
 
     @Test
     void manualMembershipChangesAreNotSuggestedWithAutomation() {
-        var progress = Optional.of(new ClusterStatus.Progress(2, 0, 1, 0));
+        var progress = Optional.of(new ClusterStatus.Progress(2, 0, 1, 0, false, 0));
         ClusterStatus.Peer[] members = {
             member("a1", true, progress),
             member("b2", false, Optional.empty()),

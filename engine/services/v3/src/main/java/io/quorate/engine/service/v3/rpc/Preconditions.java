@@ -46,7 +46,7 @@ public final class Preconditions {
      *
      * @param clusterVersionKnown whether the cluster version is known
      * @param hasLeader whether this member knows a leader or is waiting for a running election
-     * @param isLearner whether this member is currently a learner
+     * @param isLearner whether this member is currently a learner, other than a replica
      */
     public Preconditions(
             BooleanSupplier clusterVersionKnown,
