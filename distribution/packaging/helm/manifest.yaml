@@ -87,6 +87,7 @@ spec:
       labels:
         app.kubernetes.io/instance: etcd
         app.kubernetes.io/name: quorate
+        quorate.io/cluster: etcd
     spec:
       automountServiceAccountToken: false
       # The variables for a Service named etcd would look like ETCD_* settings.
@@ -134,6 +135,7 @@ spec:
             - --listen-metrics-urls=http://0.0.0.0:2381
             - --discovery-plugin=auto
             - --discovery-setting=auto.peer-url=http://etcd-{ordinal}.etcd-headless.etcd.svc.cluster.local:2380
+            - --discovery-setting=auto.replica-peer-url=http://etcd-replica-{ordinal}.etcd-headless.etcd.svc.cluster.local:2380
             - --discovery-setting=auto.file=/etc/etcd/config/membership.properties
             - --membership-secret-file=/etc/etcd/membership/secret
             - --storage-log=file

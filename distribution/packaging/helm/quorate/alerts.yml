@@ -67,6 +67,15 @@ groups:
           summary: "Member {{ $labels.instance }} cannot send to peer {{ $labels.To }}."
           runbook_url: docs/operations/monitoring.md#quoratepeerunreachable
 
+      - alert: QuorateReplicaLagging
+        expr: max by (cluster, namespace, job, member_id) (quorate_replica_lag_seconds{job=~".*etcd.*"}) > 10
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Replica {{ $labels.member_id }} of {{ $labels.job }} is more than 10 seconds behind."
+          runbook_url: docs/operations/monitoring.md#quoratereplicalagging
+
       - alert: QuorateAlarmActive
         expr: max by (cluster, namespace, job, alarm_type) (etcd_debugging_server_alarms{job=~".*etcd.*"}) > 0
         labels:

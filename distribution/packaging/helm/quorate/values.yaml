@@ -4,6 +4,15 @@ replicaCount: 3
 # that removes half of the members or more.
 clusterSize: 0
 
+# Read replicas: members that serve clients and do not vote, in a second StatefulSet behind the Service NAME-replica.
+# See docs/operations/multi-site.md. They share all other values with the voters, except for the backup.
+readReplicas:
+  # From 0 to 8. Changing it restarts no voter.
+  count: 0
+  # These replace the voters' values, for example to select another zone.
+  nodeSelector: {}
+  tolerations: []
+
 # The name of the StatefulSet and of the client Service. The default is the release name, followed by "-etcd" unless it
 # contains "etcd".
 fullnameOverride: ""

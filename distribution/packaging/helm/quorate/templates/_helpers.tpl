@@ -8,6 +8,17 @@ app.kubernetes.io/name: quorate
 app.kubernetes.io/instance: {{ include "quorate.name" . }}
 {{- end }}
 
+{{/* The voters' Service, disruption budget and anti-affinity do not select these. */}}
+{{- define "quorate.replicaLabels" -}}
+app.kubernetes.io/name: quorate-replica
+app.kubernetes.io/instance: {{ include "quorate.name" . }}
+{{- end }}
+
+{{/* The label that voters and read replicas have in common. */}}
+{{- define "quorate.clusterLabel" -}}
+quorate.io/cluster: {{ include "quorate.name" . }}
+{{- end }}
+
 {{/* The memory limit of the container, in MiB. */}}
 {{- define "quorate.memoryMib" -}}
 {{- $memory := .Values.resources.limits.memory }}

@@ -17,10 +17,12 @@ spec:
   dnsNames:
     - "*.{{ include "quorate.domain" $ }}"
     {{- if eq $port "client" }}
-    - {{ $name }}
-    - {{ $name }}.{{ $.Release.Namespace }}
-    - {{ $name }}.{{ $.Release.Namespace }}.svc
-    - {{ $name }}.{{ $.Release.Namespace }}.svc.{{ $.Values.clusterDomain }}
+    {{- range list $name (print $name "-replica") }}
+    - {{ . }}
+    - {{ . }}.{{ $.Release.Namespace }}
+    - {{ . }}.{{ $.Release.Namespace }}.svc
+    - {{ . }}.{{ $.Release.Namespace }}.svc.{{ $.Values.clusterDomain }}
+    {{- end }}
     - localhost
     {{- range $tls.extraDnsNames }}
     - {{ quote . }}

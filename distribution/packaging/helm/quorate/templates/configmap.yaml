@@ -8,6 +8,9 @@ metadata:
 data:
   membership.properties: |
     size={{ .Values.clusterSize | default .Values.replicaCount | int }}
+    {{- with .Values.readReplicas.count }}
+    replicas={{ int . }}
+    {{- end }}
     {{- range $key, $value := .Values.restore }}
     {{- if $value }}
     restore-{{ $key }}={{ kindIs "string" $value | ternary $value (int64 $value) }}

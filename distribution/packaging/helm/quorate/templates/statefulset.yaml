@@ -1,8 +1,13 @@
+{{- /* Takes the chart's context, with IsReplica set for the StatefulSet of the read replicas. */}}
+{{- define "quorate.statefulSet" }}
 {{- $name := include "quorate.name" . }}
+{{- $labels := include (.IsReplica | ternary "quorate.replicaLabels" "quorate.labels") . }}
+{{- $placement := .IsReplica | ternary (merge (pick .Values "serviceAccountName" "priorityClassName") .Values.readReplicas) .Values }}
+{{- $backup := .IsReplica | ternary (dict "url" "") .Values.backup }}
 {{- $clientTls := include "quorate.clientTlsSecret" . }}
 {{- $peerTls := include "quorate.peerTlsSecret" . }}
 {{- /* The Secrets to mount under /etc/etcd, by directory. */}}
-{{- $secrets := dict "client-tls" $clientTls "peer-tls" $peerTls "auth" .Values.auth.existingSecret "s3" .Values.backup.credentialsSecret }}
+{{- $secrets := dict "client-tls" $clientTls "peer-tls" $peerTls "auth" .Values.auth.existingSecret "s3" $backup.credentialsSecret }}
 {{- if not $peerTls }}
 {{- $_ := set $secrets "membership" (.Values.membership.existingSecret | default (print $name "-membership")) }}
 {{- end }}
@@ -11,25 +16,25 @@
 {{- $ownMemoryLimit = or $ownMemoryLimit (eq .name "ETCD_MEMORY_LIMIT") }}
 {{- end }}
 {{- $plugins := .Values.plugins.required }}
-{{- if hasPrefix "s3://" .Values.backup.url }}
+{{- if hasPrefix "s3://" $backup.url }}
 {{- $plugins = append $plugins "s3" | uniq }}
 {{- end -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ $name }}
+  name: {{ $name }}{{ if .IsReplica }}-replica{{ end }}
   namespace: {{ .Release.Namespace }}
-  labels: {{- include "quorate.labels" . | nindent 4 }}
+  labels: {{- $labels | nindent 4 }}
 spec:
-  replicas: {{ int .Values.replicaCount }}
+  replicas: {{ .IsReplica | ternary .Values.readReplicas.count .Values.replicaCount | int }}
   serviceName: {{ $name }}-headless
   # No pod becomes ready alone.
   podManagementPolicy: Parallel
   selector:
-    matchLabels: {{- include "quorate.labels" . | nindent 6 }}
+    matchLabels: {{- $labels | nindent 6 }}
   template:
     metadata:
-      labels: {{- merge (include "quorate.labels" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
+      labels: {{- merge (fromYaml $labels) (include "quorate.clusterLabel" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
       {{- with .Values.podAnnotations }}
       annotations: {{- toYaml . | nindent 8 }}
       {{- end }}
@@ -39,8 +44,8 @@ spec:
       enableServiceLinks: false
       securityContext: {{- toYaml .Values.podSecurityContext | nindent 8 }}
       {{- range $key := list "serviceAccountName" "priorityClassName" "nodeSelector" "tolerations" }}
-      {{- if get $.Values $key }}
-      {{- pick $.Values $key | toYaml | nindent 6 }}
+      {{- if get $placement $key }}
+      {{- pick $placement $key | toYaml | nindent 6 }}
       {{- end }}
       {{- end }}
       {{- with .Values.image.pullSecrets }}
@@ -55,7 +60,7 @@ spec:
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
-                matchLabels: {{- include "quorate.labels" . | nindent 18 }}
+                matchLabels: {{- $labels | nindent 18 }}
           {{- end }}
           preferredDuringSchedulingIgnoredDuringExecution:
             {{- range list "topology.kubernetes.io/zone" "kubernetes.io/hostname" }}
@@ -63,7 +68,7 @@ spec:
               podAffinityTerm:
                 topologyKey: {{ . }}
                 labelSelector:
-                  matchLabels: {{- include "quorate.labels" $ | nindent 20 }}
+                  matchLabels: {{- $labels | nindent 20 }}
             {{- end }}
       containers:
         - name: etcd
@@ -77,7 +82,11 @@ spec:
             - --listen-metrics-urls=http://0.0.0.0:2381
             - --discovery-plugin=auto
             - {{ include "quorate.peerUrlFlag" . }}
+            - --discovery-setting=auto.replica-peer-url={{ include "quorate.peerScheme" . }}://{{ $name }}-replica-{ordinal}.{{ include "quorate.domain" . }}:2380
             - --discovery-setting=auto.file=/etc/etcd/config/membership.properties
+            {{- if .IsReplica }}
+            - --replica
+            {{- end }}
             {{- if $peerTls }}
             - --peer-cert-file=/etc/etcd/peer-tls/tls.crt
             - --peer-key-file=/etc/etcd/peer-tls/tls.key
@@ -112,15 +121,15 @@ spec:
             {{- with $plugins }}
             - --plugins={{ join "," . }}
             {{- end }}
-            {{- if .Values.backup.url }}
-            - {{ print "--backup-url=" .Values.backup.url | quote }}
-            - --backup-retention={{ .Values.backup.retention }}
-            - --backup-snapshot-interval={{ .Values.backup.snapshotInterval }}
+            {{- if $backup.url }}
+            - {{ print "--backup-url=" $backup.url | quote }}
+            - --backup-retention={{ $backup.retention }}
+            - --backup-snapshot-interval={{ $backup.snapshotInterval }}
             {{- end }}
-            {{- if .Values.backup.credentialsSecret }}
+            {{- if $backup.credentialsSecret }}
             - --backup-setting=s3.credentials-file=/etc/etcd/s3/credentials
             {{- end }}
-            {{- range $key, $value := .Values.backup.settings }}
+            {{- range $key, $value := $backup.settings }}
             - {{ print "--backup-setting=" $key "=" $value | quote }}
             {{- end }}
             {{- range .Values.extraArgs }}
@@ -176,7 +185,7 @@ spec:
             {{- if .Values.plugins.volume }}
             - {name: plugins, mountPath: /plugins, subPath: {{ quote .Values.plugins.subPath }}, readOnly: true}
             {{- end }}
-            {{- if .Values.backup.existingClaim }}
+            {{- if $backup.existingClaim }}
             - {name: backup, mountPath: /backup}
             {{- end }}
             {{- with .Values.extraVolumeMounts }}
@@ -197,7 +206,7 @@ spec:
         - name: plugins
           {{- toYaml . | nindent 10 }}
         {{- end }}
-        {{- with .Values.backup.existingClaim }}
+        {{- with $backup.existingClaim }}
         - name: backup
           persistentVolumeClaim: {claimName: {{ quote . }}}
         {{- end }}
@@ -217,3 +226,10 @@ spec:
         resources:
           requests:
             storage: {{ .Values.persistence.size }}
+{{- end }}
+{{- $context := dict "Values" .Values "Release" .Release "Chart" .Chart }}
+{{- include "quorate.statefulSet" (set $context "IsReplica" false) }}
+{{- if .Values.readReplicas.count }}
+---
+{{ include "quorate.statefulSet" (set $context "IsReplica" true) }}
+{{- end }}

@@ -5,6 +5,9 @@
 {{- if or (gt (len $name) 52) (not (regexMatch "^[a-z]([-a-z0-9]*[a-z0-9])?$" $name)) }}
   {{- fail (printf "%q cannot name a StatefulSet and its Services; set fullnameOverride to at most 52 lowercase letters, digits and hyphens, starting with a letter" $name) }}
 {{- end }}
+{{- if and .Values.readReplicas.count (gt (len $name) 44) }}
+  {{- fail (printf "%s-replica is too long for a StatefulSet; read replicas need a name of at most 44 characters" $name) }}
+{{- end }}
 {{- if gt (int .Values.clusterSize) $replicas }}
   {{- fail "clusterSize exceeds replicaCount; set clusterSize=0, and scale with replicaCount" }}
 {{- end }}
@@ -17,6 +20,9 @@
 {{- range .Values.extraArgs }}
   {{- if regexMatch "^--?(name|(data|wal)-dir|config-file|force-new-cluster|initial-(cluster|advertise).*|discovery.*|listen-(client|peer|metrics)-urls)(=|$)" . }}
     {{- fail (printf "extraArgs contains %s, but the chart manages addresses, directories and membership; remove it" .) }}
+  {{- end }}
+  {{- if regexMatch "^--?(replica|leader-priority)(=|$)" . }}
+    {{- fail (printf "extraArgs contains %s, which would apply to every pod; remove it, and set readReplicas.count for read replicas" .) }}
   {{- end }}
   {{- if regexMatch "^--?memory-limit(=|$)" . }}
     {{- fail "extraArgs contains --memory-limit, which the chart derives from resources.limits.memory; remove it, or set ETCD_MEMORY_LIMIT in extraEnv" }}

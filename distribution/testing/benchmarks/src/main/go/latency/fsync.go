@@ -6,6 +6,9 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"benchmarks/internal/link"
+	"benchmarks/internal/must"
 )
 
 // The layouts of struct seccomp_notif and struct seccomp_notif_resp; see seccomp_unotify(2).
@@ -32,7 +35,7 @@ func delaySyncs(delay time.Duration) {
 		{Code: unix.BPF_RET | unix.BPF_K, K: unix.SECCOMP_RET_USER_NOTIF},
 	}
 	program := unix.SockFprog{Len: uint16(len(filter)), Filter: &filter[0]}
-	check(unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0))
+	must.Succeed(unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0))
 	// Without SPEC_ALLOW, some kernels enable speculation mitigations that slow the whole process.
 	const flags = unix.SECCOMP_FILTER_FLAG_NEW_LISTENER | unix.SECCOMP_FILTER_FLAG_SPEC_ALLOW
 	listener, _, errno := unix.Syscall(unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER, flags, uintptr(unsafe.Pointer(&program)))
@@ -48,7 +51,7 @@ func delaySyncs(delay time.Duration) {
 			}
 			due := time.Now().Add(delay)
 			go func() {
-				sleepUntil(due)
+				link.SleepUntil(due)
 				proceed := response{id: call.id, flags: unix.SECCOMP_USER_NOTIF_FLAG_CONTINUE}
 				_, _, _ = unix.Syscall(unix.SYS_IOCTL, listener, unix.SECCOMP_IOCTL_NOTIF_SEND, uintptr(unsafe.Pointer(&proceed)))
 			}()

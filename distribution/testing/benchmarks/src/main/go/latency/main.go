@@ -20,6 +20,9 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
+
+	"benchmarks/internal/load"
+	"benchmarks/internal/must"
 )
 
 const (
@@ -50,8 +53,8 @@ func main() {
 		delaySyncs(*fsyncDelay)
 	}
 	members := startCluster()
-	openLoop(warmUpRate, *warmUp*2/3, func() { members[rand.N(len(members))].put() })
-	openLoop(warmUpRate, *warmUp/3, func() { members[rand.N(len(members))].get() })
+	load.OpenLoop(warmUpRate, *warmUp*2/3, func() { members[rand.N(len(members))].put() })
+	load.OpenLoop(warmUpRate, *warmUp/3, func() { members[rand.N(len(members))].get() })
 
 	status := members[0].status()
 	i := slices.IndexFunc(members, func(m member) bool { return m.status().Header.MemberId == status.Leader })
@@ -71,13 +74,13 @@ func main() {
 
 // measure runs all operations at the same time, and returns the lines of the results.
 func measure(leader, follower member, others []member) string {
-	lease := must(follower.Grant(ctx, int64((*duration + timeLimit).Seconds()))).ID
+	lease := must.Get(follower.Grant(ctx, int64((*duration + timeLimit).Seconds()))).ID
 	events := follower.Watch(ctx, "/watched", clientv3.WithCreatedNotify())
 	<-events
-	mutex := concurrency.NewMutex(must(concurrency.NewSession(follower.Client)), "/lock")
+	mutex := concurrency.NewMutex(must.Get(concurrency.NewSession(follower.Client)), "/lock")
 
 	var loads sync.WaitGroup
-	open := func(request func()) []time.Duration { return openLoop(rate, *duration, request) }
+	open := func(request func()) []time.Duration { return load.OpenLoop(rate, *duration, request) }
 	for _, m := range others {
 		loads.Go(func() { open(m.put) })
 		loads.Go(func() { open(m.get) })
@@ -92,13 +95,13 @@ func measure(leader, follower member, others []member) string {
 		{"get on the leader", open, leader.get},
 		{"get on a follower", open, follower.get},
 		{"put until the event on a follower", closedLoop, func() {
-			loads.Go(func() { must(leader.Put(ctx, "/watched", value)) })
+			loads.Go(func() { must.Get(leader.Put(ctx, "/watched", value)) })
 			if response := <-events; len(response.Events) != 1 {
 				log.Fatalf("expected one event, but got %d (%v)", len(response.Events), response.Err())
 			}
 		}},
-		{"lock and unlock through a follower", closedLoop, func() { check(mutex.Lock(ctx)); check(mutex.Unlock(ctx)) }},
-		{"renewal through a follower", closedLoop, func() { must(follower.KeepAliveOnce(ctx, lease)) }},
+		{"lock and unlock through a follower", closedLoop, func() { must.Succeed(mutex.Lock(ctx)); must.Succeed(mutex.Unlock(ctx)) }},
+		{"renewal through a follower", closedLoop, func() { must.Get(follower.KeepAliveOnce(ctx, lease)) }},
 	}
 	lines := make([]string, len(operations))
 	for i, operation := range operations {
@@ -113,46 +116,11 @@ func measure(leader, follower member, others []member) string {
 	return strings.Join(lines, "")
 }
 
-// openLoop starts requests as a Poisson process, whether or not earlier ones have returned.
-func openLoop(perSecond float64, window time.Duration, request func()) (latencies []time.Duration) {
-	var mutex sync.Mutex
-	var requests sync.WaitGroup
-	for next, end := time.Now(), time.Now().Add(window); next.Before(end); {
-		next = next.Add(time.Duration(rand.ExpFloat64() / perSecond * float64(time.Second)))
-		time.Sleep(time.Until(next))
-		requests.Go(func() {
-			latency := timed(request)
-			mutex.Lock()
-			defer mutex.Unlock()
-			latencies = append(latencies, latency)
-		})
-	}
-	requests.Wait()
-	return latencies
-}
-
 // closedLoop sends one request at a time. Random pauses keep it out of phase with the replication rounds.
 func closedLoop(request func()) (latencies []time.Duration) {
 	for end := time.Now().Add(*duration); time.Now().Before(end); {
 		time.Sleep(rand.N(*rtt*2 + 20*time.Millisecond))
-		latencies = append(latencies, timed(request))
+		latencies = append(latencies, load.Timed(request))
 	}
 	return latencies
-}
-
-func timed(request func()) time.Duration {
-	start := time.Now()
-	request()
-	return time.Since(start)
-}
-
-func check(err error) {
-	if err != nil {
-		log.Fatal(err)
-	}
-}
-
-func must[T any](value T, err error) T {
-	check(err)
-	return value
 }

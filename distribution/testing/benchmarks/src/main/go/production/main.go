@@ -22,6 +22,8 @@ import (
 	"go.etcd.io/etcd/client/pkg/v3/transport"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
+
+	"benchmarks/internal/must"
 )
 
 const (
@@ -52,10 +54,10 @@ func main() {
 
 	ctx, cancel := context.WithTimeout(context.Background(), timeLimit)
 	defer cancel()
-	tls := must(transport.TLSInfo{CertFile: *cert, KeyFile: *key, TrustedCAFile: *cert}.ClientConfig())
+	tls := must.Get(transport.TLSInfo{CertFile: *cert, KeyFile: *key, TrustedCAFile: *cert}.ClientConfig())
 	config := clientv3.Config{Endpoints: strings.Split(*endpoints, ","), TLS: tls, Logger: zap.NewNop()}
-	w := &workload{ctx, config, must(clientv3.New(config)), *objects, make([]byte, 1<<20)}
-	must(rand.NewChaCha8([32]byte{}).Read(w.noise))
+	w := &workload{ctx, config, must.Get(clientv3.New(config)), *objects, make([]byte, 1<<20)}
+	must.Get(rand.NewChaCha8([32]byte{}).Read(w.noise))
 	w.run()
 }
 
@@ -74,23 +76,23 @@ func (w *workload) run() {
 	measure("unpaginated list", 2, 1, func(int) { w.list() })
 	measure("watch history", 1, 1, func(int) { w.watchRevisions(max(first+1, last-watchHistory), last-1) })
 	measure("snapshot", 1, 1, func(int) { w.snapshot() })
-	measure("compaction", 1, 1, func(int) { must(w.client.Compact(w.ctx, last, clientv3.WithCompactPhysical())) })
+	measure("compaction", 1, 1, func(int) { must.Get(w.client.Compact(w.ctx, last, clientv3.WithCompactPhysical())) })
 }
 
 // putMarker writes a key outside the prefix and returns its revision.
 func (w *workload) putMarker() int64 {
-	return must(w.client.Put(w.ctx, markerKey, "")).Header.Revision
+	return must.Get(w.client.Put(w.ctx, markerKey, "")).Header.Revision
 }
 
 func (w *workload) connect(int) {
-	client := must(clientv3.New(w.config))
+	client := must.Get(clientv3.New(w.config))
 	defer client.Close()
-	must(client.Get(w.ctx, markerKey))
+	must.Get(client.Get(w.ctx, markerKey))
 }
 
 func (w *workload) create(i int) {
 	key := objectKey(i)
-	response := must(w.client.Txn(w.ctx).
+	response := must.Get(w.client.Txn(w.ctx).
 		If(clientv3.Compare(clientv3.ModRevision(key), "=", 0)).
 		Then(clientv3.OpPut(key, w.value(i))).
 		Commit())
@@ -103,7 +105,7 @@ func (w *workload) create(i int) {
 func (w *workload) update(i int) {
 	object := rand.IntN(w.objects)
 	key := objectKey(object)
-	must(w.client.Txn(w.ctx).
+	must.Get(w.client.Txn(w.ctx).
 		If(clientv3.Compare(clientv3.ModRevision(key), "=", w.get(object))).
 		Then(clientv3.OpPut(key, w.value(i))).
 		Else(clientv3.OpGet(key)).
@@ -112,7 +114,7 @@ func (w *workload) update(i int) {
 
 // get reads an object and returns its modification revision.
 func (w *workload) get(object int) int64 {
-	response := must(w.client.Get(w.ctx, objectKey(object)))
+	response := must.Get(w.client.Get(w.ctx, objectKey(object)))
 	expect("keys", len(response.Kvs), 1)
 	return response.Kvs[0].ModRevision
 }
@@ -134,7 +136,7 @@ func (w *workload) listPages(revision int64) {
 	end := clientv3.GetPrefixRangeEnd(prefix)
 	remaining := w.objects
 	for start, more := prefix, true; more; {
-		page := must(w.client.Get(w.ctx, start,
+		page := must.Get(w.client.Get(w.ctx, start,
 			clientv3.WithRange(end), clientv3.WithLimit(pageSize), clientv3.WithRev(revision)))
 		expect("remaining keys", int(page.Count), remaining)
 		remaining -= len(page.Kvs)
@@ -144,7 +146,7 @@ func (w *workload) listPages(revision int64) {
 }
 
 func (w *workload) list() {
-	expect("keys", len(must(w.client.Get(w.ctx, prefix, clientv3.WithPrefix())).Kvs), w.objects)
+	expect("keys", len(must.Get(w.client.Get(w.ctx, prefix, clientv3.WithPrefix())).Kvs), w.objects)
 }
 
 // watchRevisions receives the events from one revision to another, inclusive. Each revision has one event.
@@ -162,9 +164,9 @@ func (w *workload) watchRevisions(from, to int64) {
 }
 
 func (w *workload) snapshot() {
-	stream := must(w.client.SnapshotWithVersion(w.ctx)).Snapshot
+	stream := must.Get(w.client.SnapshotWithVersion(w.ctx)).Snapshot
 	defer stream.Close()
-	if size := must(io.Copy(io.Discard, stream)); size < int64(w.objects)*minValueBytes {
+	if size := must.Get(io.Copy(io.Discard, stream)); size < int64(w.objects)*minValueBytes {
 		log.Fatalf("the snapshot has only %d bytes", size)
 	}
 }
@@ -206,18 +208,11 @@ func measure(name string, count, goroutines int, operation func(i int)) {
 	if err := out.Flush(); err != nil {
 		log.Fatal(err)
 	}
-	must(os.Stdin.Read(make([]byte, 1)))
+	must.Get(os.Stdin.Read(make([]byte, 1)))
 }
 
 func expect(what string, actual, expected int) {
 	if actual != expected {
 		log.Fatalf("expected %d %s, but got %d", expected, what, actual)
 	}
-}
-
-func must[T any](value T, err error) T {
-	if err != nil {
-		log.Fatal(err)
-	}
-	return value
 }

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"benchmarks/internal/must"
 )
 
 const (
@@ -22,7 +24,7 @@ const (
 // is unfinished when the next is due, and after an alarm, an election, or different hashes.
 func churn() {
 	requireLoaded()
-	term := must(first.Status(ctx, first.clientURL)).RaftTerm
+	term := must.Get(first.Status(ctx, first.clientURL)).RaftTerm
 	for _, m := range cluster {
 		m.ResetPeakResident()
 	}
@@ -83,7 +85,7 @@ func writeAtFixedRate() {
 	reportLatencies("write in churn", latencies)
 	report("write in churn", "FAILED", float64(failed.Load()))
 	lastCycle := len(latencies) / churnCycle
-	parallel(min(lifetime+1, lastCycle)+1, 50, func(i int) { must(first.Delete(ctx, key(*keys+lastCycle-i))) })
+	parallel(min(lifetime+1, lastCycle)+1, 50, func(i int) { must.Get(first.Delete(ctx, key(*keys+lastCycle-i))) })
 }
 
 func (m *member) update(key, value string) error {
@@ -111,7 +113,7 @@ func compactAllMembers(revision int64) time.Duration {
 		finished = append(finished, m.metric(compactionsMetric))
 	}
 	start := time.Now()
-	must(first.Compact(ctx, revision))
+	must.Get(first.Compact(ctx, revision))
 	for i, m := range cluster {
 		for ; m.metric(compactionsMetric) == finished[i]; time.Sleep(200 * time.Millisecond) {
 			if time.Since(start) > *compactionInterval {
@@ -124,9 +126,9 @@ func compactAllMembers(revision int64) time.Duration {
 
 func requireHealthy(term uint64) {
 	for _, m := range cluster {
-		expect("Raft term of "+m.name, must(m.Status(ctx, m.clientURL)).RaftTerm, term)
+		expect("Raft term of "+m.name, must.Get(m.Status(ctx, m.clientURL)).RaftTerm, term)
 	}
-	if alarms := must(first.AlarmList(ctx)).Alarms; len(alarms) > 0 {
+	if alarms := must.Get(first.AlarmList(ctx)).Alarms; len(alarms) > 0 {
 		log.Fatalf("alarms were raised: %v", alarms)
 	}
 }
@@ -134,7 +136,7 @@ func requireHealthy(term uint64) {
 func requireEqualHashes() {
 	hashes := make([]string, len(cluster))
 	for i, m := range cluster {
-		response := must(m.HashKV(ctx, m.clientURL, m.revision()))
+		response := must.Get(m.HashKV(ctx, m.clientURL, m.revision()))
 		hashes[i] = fmt.Sprintf("%08x of revisions %d to %d", response.Hash, response.CompactRevision, response.HashRevision)
 		expect("hash of "+m.name, hashes[i], hashes[0])
 	}

@@ -19,6 +19,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"benchmarks/internal/must"
 )
 
 const (
@@ -66,7 +68,7 @@ func main() {
 		}
 	}
 	noise = make([]byte, mebibyte+*valueBytes)
-	must(rand.NewChaCha8([32]byte{}).Read(noise))
+	must.Get(rand.NewChaCha8([32]byte{}).Read(noise))
 	for i := range *memberCount {
 		cluster = append(cluster, newMember(fmt.Sprint("m", i)))
 	}
@@ -178,15 +180,4 @@ func expect[T comparable](what string, actual, expected T) {
 	if actual != expected {
 		log.Fatalf("%s: expected %v, but got %v", what, expected, actual)
 	}
-}
-
-func check(err error) {
-	if err != nil {
-		log.Fatal(err)
-	}
-}
-
-func must[T any](value T, err error) T {
-	check(err)
-	return value
 }

@@ -21,6 +21,7 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sys/unix"
 
+	"benchmarks/internal/must"
 	"benchmarks/internal/process"
 )
 
@@ -37,11 +38,11 @@ func newMember(name string) *member {
 	urls, err := os.ReadFile(file)
 	if err != nil {
 		for range 2 {
-			listener := must(net.Listen("tcp", "127.0.0.1:0"))
+			listener := must.Get(net.Listen("tcp", "127.0.0.1:0"))
 			defer listener.Close()
 			urls = fmt.Appendf(urls, "http://%s ", listener.Addr())
 		}
-		check(os.WriteFile(file, urls, 0o600))
+		must.Succeed(os.WriteFile(file, urls, 0o600))
 	}
 	fields := strings.Fields(string(urls))
 	return &member{name: name, clientURL: fields[0], peerURL: fields[1]}
@@ -89,7 +90,7 @@ func (m *member) awaitRead(options ...clientv3.OpOption) {
 }
 
 func (m *member) connect() *clientv3.Client {
-	return must(clientv3.New(clientv3.Config{Endpoints: []string{m.clientURL}, Logger: zap.NewNop()}))
+	return must.Get(clientv3.New(clientv3.Config{Endpoints: []string{m.clientURL}, Logger: zap.NewNop()}))
 }
 
 func (m *member) stop(signal syscall.Signal) {
@@ -98,16 +99,16 @@ func (m *member) stop(signal syscall.Signal) {
 }
 
 // revision returns the current revision, which the member has then applied.
-func (m *member) revision() int64 { return must(m.Get(ctx, markerKey)).Header.Revision }
+func (m *member) revision() int64 { return must.Get(m.Get(ctx, markerKey)).Header.Revision }
 
 func (m *member) count(prefix string, options ...clientv3.OpOption) int {
-	return int(must(m.Get(ctx, prefix, append(options, clientv3.WithPrefix(), clientv3.WithCountOnly())...)).Count)
+	return int(must.Get(m.Get(ctx, prefix, append(options, clientv3.WithPrefix(), clientv3.WithCountOnly())...)).Count)
 }
 
 func (m *member) metric(name string) float64 {
-	response := must(http.Get(m.clientURL + "/metrics"))
+	response := must.Get(http.Get(m.clientURL + "/metrics"))
 	defer response.Body.Close()
-	value, found := process.Sum(string(must(io.ReadAll(response.Body))), name+" ")
+	value, found := process.Sum(string(must.Get(io.ReadAll(response.Body))), name+" ")
 	if !found {
 		log.Fatalf("the member does not report %s", name)
 	}
@@ -116,11 +117,11 @@ func (m *member) metric(name string) float64 {
 
 // evictFromPageCache evicts the files of a stopped member.
 func (m *member) evictFromPageCache() {
-	check(filepath.WalkDir(m.dataDir(), func(path string, _ fs.DirEntry, err error) error {
-		check(err)
-		file := must(os.Open(path))
+	must.Succeed(filepath.WalkDir(m.dataDir(), func(path string, _ fs.DirEntry, err error) error {
+		must.Succeed(err)
+		file := must.Get(os.Open(path))
 		defer file.Close()
-		check(file.Sync())
+		must.Succeed(file.Sync())
 		return unix.Fadvise(int(file.Fd()), 0, 0, unix.FADV_DONTNEED)
 	}))
 }

@@ -15,6 +15,8 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc/metadata"
+
+	"benchmarks/internal/must"
 )
 
 // write puts keys 0 to count-1, in transactions of at most 128 operations and 64 KiB of values.
@@ -60,14 +62,14 @@ func restart(operation string) {
 
 func read() {
 	requireLoaded()
-	get := func(int) { expect("keys found", len(must(first.Get(ctx, key(rand.IntN(*keys)))).Kvs), 1) }
+	get := func(int) { expect("keys found", len(must.Get(first.Get(ctx, key(rand.IntN(*keys)))).Kvs), 1) }
 	parallel(20_000, 16, get) // warm-up
 	measure("5,000 gets", func() { parallel(5000, 1, get) })
 	measure("count", func() { first.count(prefix) })
 	measure("list of 20 pages", func() {
 		start, end, revision := prefix, clientv3.GetPrefixRangeEnd(prefix), first.revision()
 		for pages, more := 0, true; more && pages < 20; pages++ {
-			page := must(first.Get(ctx, start,
+			page := must.Get(first.Get(ctx, start,
 				clientv3.WithRange(end), clientv3.WithLimit(500), clientv3.WithRev(revision)))
 			start, more = string(page.Kvs[len(page.Kvs)-1].Key)+"\x00", page.More
 		}
@@ -79,7 +81,7 @@ func list() {
 	requireLoaded()
 	first.ResetPeakResident()
 	measureWithPuts("list", func() {
-		response := must(first.Get(ctx, prefix, clientv3.WithPrefix()))
+		response := must.Get(first.Get(ctx, prefix, clientv3.WithPrefix()))
 		expect("keys listed", len(response.Kvs), *keys)
 		for _, kv := range response.Kvs {
 			expect("value size", len(kv.Value), *valueBytes)
@@ -91,7 +93,7 @@ func list() {
 // compact measures a compaction with much garbage, and what one costs regardless of its garbage.
 func compact() {
 	requireLoaded()
-	physical := func() { must(first.Compact(ctx, first.revision(), clientv3.WithCompactPhysical())) }
+	physical := func() { must.Get(first.Compact(ctx, first.revision(), clientv3.WithCompactPhysical())) }
 	before := first.revision()
 	measure("update of 10%", func() { write(*keys / 10) })
 	measure("count at an old revision", func() { first.count(prefix, clientv3.WithRev(before)) })
@@ -105,9 +107,9 @@ func snapshot() {
 	defer os.Remove(file)
 	defer os.RemoveAll(restored)
 	measureWithPuts("snapshot save", func() {
-		out := must(os.Create(file))
+		out := must.Get(os.Create(file))
 		defer out.Close()
-		must(io.Copy(out, must(first.SnapshotWithVersion(ctx)).Snapshot))
+		must.Get(io.Copy(out, must.Get(first.SnapshotWithVersion(ctx)).Snapshot))
 	})
 	etcdutl, start := filepath.Join(filepath.Dir(*server), "etcdutl"), time.Now()
 	if output, err := exec.Command(etcdutl, "snapshot", "restore", file, "--data-dir", restored).CombinedOutput(); err != nil {
@@ -156,14 +158,14 @@ func leases() {
 			}
 			var puts []clientv3.Op
 			for i := range batch {
-				lease := must(first.Grant(ctx, ttl))
+				lease := must.Get(first.Grant(ctx, ttl))
 				puts = append(puts, clientv3.OpPut("/leased"+key(n*batch+i), "x", clientv3.WithLease(lease.ID)))
 			}
-			must(first.Txn(ctx).Then(puts...).Commit())
+			must.Get(first.Txn(ctx).Then(puts...).Commit())
 		})
 	})
 	time.Sleep(time.Until(deadline))
-	must(first.Put(ctx, "lock", "x", clientv3.WithLease(must(first.Grant(ctx, 5)).ID)))
+	must.Get(first.Put(ctx, "lock", "x", clientv3.WithLease(must.Get(first.Grant(ctx, 5)).ID)))
 	measureWithPuts("release of a 5 s lock", func() {
 		for first.count("lock") > 0 {
 			time.Sleep(100 * time.Millisecond)
@@ -183,7 +185,7 @@ func watchers() {
 			stream := metadata.AppendToOutgoingContext(ctx, "stream", strconv.Itoa(i%100))
 			channels[i] = clients[i%10].Watch(stream, key(i), clientv3.WithCreatedNotify())
 			created := <-channels[i]
-			check(created.Err())
+			must.Succeed(created.Err())
 		})
 	})
 	report("watch creation", "ANONYMOUS", first.AnonymousMiB())

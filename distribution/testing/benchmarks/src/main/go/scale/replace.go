@@ -10,6 +10,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"benchmarks/internal/must"
 )
 
 // automaticFlags select automatic membership. They are empty unless the phase replace runs on a server that has it.
@@ -21,11 +23,11 @@ func useAutomaticMembership() {
 	for i, m := range cluster {
 		m.peerURL = strings.Replace(pattern, "{ordinal}", strconv.Itoa(i), 1)
 	}
-	if !strings.Contains(string(must(exec.Command(*server, "--help").Output())), "--membership-secret-file") {
+	if !strings.Contains(string(must.Get(exec.Command(*server, "--help").Output())), "--membership-secret-file") {
 		return
 	}
 	secretFile := filepath.Join(*dir, "secret")
-	check(os.WriteFile(secretFile, []byte(rand.Text()), 0o600))
+	must.Succeed(os.WriteFile(secretFile, []byte(rand.Text()), 0o600))
 	automaticFlags = []string{
 		"--discovery-plugin=auto", "--discovery-setting=auto.peer-url=" + pattern,
 		fmt.Sprint("--discovery-setting=auto.size=", len(cluster)), "--membership-secret-file=" + secretFile,
@@ -36,13 +38,13 @@ func useAutomaticMembership() {
 // read. Without automatic membership, it runs etcd's manual procedure with no pause between the steps.
 func replace() {
 	victim := cluster[len(cluster)-1]
-	status := must(victim.Status(ctx, victim.clientURL))
+	status := must.Get(victim.Status(ctx, victim.clientURL))
 	if status.Leader == status.Header.MemberId {
 		victim = cluster[len(cluster)-2]
-		status = must(victim.Status(ctx, victim.clientURL))
+		status = must.Get(victim.Status(ctx, victim.clientURL))
 	}
 	victim.stop(syscall.SIGKILL)
-	check(os.RemoveAll(victim.dataDir()))
+	must.Succeed(os.RemoveAll(victim.dataDir()))
 	measureWithPuts("replace", func() {
 		if automaticFlags == nil {
 			replaceManually(victim, status.Header.MemberId)
@@ -61,7 +63,7 @@ func replaceManually(victim *member, oldID uint64) {
 		_, err := first.MemberRemove(ctx, oldID)
 		return err
 	})
-	added := must(first.MemberAddAsLearner(ctx, []string{victim.peerURL}))
+	added := must.Get(first.MemberAddAsLearner(ctx, []string{victim.peerURL}))
 	victim.start(cluster, "--initial-cluster-state", "existing")
 	for ; ; time.Sleep(50 * time.Millisecond) {
 		if _, err := first.MemberPromote(ctx, added.Member.ID); err == nil {
@@ -71,7 +73,7 @@ func replaceManually(victim *member, oldID uint64) {
 }
 
 func isNewVoter(victim *member, oldID uint64) bool {
-	for _, listed := range must(first.MemberList(ctx)).Members {
+	for _, listed := range must.Get(first.MemberList(ctx)).Members {
 		if listed.PeerURLs[0] == victim.peerURL {
 			return listed.ID != oldID && !listed.IsLearner
 		}

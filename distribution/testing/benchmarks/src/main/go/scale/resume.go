@@ -9,6 +9,8 @@ import (
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"benchmarks/internal/must"
 )
 
 const (
@@ -94,7 +96,7 @@ func (r resumption) run() {
 	clients := make([]*clientv3.Client, resumedWatchers)
 	var compaction sync.WaitGroup
 	if r.compact {
-		compaction.Go(func() { must(first.Compact(limited, startRevision, clientv3.WithCompactPhysical())) })
+		compaction.Go(func() { must.Get(first.Compact(limited, startRevision, clientv3.WithCompactPhysical())) })
 	}
 	measureWithPutsEvery(20*time.Millisecond, r.operation, func() {
 		parallel(resumedWatchers, resumedWatchers, func(watcher int) {
@@ -114,7 +116,7 @@ func (r resumption) run() {
 func (r resumption) awaitEvents(responses clientv3.WatchChan) {
 	received := 0
 	for response := range responses {
-		check(response.Err())
+		must.Succeed(response.Err())
 		if received += len(response.Events); received >= r.events {
 			expect("events of a watcher", received, r.events)
 			return

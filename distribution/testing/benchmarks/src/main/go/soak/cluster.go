@@ -20,6 +20,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
 
+	"benchmarks/internal/must"
 	"benchmarks/internal/process"
 )
 
@@ -49,7 +50,7 @@ type cluster struct {
 }
 
 func startCluster(network *network) *cluster {
-	help := string(must(exec.Command(*server, "--help").CombinedOutput()))
+	help := string(must.Get(exec.Command(*server, "--help").CombinedOutput()))
 	c := &cluster{network: network, isQuorate: strings.Contains(help, "--backup-url")}
 	var peers []string
 	for i := range 3 {
@@ -75,7 +76,7 @@ func backupURL() string { return "file://" + path("backup") }
 func (c *cluster) newMember(name string, index int) *member {
 	n := c.network
 	m := &member{name: name, clientURL: n.url(2479 + 100*index), peerURL: n.url(2480 + 100*index)}
-	m.Client = must(clientv3.New(clientv3.Config{Endpoints: []string{m.clientURL}, TLS: n.tls, Logger: zap.NewNop(),
+	m.Client = must.Get(clientv3.New(clientv3.Config{Endpoints: []string{m.clientURL}, TLS: n.tls, Logger: zap.NewNop(),
 		DialOptions: []grpc.DialOption{reconnectEverySecond}}))
 	m.flags = []string{
 		"--name=" + name, "--data-dir=" + path(name),
@@ -112,7 +113,7 @@ func (m *member) kill() {
 }
 
 func (m *member) read(key string, options ...clientv3.OpOption) (response *clientv3.GetResponse) {
-	check(retry(func(ctx context.Context) (err error) {
+	must.Succeed(retry(func(ctx context.Context) (err error) {
 		if response, err = m.Get(ctx, key, options...); err != nil {
 			return fmt.Errorf("%s does not serve reads: %w", m.name, err)
 		}
@@ -151,7 +152,7 @@ func (c *cluster) killLeaders(begin time.Time) (kills int) {
 
 // makeLeader transfers the leadership to a member, unless it is the leader.
 func (c *cluster) makeLeader(target *member) {
-	check(retry(func(ctx context.Context) error {
+	must.Succeed(retry(func(ctx context.Context) error {
 		status, err := target.Status(ctx, target.clientURL)
 		if err != nil || status.Leader == target.id {
 			return err
@@ -186,7 +187,7 @@ type state struct {
 
 func (m *member) state() state {
 	response := m.read("", clientv3.WithPrefix())
-	hash := must(m.HashKV(ctx, m.clientURL, response.Header.Revision))
+	hash := must.Get(m.HashKV(ctx, m.clientURL, response.Header.Revision))
 	s := state{response.Header.Revision, hash.CompactRevision, hash.Hash, map[string]change{}}
 	for _, kv := range response.Kvs {
 		s.keys[string(kv.Key)] = newChange(kv, false)
@@ -261,8 +262,8 @@ func (c *cluster) stop(kills int) {
 
 func (c *cluster) deleteData() {
 	for _, m := range c.members {
-		check(os.RemoveAll(path(m.name)))
+		must.Succeed(os.RemoveAll(path(m.name)))
 	}
-	check(os.RemoveAll(path("restored")))
-	check(os.RemoveAll(path("backup")))
+	must.Succeed(os.RemoveAll(path("restored")))
+	must.Succeed(os.RemoveAll(path("backup")))
 }

@@ -12,6 +12,8 @@ import (
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"benchmarks/internal/must"
 )
 
 // firstRevision is that of the first write to a new cluster.
@@ -31,7 +33,7 @@ var writeIDPattern = regexp.MustCompile(writeIDMarker + `(\d+)`)
 func newChange(kv *mvccpb.KeyValue, deleted bool) change {
 	c := change{key: string(kv.Key), revision: kv.ModRevision, deleted: deleted, checksum: crc32.ChecksumIEEE(kv.Value)}
 	if match := writeIDPattern.FindSubmatch(kv.Value); match != nil {
-		c.writeID = must(strconv.ParseInt(string(match[1]), 10, 64))
+		c.writeID = must.Get(strconv.ParseInt(string(match[1]), 10, 64))
 	}
 	return c
 }

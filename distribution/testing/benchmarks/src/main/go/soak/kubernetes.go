@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"benchmarks/internal/must"
 	"benchmarks/internal/process"
 )
 
@@ -66,7 +67,7 @@ func startAPIServer(n *network, c *cluster) *apiServer {
 		"--service-account-signing-key-file="+n.keyFile,
 		"--endpoint-reconciler-type=none", "--service-cluster-ip-range=10.0.0.0/24")}
 	a.get(a.url(apiServerPort) + "/readyz")
-	must(a.send(ctx, "POST", a.url(apiServerPort)+"/api/v1/namespaces", []byte(`{"metadata":{"name":"`+namespace+`"}}`)))
+	must.Get(a.send(ctx, "POST", a.url(apiServerPort)+"/api/v1/namespaces", []byte(`{"metadata":{"name":"`+namespace+`"}}`)))
 	_, a.duplicateCaches = a.cacheInitializations()
 	return a
 }
@@ -94,7 +95,7 @@ func (a *apiServer) checkOwnWatches() {
 	if resources == 0 || repeated != a.duplicateCaches {
 		cacheWatches.failf("%s", cacheWatches.evidence)
 	}
-	for _, line := range endedWatchPattern.FindAll(must(os.ReadFile(path("kube-apiserver.log"))), -1) {
+	for _, line := range endedWatchPattern.FindAll(must.Get(os.ReadFile(path("kube-apiserver.log"))), -1) {
 		cacheWatches.failf("%s", line)
 	}
 }
@@ -112,8 +113,8 @@ type kubeWatch struct {
 // watch starts to watch a resource that has no objects yet.
 func (a *apiServer) watch(r resource) *kubeWatch {
 	var list object
-	check(json.Unmarshal(a.get(a.urlOf(r)), &list))
-	response := must(a.http.Get(fmt.Sprintf("%s?watch=1&resourceVersion=%d&timeoutSeconds=%.0f",
+	must.Succeed(json.Unmarshal(a.get(a.urlOf(r)), &list))
+	response := must.Get(a.http.Get(fmt.Sprintf("%s?watch=1&resourceVersion=%d&timeoutSeconds=%.0f",
 		a.urlOf(r), list.Metadata.ResourceVersion, (*duration + time.Hour).Seconds())))
 	w := &kubeWatch{resource: r}
 	go func() {

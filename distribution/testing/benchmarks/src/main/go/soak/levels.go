@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"benchmarks/internal/must"
 	"benchmarks/internal/process"
 )
 
@@ -49,16 +50,16 @@ type sample struct {
 
 // recordSamples samples the resource usage until the churn ends, and also writes it to samples.csv.
 func recordSamples(c *cluster, begin time.Time) (samples []sample) {
-	file := must(os.Create(path("samples.csv")))
+	file := must.Get(os.Create(path("samples.csv")))
 	defer file.Close()
-	must(fmt.Fprintln(file, "seconds,subject,gauge,value"))
+	must.Get(fmt.Fprintln(file, "seconds,subject,gauge,value"))
 	ticker := time.NewTicker(*killInterval / samplesPerKill)
 	defer ticker.Stop()
 	for ; time.Since(begin) < *duration; <-ticker.C {
 		elapsed := time.Since(begin)
 		record := func(subject string, g gauge, value float64) {
 			samples = append(samples, sample{series{subject, g}, elapsed, value})
-			must(fmt.Fprintf(file, "%.1f,%s,%s,%.2f\n", elapsed.Seconds(), subject, g.name, value))
+			must.Get(fmt.Fprintf(file, "%.1f,%s,%s,%.2f\n", elapsed.Seconds(), subject, g.name, value))
 		}
 		for _, m := range c.members {
 			c.sample(m, func(g gauge, value float64) { record(m.name, g, value) })
@@ -101,7 +102,7 @@ func (c *cluster) sample(m *member, record func(gauge, float64)) {
 
 // diskMiB returns the space that is allocated to the files in a directory. It skips files that disappear meanwhile.
 func diskMiB(directory string) (total float64) {
-	check(filepath.Walk(directory, func(_ string, info fs.FileInfo, err error) error {
+	must.Succeed(filepath.Walk(directory, func(_ string, info fs.FileInfo, err error) error {
 		if err == nil {
 			total += float64(info.Sys().(*syscall.Stat_t).Blocks) * 512 / mebibyte
 		} else if os.IsNotExist(err) {

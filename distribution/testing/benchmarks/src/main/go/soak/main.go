@@ -17,6 +17,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"benchmarks/internal/must"
 )
 
 // patience limits each wait for something that takes seconds on an idle machine.
@@ -48,8 +50,8 @@ func main() {
 		flag.PrintDefaults()
 		os.Exit(2)
 	}
-	*dir = must(filepath.Abs(*dir))
-	check(os.Mkdir(*dir, 0o700))
+	*dir = must.Get(filepath.Abs(*dir))
+	must.Succeed(os.Mkdir(*dir, 0o700))
 	log.Printf("starting in %s with --seed=%d", *dir, *seed)
 
 	network := newNetwork()
@@ -109,15 +111,4 @@ func retry(operation func(context.Context) error) error {
 			return err
 		}
 	}
-}
-
-func check(err error) {
-	if err != nil {
-		log.Fatal(err)
-	}
-}
-
-func must[T any](value T, err error) T {
-	check(err)
-	return value
 }

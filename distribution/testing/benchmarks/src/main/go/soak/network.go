@@ -10,6 +10,8 @@ import (
 	"os"
 
 	"go.etcd.io/etcd/client/pkg/v3/transport"
+
+	"benchmarks/internal/must"
 )
 
 // A network is the address and the self-signed certificate that all servers and clients of a run share.
@@ -29,9 +31,9 @@ func newNetwork() *network {
 		keyFile:  path("key.pem"),
 	}
 	// Members also verify the source address of a peer, which is 127.0.0.1.
-	check(execute("openssl", "req", "-x509", "-nodes", "-newkey", "rsa:2048", "-subj", "/O=system:masters/CN=soak",
+	must.Succeed(execute("openssl", "req", "-x509", "-nodes", "-newkey", "rsa:2048", "-subj", "/O=system:masters/CN=soak",
 		"-addext", "subjectAltName=IP:127.0.0.1,IP:"+n.host, "-keyout", n.keyFile, "-out", n.certFile))
-	n.tls = must(transport.TLSInfo{CertFile: n.certFile, KeyFile: n.keyFile, TrustedCAFile: n.certFile}.ClientConfig())
+	n.tls = must.Get(transport.TLSInfo{CertFile: n.certFile, KeyFile: n.keyFile, TrustedCAFile: n.certFile}.ClientConfig())
 	n.http = &http.Client{Transport: &http.Transport{
 		TLSClientConfig: n.tls.Clone(), MaxIdleConnsPerHost: 2 * writerCount, DisableCompression: true,
 	}}
@@ -50,7 +52,7 @@ func (e statusError) Error() string { return fmt.Sprintf("HTTP status %d: %.300s
 
 // send makes one request with an optional JSON body, and returns the body of a successful response.
 func (n *network) send(ctx context.Context, method, url string, body []byte) ([]byte, error) {
-	request := must(http.NewRequestWithContext(ctx, method, url, bytes.NewReader(body)))
+	request := must.Get(http.NewRequestWithContext(ctx, method, url, bytes.NewReader(body)))
 	request.Header.Set("Content-Type", "application/json")
 	response, err := n.http.Do(request)
 	if err != nil {
@@ -67,7 +69,7 @@ func (n *network) send(ctx context.Context, method, url string, body []byte) ([]
 // get returns the first successful response to a repeated request.
 func (n *network) get(url string) []byte {
 	var content []byte
-	check(retry(func(ctx context.Context) (err error) {
+	must.Succeed(retry(func(ctx context.Context) (err error) {
 		content, err = n.send(ctx, "GET", url, nil)
 		return err
 	}))

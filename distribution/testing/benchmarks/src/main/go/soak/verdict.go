@@ -6,6 +6,8 @@ import (
 	"os"
 	"sync/atomic"
 	"text/tabwriter"
+
+	"benchmarks/internal/must"
 )
 
 // A verdict is one row of the summary. Any goroutine may fail it.
@@ -65,6 +67,6 @@ func printSummary() (passed bool) {
 		}
 		fmt.Fprintf(table, "%s\t%s\t%s\n", v.name, result, v.evidence)
 	}
-	check(table.Flush())
+	must.Succeed(table.Flush())
 	return passed
 }

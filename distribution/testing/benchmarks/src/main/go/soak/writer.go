@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"benchmarks/internal/must"
 )
 
 const (
@@ -100,7 +102,7 @@ func (w *writer) change(r resource, s *slot) {
 		*s = slot{}
 	case err == nil:
 		var stored object
-		check(json.Unmarshal(response, &stored))
+		must.Succeed(json.Unmarshal(response, &stored))
 		s.version, request.revision = stored.Metadata.ResourceVersion, stored.Metadata.ResourceVersion
 	case !indeterminate && (status.code == http.StatusNotFound || status.code == http.StatusConflict):
 		writesSurvive.failf("%s of %s at version %d: %v", method, request.key, s.version, err)
@@ -125,7 +127,7 @@ func (w *writer) newObject(r resource, s slot, writeID int64) []byte {
 	if r == events {
 		o.InvolvedObject = map[string]string{"namespace": namespace}
 	}
-	return must(json.Marshal(o))
+	return must.Get(json.Marshal(o))
 }
 
 func checkWrites(writers []*writer, revisions []revision) {

@@ -106,6 +106,21 @@ tests:
               summary: Member m1 cannot send to peer b2.
               runbook_url: docs/operations/monitoring.md#quoratepeerunreachable
 
+  - name: QuorateReplicaLagging
+    interval: 1m
+    input_series:
+      - {series: 'quorate_replica_lag_seconds{job="etcd-good", instance="m1", member_id="a1"}', values: 0.1x26 60x2 0.1x10}
+      - {series: 'quorate_replica_lag_seconds{job="etcd-bad", instance="m1", member_id="a1"}', values: 0.1x40}
+      - {series: 'quorate_replica_lag_seconds{job="etcd-bad", instance="m1", member_id="b2"}', values: 0+60x40}
+    alert_rule_test:
+      - alertname: QuorateReplicaLagging
+        eval_time: 29m
+        exp_alerts:
+          - exp_labels: {job: etcd-bad, member_id: b2, severity: warning}
+            exp_annotations:
+              summary: Replica b2 of etcd-bad is more than 10 seconds behind.
+              runbook_url: docs/operations/monitoring.md#quoratereplicalagging
+
   - name: QuorateAlarmActive
     interval: 1m
     input_series:

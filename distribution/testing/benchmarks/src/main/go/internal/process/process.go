@@ -6,10 +6,13 @@ import (
 	"log"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"sync/atomic"
 	"syscall"
+
+	"benchmarks/internal/must"
 )
 
 // A Process is a server that must run until it is stopped.
@@ -23,12 +26,12 @@ type Process struct {
 // is killed when the calling thread ends, so the caller must be locked to its thread.
 func Start(logPath, executable string, arguments ...string) *Process {
 	logFile, err := os.OpenFile(logPath, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	check(err)
+	must.Succeed(err)
 	defer logFile.Close()
 	command := exec.Command(executable, arguments...)
 	command.Stdout, command.Stderr = logFile, logFile
 	command.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	check(command.Start())
+	must.Succeed(command.Start())
 	p := &Process{process: command.Process, exited: make(chan struct{})}
 	go func() {
 		// Clients would wait forever for a server that has crashed.
@@ -43,7 +46,7 @@ func Start(logPath, executable string, arguments ...string) *Process {
 // Stop sends a signal, and waits for the server to exit.
 func (p *Process) Stop(signal syscall.Signal) {
 	p.stopping.Store(true)
-	check(p.process.Signal(signal))
+	must.Succeed(p.process.Signal(signal))
 	<-p.exited
 }
 
@@ -60,7 +63,9 @@ func (p *Process) AnonymousMiB() float64 { return p.number("status", "RssAnon:")
 func (p *Process) PeakResidentMiB() float64 { return p.number("status", "VmHWM:") / 1024 }
 
 // ResetPeakResident lowers the peak to the current resident set size.
-func (p *Process) ResetPeakResident() { check(os.WriteFile(p.path("clear_refs"), []byte("5"), 0)) }
+func (p *Process) ResetPeakResident() {
+	must.Succeed(os.WriteFile(p.path("clear_refs"), []byte("5"), 0))
+}
 
 // WrittenMiB returns the amount written to disk since the start.
 func (p *Process) WrittenMiB() float64 { return p.number("io", "write_bytes:") / (1 << 20) }
@@ -71,8 +76,29 @@ func (p *Process) Threads() float64 { return p.number("status", "Threads:") }
 // FileDescriptors returns the number of open files and sockets.
 func (p *Process) FileDescriptors() float64 {
 	entries, err := os.ReadDir(p.path("fd"))
-	check(err)
+	must.Succeed(err)
 	return float64(len(entries))
+}
+
+// HasLocalPort returns whether one of the server's TCP sockets has this local port.
+func (p *Process) HasLocalPort(port int) bool {
+	// A descriptor can be closed at any time, so errors are ignored.
+	descriptors, _ := filepath.Glob(p.path("fd/*"))
+	open := map[string]bool{}
+	for _, descriptor := range descriptors {
+		target, _ := os.Readlink(descriptor)
+		open[target] = true
+	}
+	for _, table := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
+		content, _ := os.ReadFile(table)
+		for line := range strings.Lines(string(content)) {
+			fields := strings.Fields(line)
+			if strings.HasSuffix(fields[1], fmt.Sprintf(":%04X", port)) && open["socket:["+fields[9]+"]"] {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // Sum adds up the values of the lines of a /proc file, or of metrics in the Prometheus text format, that start with a
@@ -90,7 +116,7 @@ func (p *Process) path(file string) string { return fmt.Sprintf("/proc/%d/%s", p
 
 func (p *Process) read(file string) string {
 	content, err := os.ReadFile(p.path(file))
-	check(err)
+	must.Succeed(err)
 	return string(content)
 }
 
@@ -104,12 +130,6 @@ func (p *Process) number(file, label string) float64 {
 
 func parse(number string) float64 {
 	value, err := strconv.ParseFloat(number, 64)
-	check(err)
+	must.Succeed(err)
 	return value
-}
-
-func check(err error) {
-	if err != nil {
-		log.Fatal(err)
-	}
 }

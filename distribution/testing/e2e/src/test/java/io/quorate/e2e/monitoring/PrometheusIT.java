@@ -229,11 +229,12 @@ final class PrometheusIT {
         awaitAlert("QuorateAlarmActive");
         assertTrue(host.follow(MONITORING, "QuorateAlarmActive").contains("alarm:NOSPACE"));
 
-        // These members do not use automatic membership.
+        // These members do not use automatic membership, and have no replica.
         awaitDataUnderLightLoad(
                 MonitoringFiles.alerts().stream()
                         .map(Alert::measurement)
                         .filter(query -> !query.contains("quorate_membership_activity"))
+.filter(query -> !query.contains("quorate_replica_lag_seconds"))
                         .toList());
         Cluster.await(() -> !isActive("QuorateAlarmActive"), () -> ": the alarm was not cleared");
     }
