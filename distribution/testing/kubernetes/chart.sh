@@ -9,6 +9,7 @@ scenario_chart() {
   lose_volume
   lose_node
   scale_up_and_down
+  run_read_replica
   restore_to_time
   lose_all_volumes
   assert_no_container_restarted
@@ -277,6 +278,30 @@ scale_up_and_down() {
   done
   prints "$members" member_ids
   prints "$pods" pod_uids
+}
+
+# Adds a read replica, replaces its volume, and removes it. No voter may restart.
+run_read_replica() {
+  local members pods id
+  step "chart: adding, replacing and removing a read replica"
+  members=$(member_ids)
+  pods=$(pod_uids)
+  replica_id() { etcdctl_on 0 member list | awk -F ', ' '$3 == "etcd-replica-0" && $6 == "true" { print $1 }'; }
+  has_new_replica() { [[ $(replica_id) =~ ^[0-9a-f]+$ && $(replica_id) != "$1" ]]; }
+  upgrade readReplicas.count=1
+  await has_new_replica ''
+  await kubectl rollout status statefulset etcd-replica --timeout=60s
+  etcdctl_on replica-0 put replica written
+  id=$(replica_id)
+  kubectl delete pvc data-etcd-replica-0 --wait=false
+  kubectl delete pod etcd-replica-0
+  await has_new_replica "$id"
+  await prints written etcdctl_on replica-0 get replica --print-value-only
+  upgrade readReplicas.count=0
+  await prints '' replica_id
+  await prints "$pods" pod_uids
+  kubectl delete pvc data-etcd-replica-0
+  prints "$members" member_ids
 }
 
 # Restores to the moment before a key was deleted by mistake.

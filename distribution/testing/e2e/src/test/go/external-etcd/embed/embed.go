@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"time"
@@ -72,11 +73,58 @@ type Etcd struct {
 	ready   chan struct{}
 	exited  chan struct{}
 	errors  chan error
+	voter   *Etcd // nil unless this is a replica
 }
 
-// StartEtcd starts a server, and returns when it is ready or has exited.
+// StartEtcd starts a server, and returns when it is ready or has exited. If the environment variable REPLICA is true,
+// that server is a read replica of a second one.
 func StartEtcd(config *Config) (*Etcd, error) {
-	command := exec.Command(os.Getenv("SERVER"), config.flags()...)
+	if os.Getenv("REPLICA") != "true" {
+		return start(config)
+	}
+	voterConfig := *config
+	voterConfig.Name, voterConfig.Dir = "voter", filepath.Join(config.Dir, "voter")
+	voterConfig.ListenPeerUrls = otherAddress(config.ListenPeerUrls)
+	voterConfig.ListenClientUrls = otherAddress(config.ListenClientUrls)
+	voterConfig.AdvertisePeerUrls, voterConfig.AdvertiseClientUrls = voterConfig.ListenPeerUrls, voterConfig.ListenClientUrls
+	voterConfig.InitialCluster = voterConfig.InitialClusterFromName(voterConfig.Name)
+	voter, err := start(&voterConfig)
+	if err != nil {
+		return nil, err
+	}
+	var replica *Etcd
+	if err = voter.addLearner(config); err == nil {
+		replica, err = start(config, "--replica", "--initial-cluster-state=existing",
+			"--data-dir="+filepath.Join(config.Dir, "replica"),
+			"--initial-cluster="+config.InitialCluster+","+voterConfig.InitialCluster)
+	}
+	if err != nil {
+		voter.Close()
+		return nil, err
+	}
+	replica.voter = voter
+	return replica, nil
+}
+
+// otherAddress returns a URL with the same port on another loopback address.
+func otherAddress(urls []url.URL) []url.URL {
+	return []url.URL{{Scheme: urls[0].Scheme, Host: "127.0.0.2:" + urls[0].Port()}}
+}
+
+func (e *Etcd) addLearner(learner *Config) error {
+	client, err := clientv3.New(clientv3.Config{Endpoints: e.ClientURLs(), Logger: zap.NewNop()})
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	_, err = client.MemberAddAsLearner(ctx, types.URLs(learner.AdvertisePeerUrls).StringSlice())
+	return err
+}
+
+func start(config *Config, flags ...string) (*Etcd, error) {
+	command := exec.Command(os.Getenv("SERVER"), append(config.flags(), flags...)...)
 	// A test that panics or times out runs no clean-up.
 	command.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	output, err := command.StderrPipe()
@@ -86,7 +134,7 @@ func StartEtcd(config *Config) (*Etcd, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot run the program in SERVER: %w", err)
 	}
-	e := &Etcd{nil, config, command.Process, make(chan struct{}), make(chan struct{}), make(chan error, 1)}
+	e := &Etcd{nil, config, command.Process, make(chan struct{}), make(chan struct{}), make(chan error, 1), nil}
 	e.Server = e
 	go e.monitor(command, bufio.NewScanner(output))
 	select {
@@ -138,6 +186,9 @@ func (e *Etcd) monitor(command *exec.Cmd, log *bufio.Scanner) {
 func (e *Etcd) Close() {
 	_ = e.process.Kill() // Fails only if it has exited already.
 	<-e.exited
+	if e.voter != nil {
+		e.voter.Close()
+	}
 }
 
 func (e *Etcd) Stop()                        { e.Close() }

@@ -32,6 +32,7 @@ import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -443,6 +444,84 @@ final class AutomaticMembershipIT {
         move(hosts.get(0), hosts.get(1));
         run(hosts, 1);
         assertEquals(id, memberId(hosts.get(1)));
+    }
+
+    @Test
+    void replicaIsAddedReplacedAndRemovedAndDelaysNoVoter() {
+        write("desired", "size=1\nreplicas=1");
+        Member voter = automateWithReplicas(create(0));
+        Member replica = createReplica();
+        all.forEach(Member::launch);
+        awaitActivity("stable", voter, replica);
+        client.putAt(replica, "key", "value");
+        Supplier<String> replicaId =
+                () -> memberList(voter).replaceAll("(?s).*?(\\w+), started, replica-0.*", "$1");
+        String firstId = replicaId.get();
+
+        replica.pause();
+        write("desired", "size=2\nreplicas=1");
+        Member second = automateWithReplicas(create(1));
+        second.launch();
+        awaitActivity("stable", second, voter);
+
+        replica.kill();
+        Members.deleteRecursively(replica.dataDir());
+        replica.start();
+        awaitActivity("stable", replica);
+        assertNotEquals(firstId, replicaId.get());
+        assertEquals("value", client.get(replica, "key"));
+        assertEquals(1, memberList(voter).lines().filter(line -> line.endsWith("true")).count());
+
+        write("desired", "size=2");
+        Cluster.await(() -> memberList(voter).lines().count() == 2, voter::diagnostics);
+        awaitActivity("not_desired", replica);
+    }
+
+    @Test
+    @Tag("nightly")
+    void replicaYieldsToARestoredClusterButNotToAnEmptyOne() {
+        write("desired", "size=1\nreplicas=1");
+        Member voter =
+                automateWithReplicas(create(0))
+                        .addFlags("--backup-url=" + members.newDirectory("backup").toUri());
+        Member replica = createReplica();
+        all.forEach(Member::launch);
+        awaitActivity("stable", voter, replica);
+        putAndAwaitBackup(voter, "first");
+        putAndAwaitBackup(voter, "second");
+        restore(replica, "size=1\nreplicas=1\nrestore-id=1\nrestore-revision=2");
+        assertEquals("first", client.get(replica, "key"));
+
+        voter.kill();
+        Members.deleteRecursively(voter.dataDir());
+        write("desired", "size=1\nreplicas=1");
+        voter.removeFlags("--backup-url=").start();
+        awaitActivity("stable", voter);
+        awaitActivity("waiting_for_peers", replica);
+        assertEquals(
+                "key\nfirst\n",
+                client.etcdctlAt(replica, "get", "key", "--consistency=s").stdout());
+    }
+
+    /** Creates the replica with the ordinal 0, at 127.0.0.190. */
+    private Member createReplica() {
+        Member replica = members.create("m90", Binaries.quorate()).asClusterMember();
+        String url = "http://127.0.0.190:" + peerPort;
+        all.add(replica);
+        return automateWithReplicas(replica)
+                .addFlags(
+                        "--replica",
+                        "--name=replica-0",
+                        "--listen-peer-urls=" + url,
+                        "--initial-advertise-peer-urls=" + url,
+                        "--listen-metrics-urls=http://127.0.0.190:" + metricsPort);
+    }
+
+    private Member automateWithReplicas(Member member) {
+        return automate(member, pattern())
+                .addFlags(
+                        "--discovery-setting=auto.replica-peer-url=http://127.0.0.19{ordinal}:"
+                                + peerPort);
     }
 
     /** Publishes some hosts, starts them, and waits until they are the members. */

@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Renders the Helm chart, and installs it on a real API server. No pod runs. */
 @Tag("ci")
@@ -46,6 +47,7 @@ final class ChartIT {
     private static final String ALL_FEATURES =
             """
             replicaCount: 5
+            readReplicas: {count: 2, nodeSelector: {zone: remote}}
             image: {repository: example.com/acme-store, tag: "1.0", pullSecrets: [registry]}
             resources: {limits: {memory: 1.5Gi}}
             persistence: {size: 20Gi, storageClass: fast}
@@ -161,6 +163,8 @@ final class ChartIT {
                     extraArgs={--memory-limit=1GiB}                        | set ETCD_MEMORY_LIMIT in extraEnv
                     fullnameOverride=etcd.prod                             | cannot name a StatefulSet
                     clusterSize=5                                          | clusterSize exceeds replicaCount
+                    readReplicas.count=9                                   | '/readReplicas/count': maximum: got 9, want 8
+                    extraArgs={--replica}                                  | set readReplicas.count
                     storage.backend=memory                                 | use file or xodus
                     extraArgs={--initial-cluster-state=existing}           | extraArgs contains --initial-cluster-state=existing
                     tls.peer.existingSecret=a,tls.peer.issuerRef.name=b    | tls.peer has both existingSecret and issuerRef
@@ -269,7 +273,7 @@ final class ChartIT {
             assertTrue(args.contains(flag), flag + " is not in " + args);
         }
         assertEquals(
-                "size=5\nrestore-history=5c1f0e9ab2d47a63\nrestore-id=2\nrestore-revision=12345678901\n",
+                "size=5\nreplicas=2\nrestore-history=5c1f0e9ab2d47a63\nrestore-id=2\nrestore-revision=12345678901\n",
                 full.get("configmaps/etcd").map("data").get("membership.properties"));
 
         List<String> mounted =
@@ -285,9 +289,41 @@ final class ChartIT {
                             .contains("*.etcd-headless.full.svc.cluster.local"));
         }
         assertEquals(
-                full.get("services/etcd-headless").map("spec.selector"),
+                full.get("services/etcd-headless").map("metadata.labels"),
                 full.get("servicemonitors/etcd").map("spec.selector.matchLabels"));
         assertRulesAreValidAndSelectOnlyThisRelease(full.get("prometheusrules/etcd").at("spec"));
+        assertReplicasShareOnlyTheHeadlessService(full, pod);
+    }
+
+    private static void assertReplicasShareOnlyTheHeadlessService(Namespace full, Json voter) {
+        Cluster.await(
+                () -> full.find("pods/etcd-replica-1").isPresent(),
+                () -> ": " + full.list("events"));
+        Json replica = full.get("pods/etcd-replica-1");
+        assertEquals(Map.of("zone", "remote"), replica.map("spec.nodeSelector"));
+        List<String> args = replica.list("spec.containers").getFirst().texts("args");
+        assertTrue(
+                args.contains("--replica") && !args.toString().contains("--backup"),
+                args::toString);
+        Map.of(
+                        "etcd",
+                        List.of(voter),
+                        "etcd-replica",
+                        List.of(replica),
+                        "etcd-headless",
+                        List.of(voter, replica))
+                .forEach((service, pods) -> {
+                    var selector = full.get("services/" + service).map("spec.selector").entrySet();
+                    assertEquals(
+                            pods,
+                            Stream.of(voter, replica)
+                                    .filter(pod ->
+                                            pod.map("metadata.labels")
+                                                    .entrySet()
+                                                    .containsAll(selector))
+                                    .toList(),
+                            service);
+                });
     }
 
     private static void assertRulesAreValidAndSelectOnlyThisRelease(Json rules) throws IOException {

@@ -234,7 +234,7 @@ final class PrometheusIT {
                 MonitoringFiles.alerts().stream()
                         .map(Alert::measurement)
                         .filter(query -> !query.contains("quorate_membership_activity"))
-.filter(query -> !query.contains("quorate_replica_lag_seconds"))
+                        .filter(query -> !query.contains("quorate_replica_lag_seconds"))
                         .toList());
         Cluster.await(() -> !isActive("QuorateAlarmActive"), () -> ": the alarm was not cleared");
     }

@@ -96,7 +96,8 @@ final class RunbookMessagesTest {
         assertEquals(
                 Stream.of(
                                 // Only a member with manual membership gets to these messages.
-                                "Bootstrap", "ClusterJoiner",
+                                "Bootstrap",
+                                "ClusterJoiner",
                                 "DiscoverySession",
                                 // These depend on the mode. AutomaticMembershipIT and
                                 // HealthWarningTest cover them.

@@ -183,6 +183,30 @@ class CorruptionCheckerTest {
         assertEquals(List.of(), alarmedMemberIds);
     }
 
+    @Test
+    void replicaFailsOnlyIfMostVotersDifferAndRaisesNoAlarm() {
+        localHashes.add(HASH);
+        addCompactionHashes(HASH);
+        var other = new KvHash(8, 3, 10, 10);
+        for (boolean compaction : List.of(false, true)) {
+            setPeerResponses(
+                    10,
+                    new Available(2, other),
+                    new Available(3, HASH),
+                    new Unavailable(4, "down"));
+            checker.replicaCheck(compaction);
+            setPeerResponses(
+                    10,
+                    new Available(2, other),
+                    new Available(3, other),
+                    new Unavailable(4, "down"));
+            assertThrows(
+                    StorageException.CorruptionException.class,
+                    () -> checker.replicaCheck(compaction));
+        }
+        assertEquals(List.of(), alarmedMemberIds);
+    }
+
     /** The initial, periodic and compaction checks all compare the v2 store. */
     @Test
     @Tag("SE-65")
