@@ -23,6 +23,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -113,6 +114,32 @@ class PatternSourceTest extends MembershipSourceContract {
                 IllegalArgumentException.class,
                 "set both in the same place",
                 () -> open("a-0", Map.of("peer-url", PATTERN, "restore-id", "1", "file", "f")));
+    }
+
+    @Test
+    void replicasNeedAPatternOfTheirOwn() {
+        var replicas = new HashMap<>(Map.of("peer-url", PATTERN, "size", "3", "replicas", "2"));
+        assertFails(
+                DiscoveryException.class,
+                "replicas=2 needs their peer URLs",
+                () -> open("a-0", replicas).desired());
+        assertFails(
+                IllegalArgumentException.class,
+                "--replica needs a peer URL",
+                () -> open("a-0", replicas).localReplicaUrl());
+        replicas.put("replica-peer-url", "http://r:2380");
+        assertFails(IllegalArgumentException.class, "is invalid", () -> open("a-0", replicas));
+        replicas.put("replica-peer-url", PATTERN);
+        assertFails(
+                DiscoveryException.class,
+                "the same peer URL",
+                () -> open("a-0", replicas).desired());
+
+        replicas.put("replica-peer-url", "http://r{ordinal}:2380");
+        MembershipSource source = open("replica-1", replicas);
+        assertEquals(
+                List.of("http://r0:2380", "http://r1:2380"), source.desired().desiredReplicaUrls());
+        assertEquals("http://r1:2380", source.localReplicaUrl());
     }
 
     @Test

@@ -499,6 +499,7 @@ final class NodeComponents {
                         inbox::postFromPeer,
                         shutdown::fail,
                         diskMonitor,
+                        replica::isReplicationPaused,
                         metrics.snapshots,
                         nanoTime);
         var self = new Peer(identity.memberId(), config.peerUrls());

@@ -26,6 +26,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -43,6 +44,7 @@ final class SnapshotTransfers {
     private final Consumer<RaftEvent> raftEventSink;
     private final Consumer<Throwable> onFailure;
     private final DiskSpaceMonitor diskMonitor;
+    private final BooleanSupplier isPaused;
     private final SnapshotMetrics metrics;
     private final LongSupplier nanoTime;
     private final Semaphore snapshotPermit = new Semaphore(1);
@@ -57,6 +59,7 @@ final class SnapshotTransfers {
      *
      * @param beginInstall stages a snapshot in the state store
      * @param onFailure stops the member if the cluster is too new for this build
+     * @param isPaused whether this member is a replica that has no room for more data
      */
     SnapshotTransfers(
             long memberId,
@@ -65,6 +68,7 @@ final class SnapshotTransfers {
             Consumer<RaftEvent> raftEventSink,
             Consumer<Throwable> onFailure,
             DiskSpaceMonitor diskMonitor,
+            BooleanSupplier isPaused,
             SnapshotMetrics metrics,
             LongSupplier nanoTime) {
         this.memberId = memberId;
@@ -73,6 +77,7 @@ final class SnapshotTransfers {
         this.raftEventSink = raftEventSink;
         this.onFailure = onFailure;
         this.diskMonitor = diskMonitor;
+        this.isPaused = isPaused;
         this.metrics = metrics;
         this.nanoTime = nanoTime;
     }
@@ -111,6 +116,9 @@ final class SnapshotTransfers {
      * @return a future that completes when the snapshot is installed or ignored
      */
     CompletableFuture<Void> receive(long from, Header header, InputStream body) throws IOException {
+        if (isPaused.getAsBoolean()) {
+            throw new IOException("the replica is out of disk space or memory; see its log");
+        }
         if (!snapshotPermit.tryAcquire()) {
             throw new IOException("another snapshot is being received; retry later");
         }

@@ -201,6 +201,7 @@ final class PeerManagerTest {
                         events::add,
                         shutdown::fail,
                         new DiskSpaceMonitor(1, List::of),
+                        () -> false,
                         new NodeMetrics(new MetricRegistry()).snapshots,
                         () -> 0);
         var gate = new ProtocolGate(state, new ProtocolNegotiator(1, 3, 10, state));

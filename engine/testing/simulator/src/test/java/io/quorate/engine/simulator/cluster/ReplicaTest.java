@@ -163,10 +163,8 @@ class ReplicaTest extends ScriptedClusterTest {
     }
 
     private void startWithReplicas(int count) {
-        start(3);
+        cluster = new SimulatedCluster(3, seed);
         cluster.hasReplicas = true;
-        // The learner limit is read at the start.
-        cluster.machines().forEach(Machine::crash);
         cluster.machines().forEach(Machine::start);
         run(8_000);
         awaitLeader();
