@@ -100,13 +100,18 @@ func measureLatency() {
 	median("get on the voters, with three replicas", func() { c.voters[rand.N(3)].get() })
 	get := median("linearizable get through a replica", replica.get)
 	put := median("put through a replica", replica.put)
+	// Real replicas do not take the voters' CPU. They still share the disk.
+	for _, m := range c.replicas {
+		m.Deprioritize()
+	}
+	yielding := median("put on the voters, with replicas at nice 19", putOnVoters)
 	c.removeReplicas()
 	after := median("put on the voters, after the replicas", putOnVoters)
 	if c.voters[0].status().RaftTerm != term {
 		log.Fatal("there was an election during the measurement; use an idle machine")
 	}
 	rtt := replicaRTT.Seconds() * 1000
-	fmt.Printf("put on the voters, with replicas against none: %.2f\n", with/((before+after)/2))
+	fmt.Printf("put on the voters, with replicas against none: %.2f; at nice 19: %.2f\n", 2*with/(before+after), 2*yielding/(before+after))
 	fmt.Printf("round trips of the long link: get %.2f, put %.2f\n", get/rtt, put/rtt)
 }
 

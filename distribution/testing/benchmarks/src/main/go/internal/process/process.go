@@ -80,6 +80,14 @@ func (p *Process) FileDescriptors() float64 {
 	return float64(len(entries))
 }
 
+// Deprioritize gives all threads of the server the lowest CPU priority.
+func (p *Process) Deprioritize() {
+	for _, thread := range must.Get(os.ReadDir(p.path("task"))) {
+		// The thread may have ended.
+		_ = syscall.Setpriority(syscall.PRIO_PROCESS, int(parse(thread.Name())), 19)
+	}
+}
+
 // HasLocalPort returns whether one of the server's TCP sockets has this local port.
 func (p *Process) HasLocalPort(port int) bool {
 	// A descriptor can be closed at any time, so errors are ignored.

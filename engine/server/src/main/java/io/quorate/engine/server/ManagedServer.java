@@ -1,6 +1,6 @@
 package io.quorate.engine.server;
 
-import static io.quorate.engine.node.settings.ClusteringSettings.REPLICA;
+import static io.quorate.engine.node.settings.SiteSettings.REPLICA;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_PLUGIN;
 import static io.quorate.engine.node.settings.PluginSettings.PLUGINS_DIR;

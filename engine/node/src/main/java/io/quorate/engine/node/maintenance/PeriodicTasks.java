@@ -1,7 +1,7 @@
 package io.quorate.engine.node.maintenance;
 
 import static io.quorate.engine.node.settings.ClusteringSettings.AUTO_COMPACTION_RETENTION;
-import static io.quorate.engine.node.settings.ClusteringSettings.REPLICA;
+import static io.quorate.engine.node.settings.SiteSettings.REPLICA;
 
 import static java.lang.System.Logger.Level.WARNING;
 

@@ -1,6 +1,6 @@
 package io.quorate.engine.node.raft;
 
-import static io.quorate.engine.node.settings.ClusteringSettings.LEADER_PRIORITY;
+import static io.quorate.engine.node.settings.SiteSettings.LEADER_PRIORITY;
 
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;

@@ -138,8 +138,8 @@ enum InjectedBug {
             "raft.propose(entries); long term = raft.proposeInCurrentTerm(entries);"),
     APPLY_DEPENDS_ON_THE_MEMBER(
             "node/src/main/java/io/quorate/engine/node/apply/EntryApplier.java",
-            "        boolean withinQuota = quota.admits(command, state.uncommittedBytes());\n",
-            "        boolean withinQuota = quota.admits(command, state.uncommittedBytes());\n"
+            "quota.admits(command, state.uncommittedBytes());\n",
+            "quota.admits(command, state.uncommittedBytes());\n"
                     + "        if (proposal != null && command instanceof Command.DeleteRange) {\n"
                     + "            command = new Command.Compact(1, false);\n"
                     + "        }\n"),
@@ -304,6 +304,16 @@ enum InjectedBug {
             }
             List<String> peerUrls() {
             """),
+    REPLICA_RAISES_AN_ALARM(
+            Scenario.REPLICAS,
+            "node/src/main/java/io/quorate/engine/node/Node.java",
+            "components.replica.isReadReplica()",
+            "false"),
+    REPLICA_CONFIRMS_ITS_OWN_READ(
+            Scenario.REPLICAS,
+            "raft/src/main/java/io/quorate/engine/raft/Leader.java",
+            "return raft.tracker.membership().voters().voteResult(acks) == VoteResult.WON;",
+            "return true;"),
     LATE_FOUNDER_DOES_NOT_RESTORE(
             Scenario.AUTOMATION,
             "node/src/main/java/io/quorate/engine/node/automation/ClusterJoiner.java",

@@ -2,9 +2,9 @@ package io.quorate.engine.simulator.cluster;
 
 import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
-import static io.quorate.engine.node.settings.ClusteringSettings.LEADER_PRIORITY;
+import static io.quorate.engine.node.settings.SiteSettings.LEADER_PRIORITY;
 import static io.quorate.engine.node.settings.ClusteringSettings.PRE_VOTE;
-import static io.quorate.engine.node.settings.ClusteringSettings.REPLICA;
+import static io.quorate.engine.node.settings.SiteSettings.REPLICA;
 import static io.quorate.engine.node.settings.ClusteringSettings.STRICT_RECONFIG_CHECK;
 import static io.quorate.engine.node.settings.FeatureSettings.MAX_LEARNERS;
 import static io.quorate.engine.node.settings.FeatureSettings.SNAPSHOT_CATCHUP_ENTRIES;

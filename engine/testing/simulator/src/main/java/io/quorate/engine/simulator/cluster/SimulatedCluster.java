@@ -390,6 +390,12 @@ public final class SimulatedCluster {
         NodeIncarnation incarnation = leader.incarnation();
         List<Alarm> alarms = incarnation.node().maintenance().alarms();
         for (Alarm alarm : alarms) {
+            if (hasReplicas
+                    && incarnation.node().state().membership().members().stream()
+                            .anyMatch(member ->
+                                    member.learner() && member.id() == alarm.memberId())) {
+                throw recordViolation(new InvariantViolationError("alarm of a replica: " + alarm));
+            }
             incarnation.node().kv().propose(new Command.ClearAlarm(alarm));
             incarnation.scheduleReadyLoops();
         }

@@ -88,6 +88,22 @@ class HealthWarningTest {
     }
 
     @Test
+    void promotionIsSuggestedForALearnerButNotForAReplica() {
+        var leader = member("a1", true, Optional.empty());
+        for (boolean replica : List.of(false, true)) {
+            var progress = Optional.of(new ClusterStatus.Progress(2, 0, 1, 0, replica, 0));
+            var learner =
+                    new ClusterStatus.Peer(
+                            "b2", "b", List.of(), List.of(), false, false, true, true, "", "",
+                            progress);
+            assertEquals(
+                    !replica,
+                    warnings(1, List.of(), leader, learner).stream()
+                            .anyMatch(warning -> warning.command().contains("promote")));
+        }
+    }
+
+    @Test
     void nearlyFullStateShareIsReported() {
         metrics.gauge("quorate_memory_capacity_bytes", "", () -> 1e10, "share", "state");
         metrics.gauge("quorate_memory_used_bytes", "", () -> 8e9, "share", "state");
