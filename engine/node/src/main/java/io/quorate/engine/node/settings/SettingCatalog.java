@@ -27,6 +27,7 @@ public final class SettingCatalog {
                     PluginSettings.ADMISSION,
                     BackupSettings.BACKUP,
                     WitnessSettings.WITNESS,
+SiteSettings.SITES,
                     PolicySettings.MEMORY,
                     PolicySettings.POLICY,
                     PolicySettings.CONSOLE);

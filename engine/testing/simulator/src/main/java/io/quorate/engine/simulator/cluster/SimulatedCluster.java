@@ -61,6 +61,10 @@ public final class SimulatedCluster {
     private final Set<Long> retiredIds = new HashSet<>();
     private long totalClockJumpNanos;
     private boolean finalWriteDone;
+
+    /** Whether the members that join run with {@code --replica}. */
+    boolean hasReplicas;
+
     private @Nullable InvariantViolationError firstViolation;
 
     public SimulatedCluster(Scenario scenario, long seed) {
@@ -78,6 +82,10 @@ public final class SimulatedCluster {
                 seed,
                 storageFactory,
                 scenario == Scenario.WITNESS || scenario == Scenario.AUTOMATION_WITH_WITNESS);
+        hasReplicas = scenario == Scenario.REPLICAS || (scenario == Scenario.WITNESS && seed % 5 == 0);
+        if (hasReplicas) {
+            machines.forEach(machine -> machine.leaderPriority = 50 * random.nextInt(3));
+        }
     }
 
     /** Creates a cluster of the given size for scripted faults. */
@@ -244,6 +252,7 @@ public final class SimulatedCluster {
                 ExistingCluster existingCluster =
                         new ExistingCluster(node.cluster().clusterId(), members);
                 Machine newMachine = new Machine(this, name, id, Optional.of(existingCluster));
+                newMachine.replica = hasReplicas;
                 machines.add(newMachine);
                 newMachine.start();
                 return;
@@ -408,6 +417,12 @@ public final class SimulatedCluster {
         NodeIncarnation incarnation = leader.incarnation();
         List<Alarm> alarms = incarnation.node().maintenance().alarms();
         for (Alarm alarm : alarms) {
+            if (hasReplicas
+                    && incarnation.node().state().membership().members().stream()
+                            .anyMatch(member ->
+                                    member.learner() && member.id() == alarm.memberId())) {
+                throw recordViolation(new InvariantViolationError("alarm of a replica: " + alarm));
+            }
             incarnation.node().kv().propose(new Command.ClearAlarm(alarm));
             incarnation.scheduleReadyLoops();
         }

@@ -56,7 +56,7 @@ class HealthWarningTest {
 
     private List<String> remediationCommands(
             long dbSize, long lag, long clockMillis, String... alarms) {
-        var progress = new ClusterStatus.Progress(2, lag, dbSize, clockMillis);
+        var progress = new ClusterStatus.Progress(2, lag, dbSize, clockMillis, false, 0);
         return warnings(dbSize, List.of(alarms), member("a1", true, Optional.of(progress))).stream()
                 .map(HealthWarning::command)
                 .toList();
@@ -77,7 +77,7 @@ class HealthWarningTest {
 
     @Test
     void removalOfUnreachableMemberIsOnlyALastResortAndNeedsALeader() {
-        var progress = Optional.of(new ClusterStatus.Progress(2, 0, 1, 0));
+        var progress = Optional.of(new ClusterStatus.Progress(2, 0, 1, 0, false, 0));
         var deadMember = member("b2", false, Optional.empty());
 
         HealthWarning warning =
@@ -88,6 +88,22 @@ class HealthWarningTest {
         warning = warnings(1, List.of(), member("a1", false, progress), deadMember).getLast();
         assertEquals("Member m-b2 is unreachable.", warning.summary());
         assertEquals(Optional.empty(), warning.lastResort());
+    }
+
+    @Test
+    void promotionIsSuggestedForALearnerButNotForAReplica() {
+        var leader = member("a1", true, Optional.empty());
+        for (boolean replica : List.of(false, true)) {
+            var progress = Optional.of(new ClusterStatus.Progress(2, 0, 1, 0, replica, 0));
+            var learner =
+                    new ClusterStatus.Peer(
+                            "b2", "b", List.of(), List.of(), false, false, true, true, "", "",
+                            progress);
+            assertEquals(
+                    !replica,
+                    warnings(1, List.of(), leader, learner).stream()
+                            .anyMatch(warning -> warning.command().contains("promote")));
+        }
     }
 
     @Test
@@ -128,7 +144,8 @@ class HealthWarningTest {
 
     @Test
     void waitingAutomationIsReportedWithTheNextStep() {
-        var leader = member("a1", true, Optional.of(new ClusterStatus.Progress(2, 0, 1, 0)));
+        var leader =
+                member("a1", true, Optional.of(new ClusterStatus.Progress(2, 0, 1, 0, false, 0)));
         Map.of(
                         "waiting_for_configuration",
                         "Correct the file",
@@ -148,7 +165,7 @@ class HealthWarningTest {
 
     @Test
     void manualMembershipChangesAreNotSuggestedWithAutomation() {
-        var progress = Optional.of(new ClusterStatus.Progress(2, 0, 1, 0));
+        var progress = Optional.of(new ClusterStatus.Progress(2, 0, 1, 0, false, 0));
         ClusterStatus.Peer[] members = {
             member("a1", true, progress),
             member("b2", false, Optional.empty()),
