@@ -106,7 +106,7 @@ final class WitnessIT {
         // The client URLs do not respond until the member has a leader.
         String metrics = "127.0.0.1:" + Member.freePort();
         b.addFlags("--listen-metrics-urls=http://" + metrics).launch();
-        b.awaitLog("start this member once with --force-new-cluster");
+        b.awaitLog("may have writes that this member lacks");
         cluster.await(() -> WAITING.isReportedBy(metrics));
 
         b.stop();

@@ -308,7 +308,8 @@ public final class IdentityGate {
         return ("check --data-dir and that its volume is mounted. If the data is lost, run"
                         + " \"etcdctl member remove %x\" and \"etcdctl member add %s"
                         + " --peer-urls=%s\", and start this member with an empty data directory"
-                        + " and the printed settings. If a majority has lost its data, replace the"
+                        + " and the printed settings (with a witness, add it with --learner, and"
+                        + " then promote it). If a majority has lost its data, replace the"
                         + " removal by one start of an intact member with --force-new-cluster")
                 .formatted(memberId, name, String.join(",", peerUrls));
     }

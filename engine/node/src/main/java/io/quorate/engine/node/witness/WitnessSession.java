@@ -247,7 +247,7 @@ final class WitnessSession {
                 degraded,
                 record.state() == FREE || record.is(HELD, memberId)
                         ? "this member is stalled, or a membership change or a snapshot is pending; start member %x"
-                        : "member %x may have writes that this member lacks; start it, or restore the link. If its data is lost, start this member once with --force-new-cluster, which gives those writes up");
+                        : "member %x may have writes that this member lacks; start it, or restore the link. Only if it can never run again, see \"A member is waiting\" in docs/operations/two-hosts.md");
     }
 
     /** Returns a status whose description has the peer's ID in place of {@code %x}. */
