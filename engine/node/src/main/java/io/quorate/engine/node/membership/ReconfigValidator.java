@@ -146,8 +146,9 @@ public final class ReconfigValidator {
         Optional<Member> member = member(id);
         boolean isLearner = member.isPresent() && member.get().learner();
         if (isLearner || id == memberId) requireBothVoters("remove", id);
-        if (member.isEmpty() && isAlone.getAsBoolean())
+        if (member.isEmpty() && isAlone.getAsBoolean()) {
             throw EtcdError.MEMBER_NOT_FOUND.exception();
+        }
         if (!settings.get(STRICT_RECONFIG_CHECK) || isLearner) {
             return;
         }

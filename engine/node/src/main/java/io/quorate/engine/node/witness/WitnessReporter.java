@@ -66,8 +66,9 @@ final class WitnessReporter {
     void tick() {
         if (++ticksInStatus != warningTicks) return;
         if (status.state() == State.INACTIVE) log(INFO, "witness is not in use");
-        if (status.state() == State.UNPROTECTED)
+        if (status.state() == State.UNPROTECTED) {
             log(WARNING, "witness does not protect the cluster");
+        }
     }
 
     private void log(System.Logger.Level level, String message) {

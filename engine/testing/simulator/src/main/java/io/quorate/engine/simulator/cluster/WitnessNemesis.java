@@ -40,8 +40,9 @@ final class WitnessNemesis {
                         "---- next change",
                         () -> {
                             if (stopped) return;
-                            if (random.nextInt(40) == 0)
+                            if (random.nextInt(40) == 0) {
                                 witness.cutOff(random.nextLong(4000 * MILLI));
+                            }
                             Machine leader = cluster.leader();
                             if (leader != null) changeVoters(leader);
                             start();
