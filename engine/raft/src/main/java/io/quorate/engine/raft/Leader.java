@@ -196,7 +196,13 @@ final class Leader implements RoleHandler {
             throw new ProposalDroppedException();
         }
         if (!appendEntries(validateConfChanges(m.entries()))) throw new ProposalDroppedException();
-        broadcastAppend();
+        for (var progress : raft.tracker.members()) {
+            // A learner cannot help to commit, so it gets the entries with their commit index, in
+            // one message. One that waits for them writes them in the meantime.
+            boolean defer =
+                    raft.config.reduceMessages() && progress.isLearner() && progress.id != m.from();
+            if (progress.id != raft.id && !defer) sendAppend(progress, true);
+        }
     }
 
     /**
@@ -528,13 +534,13 @@ final class Leader implements RoleHandler {
 
     private void beat() {
         respondedSinceBeat.clear();
-        broadcastHeartbeat();
+        broadcastHeartbeat(/* includeLearners= */ true);
     }
 
-    private void broadcastHeartbeat() {
+    private void broadcastHeartbeat(boolean includeLearners) {
         var heartbeatContext = readOnly.heartbeatContext();
         for (var progress : raft.tracker.members()) {
-            if (progress.id == raft.id) continue;
+            if (progress.id == raft.id || (progress.isLearner() && !includeLearners)) continue;
             // Never exceed the match index, or the follower could commit a conflicting entry.
             long commit = Math.min(progress.match(), log.committed());
             raft.send(
@@ -624,7 +630,8 @@ final class Leader implements RoleHandler {
         }
         readOnly.add(m, index);
         readOnly.acknowledge(raft.id, readOnly.heartbeatContext());
-        broadcastHeartbeat();
+        // A learner's response confirms nothing.
+        broadcastHeartbeat(/* includeLearners= */ !raft.config.reduceMessages());
     }
 
     /**

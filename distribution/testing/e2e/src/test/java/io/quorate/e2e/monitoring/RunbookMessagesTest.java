@@ -97,6 +97,7 @@ final class RunbookMessagesTest {
                 Stream.of(
                                 // Only a member with manual membership gets to these messages.
                                 "Bootstrap",
+                                "ClusterJoiner",
                                 "DiscoverySession",
                                 // These depend on the mode. AutomaticMembershipIT and
                                 // HealthWarningTest cover them.
