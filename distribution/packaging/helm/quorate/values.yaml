@@ -5,7 +5,7 @@ replicaCount: 3
 clusterSize: 0
 
 # Read replicas: members that serve clients and do not vote, in a second StatefulSet behind the Service NAME-replica.
-# See docs/operations/multi-site.md. They share all other values with the voters, except for the backup.
+# See docs/operations/multi-site.md. They share all other values with the voters, except for the backup and the witness.
 readReplicas:
   # From 0 to 8. Changing it restarts no voter.
   count: 0

@@ -11,7 +11,7 @@
 {{- if not $peerTls }}
 {{- $_ := set $secrets "membership" (.Values.membership.existingSecret | default (print $name "-membership")) }}
 {{- end }}
-{{- $witness := .Values.witness }}
+{{- $witness := .IsReplica | ternary (dict "url" "") .Values.witness }}
 {{- $_ := set $secrets "witness-s3" $witness.credentialsSecret }}
 {{- $ownMemoryLimit := false }}
 {{- range .Values.extraEnv }}

@@ -232,8 +232,10 @@ final class ChartIT {
         notes = succeeded(controlPlane.createNamespace("bare").install("replicaCount: 2"));
         assertTrue(notes.contains("Without witness.url"), notes);
 
-        String rendered =
-                succeeded(template("witness.url=file:///witness/a,witness.existingClaim=share"));
+        String values = "witness.url=file:///witness/a,witness.existingClaim=share";
+        String rendered = succeeded(template(values + ",readReplicas.count=1"));
+        // Only the voters use it.
+        assertEquals(1, rendered.lines().filter(line -> line.contains("--witness-url")).count());
         assertTrue(rendered.contains("{name: witness, mountPath: /witness}"), rendered);
         assertTrue(rendered.contains("{claimName: \"share\"}"), rendered);
     }
