@@ -1,11 +1,11 @@
 package io.quorate.engine.node;
 
 import static io.quorate.engine.node.settings.ClusteringSettings.PRE_VOTE;
-import static io.quorate.engine.node.settings.SiteSettings.REPLICA;
 import static io.quorate.engine.node.settings.FeatureSettings.MAX_LEARNERS;
 import static io.quorate.engine.node.settings.FeatureSettings.WARNING_APPLY_DURATION;
 import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
 import static io.quorate.engine.node.settings.SecuritySettings.AUTH_TOKEN;
+import static io.quorate.engine.node.settings.SiteSettings.REPLICA;
 
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.metrics.MetricRegistry;

@@ -1,9 +1,9 @@
 package io.quorate.engine.server;
 
-import static io.quorate.engine.node.settings.SiteSettings.REPLICA;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_PLUGIN;
 import static io.quorate.engine.node.settings.PluginSettings.PLUGINS_DIR;
+import static io.quorate.engine.node.settings.SiteSettings.REPLICA;
 import static io.quorate.engine.server.StartException.wrapConfigErrors;
 
 import io.helidon.webserver.http.HttpService;

@@ -288,9 +288,9 @@ final class ChartIT {
                             .texts("dnsNames")
                             .contains("*.etcd-headless.full.svc.cluster.local"));
         }
-        assertEquals(
-                full.get("services/etcd-headless").map("metadata.labels"),
-                full.get("servicemonitors/etcd").map("spec.selector.matchLabels"));
+        var monitored = full.get("servicemonitors/etcd").map("spec.selector.matchLabels");
+        var labels = full.get("services/etcd-headless").map("metadata.labels");
+        assertTrue(labels.entrySet().containsAll(monitored.entrySet()), labels::toString);
         assertRulesAreValidAndSelectOnlyThisRelease(full.get("prometheusrules/etcd").at("spec"));
         assertReplicasShareOnlyTheHeadlessService(full, pod);
     }

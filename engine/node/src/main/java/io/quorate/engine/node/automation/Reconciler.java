@@ -96,8 +96,9 @@ final class Reconciler {
      * @param replicas the processes at the replicas' URLs, which are not among the {@code peers}
      */
     Progress step(DesiredMembership desired, Running own, Peers peers, Peers replicas) {
-        if (cluster.isReplica())
+        if (cluster.isReplica()) {
             return ReplicaPlanner.progress(desired, own, cluster.leader() != 0);
+        }
         if (cluster.leader() == 0) {
             boolean hasLeader =
                     peers.running()

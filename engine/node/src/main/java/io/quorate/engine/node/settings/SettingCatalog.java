@@ -26,7 +26,7 @@ public final class SettingCatalog {
                     PluginSettings.EXTERNAL_AUTH,
                     PluginSettings.ADMISSION,
                     BackupSettings.BACKUP,
-SiteSettings.SITES,
+                    SiteSettings.SITES,
                     PolicySettings.MEMORY,
                     PolicySettings.POLICY,
                     PolicySettings.CONSOLE);

@@ -7,16 +7,14 @@ public final class SiteSettings {
     static final Section SITES = new Section("Read replicas and leader priority (Quorate)");
 
     public static final Setting<Boolean> REPLICA =
-            SITES
-                    .bool("replica", false)
+            SITES.bool("replica", false)
                     .check(SiteSettings::checkReplica)
                     .help(
                             "Serve the whole API while this member is a learner, as a read replica.",
-                            "Add the member with etcdctl member add --learner. No effect once it is promoted.");
+                            "The member must join a running cluster as a learner. No effect once it is promoted.");
 
     public static final Setting<Integer> LEADER_PRIORITY =
-            SITES
-                    .smallNumber("leader-priority", SettingType.INTEGER, 0)
+            SITES.smallNumber("leader-priority", SettingType.INTEGER, 0)
                     .require(
                             priority -> priority >= 0 && priority <= 100,
                             "must be from 0 to 100 (set to %s)")

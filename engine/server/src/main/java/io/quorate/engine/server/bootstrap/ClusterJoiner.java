@@ -74,8 +74,9 @@ public final class ClusterJoiner {
 
     private static void requireLearner(ExistingCluster cluster, List<String> ownUrls) {
         for (Member member : cluster.members()) {
-            if (member.learner() || !InitialMembership.isSameUrlSet(ownUrls, member.peerUrls()))
+            if (member.learner() || !InitialMembership.isSameUrlSet(ownUrls, member.peerUrls())) {
                 continue;
+            }
             throw new ConfigException(
                     "member %x was added as a voter, but --replica needs a learner; run \"etcdctl member remove %1$x\", and add it again with --learner"
                             .formatted(member.id()));

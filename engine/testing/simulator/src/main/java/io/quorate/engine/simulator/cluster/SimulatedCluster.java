@@ -78,8 +78,9 @@ public final class SimulatedCluster {
     SimulatedCluster(Scenario scenario, long seed, StableStorage.Factory storageFactory) {
         this(random -> SimulationSettings.generate(scenario, random), seed, storageFactory);
         hasReplicas = scenario == Scenario.REPLICAS;
-        if (hasReplicas)
+        if (hasReplicas) {
             machines.forEach(machine -> machine.leaderPriority = 50 * random.nextInt(3));
+        }
     }
 
     /** Creates a cluster of the given size for scripted faults. */

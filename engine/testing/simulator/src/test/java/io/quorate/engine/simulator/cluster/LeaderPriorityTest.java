@@ -80,8 +80,9 @@ class LeaderPriorityTest extends ScriptedClusterTest {
         Machine preferred = ranking.getFirst();
         node(preferred).cluster().moveLeader(ranking.get(1).id());
         write(1);
-        for (Machine other : ranking.subList(2, 5))
+        for (Machine other : ranking.subList(2, 5)) {
             cluster.network().cut(preferred.id(), other.id());
+        }
         long term = term();
         write(70);
         assertEquals(term, term());

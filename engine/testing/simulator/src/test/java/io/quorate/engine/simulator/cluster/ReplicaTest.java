@@ -134,8 +134,9 @@ class ReplicaTest extends ScriptedClusterTest {
         List<Long> resent = new ArrayList<>();
         cluster.network()
                 .setDropFilter(message -> {
-                    if (message.to() == replica.id() && !message.entries().isEmpty())
+                    if (message.to() == replica.id() && !message.entries().isEmpty()) {
                         resent.add(message.index());
+                    }
                     return false;
                 });
         run(5_000);
