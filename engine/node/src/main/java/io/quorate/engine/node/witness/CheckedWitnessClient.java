@@ -12,17 +12,22 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Calls a store on a thread of its own, once the store has passed a test of its conditional writes.
  * Some S3 servers accept the conditions and ignore them, which would let both members act alone.
  */
 public final class CheckedWitnessClient implements WitnessClient {
+    /** How often a read also tests that the store would still take a write. */
+    static final int READS_PER_WRITE_TEST = 20;
+
     private final WitnessStore store;
 
     /** The record for the test, which no other member writes. */
     private final String testName;
 
+    private final AtomicInteger untestedReads = new AtomicInteger();
     private volatile boolean passed;
     private volatile @Nullable IOException verdict;
 
@@ -38,7 +43,10 @@ public final class CheckedWitnessClient implements WitnessClient {
 
     @Override
     public CompletableFuture<Optional<Versioned>> read(String name) {
-        return call(() -> store.read(name));
+        return call(() -> {
+            if (untestedReads.incrementAndGet() >= READS_PER_WRITE_TEST) requireWritable();
+            return store.read(name);
+        });
     }
 
     @Override
@@ -79,6 +87,18 @@ public final class CheckedWitnessClient implements WitnessClient {
             throw verdict;
         }
         passed = true;
+    }
+
+    /**
+     * Finds a store that has become read-only before a failover needs it. The condition of this
+     * write is false unless the record was deleted, so the store does not grow.
+     */
+    private void requireWritable() throws IOException {
+        if (write(null).isPresent()) {
+            passed = false;
+            requireConditionalWrites();
+        }
+        untestedReads.set(0);
     }
 
     private String requireWrite(@Nullable String expectedVersion) throws IOException {

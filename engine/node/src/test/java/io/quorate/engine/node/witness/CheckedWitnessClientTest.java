@@ -24,6 +24,7 @@ class CheckedWitnessClientTest {
     private enum Defect {
         NONE,
         UNREACHABLE,
+        READ_ONLY,
         REFUSES_WRITES,
         IGNORES_ABSENCE,
         IGNORES_VERSION,
@@ -68,6 +69,32 @@ class CheckedWitnessClientTest {
         assertEquals(Optional.empty(), client.read("record").join());
     }
 
+    @Test
+    void readsFailWhileTheStoreIsReadOnly() {
+        client.read("record").join();
+        int writes = store.writes;
+        store.defect = Defect.READ_ONLY;
+        readTimes(CheckedWitnessClient.READS_PER_WRITE_TEST - 2);
+        assertFails("read-only", client.read("record"));
+        assertFails("read-only", client.read("record"));
+
+        store.defect = Defect.NONE;
+        readTimes(2 * CheckedWitnessClient.READS_PER_WRITE_TEST);
+        assertEquals(writes, store.writes);
+    }
+
+    @Test
+    void deletedTestRecordIsNotTakenForAnIgnoredCondition() {
+        client.read("record").join();
+        store.records.clear();
+        readTimes(CheckedWitnessClient.READS_PER_WRITE_TEST);
+        assertEquals(1, store.records.size());
+    }
+
+    private void readTimes(int count) {
+        for (int i = 0; i < count; i++) client.read("record").join();
+    }
+
     private static void assertFails(String message, CompletableFuture<?> call) {
         var failure = assertThrows(CompletionException.class, call::join);
         assertTrue(failure.toString().contains(message), failure::toString);
@@ -88,12 +115,13 @@ class CheckedWitnessClientTest {
         @Override
         public Optional<String> compareAndSet(
                 String name, @Nullable String expectedVersion, String value) throws IOException {
+            if (defect == Defect.READ_ONLY) throw new IOException("read-only");
             boolean holds =
                     Objects.equals(
                             expectedVersion, read(name).map(Versioned::version).orElse(null));
             boolean accepted =
                     switch (defect) {
-                        case NONE, UNREACHABLE -> holds;
+                        case NONE, UNREACHABLE, READ_ONLY -> holds;
                         case REFUSES_WRITES -> false;
                         case IGNORES_ABSENCE -> holds || expectedVersion == null;
                         case IGNORES_VERSION -> holds || expectedVersion != null;

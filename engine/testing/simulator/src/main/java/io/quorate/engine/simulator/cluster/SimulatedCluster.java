@@ -82,7 +82,8 @@ public final class SimulatedCluster {
                 seed,
                 storageFactory,
                 scenario == Scenario.WITNESS || scenario == Scenario.AUTOMATION_WITH_WITNESS);
-        hasReplicas = scenario == Scenario.REPLICAS || (scenario == Scenario.WITNESS && seed % 5 == 0);
+        hasReplicas =
+                scenario == Scenario.REPLICAS || (scenario == Scenario.WITNESS && seed % 5 == 0);
         if (hasReplicas) {
             machines.forEach(machine -> machine.leaderPriority = 50 * random.nextInt(3));
         }
