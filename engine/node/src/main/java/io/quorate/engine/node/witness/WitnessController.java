@@ -94,6 +94,7 @@ public final class WitnessController {
         }
         if (session == null && pair != null) {
             session = new WitnessSession(memberId, pair, electionTicks, client, host, random);
+            reporter.publish(WitnessReporter.STARTING);
         }
         if (session == null) reporter.publish(WitnessReporter.INACTIVE);
         else session.update(raft).ifPresent(reporter::publish);

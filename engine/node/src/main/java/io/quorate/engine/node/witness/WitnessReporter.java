@@ -18,6 +18,9 @@ final class WitnessReporter {
                             + " or --transport=rafthttp",
                     "");
 
+    static final WitnessStatus STARTING =
+            new WitnessStatus(State.UNPROTECTED, "reading the record of this configuration", "");
+
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
     /** After this many election timeouts, a lack of protection is no longer a passing phase. */
