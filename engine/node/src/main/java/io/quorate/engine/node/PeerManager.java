@@ -310,14 +310,6 @@ final class PeerManager implements PeerSender, AutoCloseable {
 
     @Override
     public void flush() {
-        // Replicas go last, because no commit waits for them.
-        unsentMessages
-                .entrySet()
-                .removeIf(batch -> {
-                    boolean urgent = !roles.isReplica(batch.getKey());
-                    if (urgent) transport.sendAll(batch.getKey(), batch.getValue());
-                    return urgent;
-                });
         unsentMessages.forEach(transport::sendAll);
         unsentMessages.clear();
     }

@@ -196,13 +196,7 @@ final class Leader implements RoleHandler {
             throw new ProposalDroppedException();
         }
         if (!appendEntries(validateConfChanges(m.entries()))) throw new ProposalDroppedException();
-        for (var progress : raft.tracker.members()) {
-            // A learner cannot help to commit, so it gets the entries with their commit index, in
-            // one message. One that waits for them writes them in the meantime.
-            boolean defer =
-                    raft.config.reduceMessages() && progress.isLearner() && progress.id != m.from();
-            if (progress.id != raft.id && !defer) sendAppend(progress, true);
-        }
+        broadcastAppend();
     }
 
     /**
