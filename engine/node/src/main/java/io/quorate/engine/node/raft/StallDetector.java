@@ -1,6 +1,7 @@
 package io.quorate.engine.node.raft;
 
 import static io.quorate.engine.node.settings.SiteSettings.LEADER_PRIORITY;
+import static io.quorate.engine.node.settings.WitnessSettings.WITNESS_URL;
 
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
@@ -33,7 +34,8 @@ import java.util.function.BooleanSupplier;
  * stalled                                          defer campaigns
  * stalled and lagging                              transfer leadership
  * lagging for 5 election timeouts                  the same, at most once in 300 of them
- * log stalled for 5, and a follower's is longer    the same, unless the disk is full
+ * log stalled for 5, and a follower's is longer    the same, unless the disk is full and no
+ *                                                  witness lets the follower continue alone
  * no progress for the request timeout              fail health checks, unless the disk is full
  * a voter with a higher priority has kept up       transfer leadership to it
  * for 30 election timeouts
@@ -70,6 +72,7 @@ public final class StallDetector {
     private final BooleanSupplier pollApplyProgress;
     private final BooleanSupplier isDiskFull;
     private final BooleanSupplier reachesQuorum;
+    private final boolean hasWitness;
     private final int priority;
     private final PeerRoles roles;
     private final FollowerMonitor followers;
@@ -115,6 +118,7 @@ public final class StallDetector {
         this.pollApplyProgress = pollApplyProgress;
         this.isDiskFull = isDiskFull;
         this.reachesQuorum = reachesQuorum;
+        this.hasWitness = !config.get(WITNESS_URL).isEmpty();
         this.priority = config.get(LEADER_PRIORITY);
         this.roles = roles;
         this.followers = followers;
@@ -226,7 +230,8 @@ public final class StallDetector {
         // Nothing is committed, perhaps because this leader cannot replicate to another follower.
         boolean blocking =
                 logIdleTicks >= ticks(SLOW_TIMEOUTS)
-                        && !isDiskFull.getAsBoolean()
+                        && (!isDiskFull.getAsBoolean()
+                                || (hasWitness && status.conf().voters().size() == 2))
                         && match(status, follower) > match(status, status.id());
         if (!overtaken && !blocking) return;
         if (!stalled) holdDownTicks = ticks(HOLD_DOWN_TIMEOUTS);

@@ -14,7 +14,7 @@ final class WitnessReporter {
     static final WitnessStatus INACTIVE =
             new WitnessStatus(
                     State.INACTIVE,
-                    "a witness takes effect in a cluster of exactly two voters, without etcd members"
+                    "a witness takes effect in a cluster of exactly two started voters, without etcd members"
                             + " or --transport=rafthttp",
                     "");
 

@@ -1,5 +1,6 @@
 package io.quorate.engine.simulator.cluster;
 
+import static io.quorate.engine.node.settings.BackupSettings.BACKUP_MAX_LOG_SIZE;
 import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
 import static io.quorate.engine.node.settings.ClusteringSettings.PRE_VOTE;
@@ -10,11 +11,13 @@ import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static io.quorate.engine.node.settings.MemberSettings.SNAPSHOT_COUNT;
 import static io.quorate.engine.node.settings.SiteSettings.LEADER_PRIORITY;
 import static io.quorate.engine.node.settings.SiteSettings.REPLICA;
+import static io.quorate.engine.node.settings.WitnessSettings.WITNESS_URL;
 
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
 
+import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.config.NodeConfig;
@@ -71,6 +74,9 @@ sealed class Machine permits ManagedMachine {
     boolean replica;
 
     int leaderPriority;
+
+    /** The size limit of the log. Each entry counts as 64 bytes. */
+    long maxLogBytes = Configuration.DEFAULT.get(BACKUP_MAX_LOG_SIZE);
 
     Machine(
             SimulatedCluster cluster,
@@ -210,25 +216,29 @@ sealed class Machine permits ManagedMachine {
                         .with(INITIAL_CLUSTER_TOKEN, initialCluster().token())
                         .with(SNAPSHOT_COUNT, settings.snapshotCount())
                         .with(SNAPSHOT_CATCHUP_ENTRIES, settings.catchUpEntries())
+                        .with(WITNESS_URL, cluster.witness().isPresent() ? "simulated:///" : "")
                         .with(PRE_VOTE, settings.preVote())
                         .with(STRICT_RECONFIG_CHECK, settings.strictReconfigCheck())
                         .with(REPLICA, replica)
                         .with(LEADER_PRIORITY, leaderPriority)
                         .with(MAX_LEARNERS, cluster.hasReplicas ? 3 : 2);
-        NodeConfig config =
-                NodeConfig.of(
-                                values,
-                                urls,
-                                isFirstStart ? initialCluster().peerUrls() : Map.of(name(), urls))
-                        .with(new CheckpointOptions(disk.checkpoints(), CHANGES_PER_CHECKPOINT, 0));
-        var cluster =
+        var checkpoints = new CheckpointOptions(disk.checkpoints(), CHANGES_PER_CHECKPOINT, 0);
+        var config =
+                new NodeConfig(
+                        values,
+                        urls,
+                        isFirstStart ? initialCluster().peerUrls() : Map.of(name(), urls),
+                        initialCluster().token(),
+                        new NodeConfig.Storage(0, maxLogBytes, false, Optional.of(checkpoints)),
+                        MemoryBudget.ofMaxHeap());
+        var environment =
                 new ClusterEnvironment(
                         Optional.of(new SimulatedTransportFactory()),
                         isFirstStart ? checkFirstStart(log, urls) : Optional.empty(),
                         disk,
                         this instanceof ManagedMachine,
-                        this.cluster.witness().map(witness -> witness.clientOf(starting)));
-        return Node.start(config, cluster, log, store, metrics, starting, runtime);
+                        cluster.witness().map(witness -> witness.clientOf(starting)));
+        return Node.start(config, environment, log, store, metrics, starting, runtime);
     }
 
     private final class SimulatedTransportFactory implements TransportFactory {

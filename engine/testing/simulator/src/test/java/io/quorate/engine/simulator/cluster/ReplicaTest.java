@@ -13,6 +13,7 @@ import io.quorate.engine.state.model.Member;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -25,6 +26,7 @@ class ReplicaTest extends ScriptedClusterTest {
     private static final int SEEDS = Integer.getInteger("simulator.replicaSeeds", 10);
 
     private final List<Machine> replicas = new ArrayList<>();
+    private long maxLogBytes = 1 << 30;
 
     @Test
     void invariantsHoldWithWorkloadsThroughReplicas() {
@@ -94,7 +96,7 @@ class ReplicaTest extends ScriptedClusterTest {
     }
 
     @Test
-    void cutOffReplicaForgetsTheLeaderAndReportsItsLag() throws IOException {
+    void cutOffReplicaForgetsTheLeaderAndReportsItsLag() {
         for (seed = 1; seed <= SEEDS; seed++) {
             startWithReplicas(1);
             Machine replica = replicas.getFirst();
@@ -146,6 +148,32 @@ class ReplicaTest extends ScriptedClusterTest {
     }
 
     @Test
+    void logStaysBoundedWhileAReplicaIsDownOrItsSnapshotIsStuck() {
+        seed = 1;
+        maxLogBytes = 16 << 10;
+        startWithReplicas(1);
+        Machine replica = replicas.getFirst();
+        replica.crash();
+        writeAndCheckLogSize();
+
+        replica.start();
+        await(5_000, () -> gauge("etcd_network_snapshot_send_inflights_total") == 1);
+        replica.incarnation().pause(60_000 * MILLI);
+        writeAndCheckLogSize();
+        assertEquals(1, gauge("etcd_network_snapshot_send_inflights_total"));
+        await(70_000, () -> hasCaughtUp(replica));
+    }
+
+    /** Allows for the entries of two checkpoints beyond the limit. */
+    private void writeAndCheckLogSize() {
+        for (int i = 0; i < 1500; i++) awaitSuccess(200, put(leader));
+        long bytes = leader.incarnation().log().sizeOnDisk();
+        assertTrue(
+                bytes <= maxLogBytes + 2 * 64 * cluster.settings().snapshotCount(),
+                bytes + " bytes");
+    }
+
+    @Test
     void readsCauseNoHeartbeatsToReplicas() {
         seed = 1;
         startWithReplicas(1);
@@ -166,6 +194,7 @@ class ReplicaTest extends ScriptedClusterTest {
     private void startWithReplicas(int count) {
         cluster = new SimulatedCluster(3, seed);
         cluster.hasReplicas = true;
+        cluster.machines().forEach(machine -> machine.maxLogBytes = maxLogBytes);
         cluster.machines().forEach(Machine::start);
         run(8_000);
         awaitLeader();
@@ -202,9 +231,13 @@ class ReplicaTest extends ScriptedClusterTest {
     }
 
     /** Returns the leader's only series of a metric, or -1 if there is none. */
-    private double gauge(String name) throws IOException {
+    private double gauge(String name) {
         var text = new StringBuilder();
-        leader.incarnation().metrics().writeText(name, text);
+        try {
+            leader.incarnation().metrics().writeText(name, text);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
         return text.toString()
                 .lines()
                 .filter(line -> line.startsWith(name))

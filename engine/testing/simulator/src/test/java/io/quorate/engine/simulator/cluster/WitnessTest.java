@@ -140,6 +140,17 @@ class WitnessTest extends ScriptedClusterTest {
 
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {1, 2, 3})
+    void leaderWithAFullDiskHandsOverSoThatItsAlarmIsCommitted(long newSeed) {
+        startProtected(newSeed);
+        leader.disk().simulateFull(60_000 * MILLI);
+        put(follower);
+        await(10_000, () -> !node(follower).state().alarms().isEmpty());
+        assertEquals(ALONE, stateOf(follower));
+        complete(200, node(follower).kv().readBarrier());
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @ValueSource(longs = {1, 2, 3})
     void memberThatLacksWritesWaitsForTheOneThatRanAlone(long newSeed) {
         startProtected(newSeed);
         follower.crash();
