@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
 record ReplicaPattern(String pattern, String name) {
 
     static final String ADVICE =
-            "on all members, set --discovery-setting auto.replica-peer-url to a pattern of its own, such as https://etcd-replica-{ordinal}.example.com:2380";
+            "on all members, set --discovery-setting auto.replica-peer-url to a separate pattern, such as https://etcd-replica-{ordinal}.example.com:2380";
 
     /** Throws {@link IllegalArgumentException} if the pattern is invalid. */
     ReplicaPattern {

@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Calls a store on a thread of its own, once the store has passed a test of its conditional writes.
+ * Calls a store on a separate thread, once the store has passed a test of its conditional writes.
  * Some S3 servers accept the conditions and ignore them, which would let both members act alone.
  */
 public final class CheckedWitnessClient implements WitnessClient {

@@ -35,7 +35,7 @@ import java.util.random.RandomGenerator;
  * by this member     configuration is pending
  * </pre>
  *
- * <p>Only the success of its own latest write lets a process act alone. Reading its name does not,
+ * <p>A process acts alone only if its latest write is a confirmed claim. A read is not enough,
  * because an earlier release that timed out may still take effect.
  */
 final class WitnessSession {
