@@ -28,6 +28,9 @@ final class WarmupWorkload {
      */
     private static final int GRPC_ROUNDS = 120;
 
+    /** A follower forwards renewals over HTTP, and no other frequent request uses that code. */
+    private static final int RENEWALS_PER_ROUND = 4;
+
     private static final int KEY_COUNT = 20;
     private static final int JSON_ROUNDS = 20;
     private static final ByteString VALUE = ByteString.copyFrom(new byte[256]);
@@ -35,7 +38,7 @@ final class WarmupWorkload {
     private WarmupWorkload() {}
 
     /**
-     * Puts, reads, updates and watches keys under a prefix that no other client uses, and renews a
+     * Puts, reads, updates, deletes and watches keys under a prefix that no other client uses, and renews a
      * lease.
      */
     static void runGrpc(ClientConfig config, String prefix) {
@@ -54,8 +57,11 @@ final class WarmupWorkload {
                 long revision = client.kv().put(put).getHeader().getRevision();
                 watch.next();
                 client.kv().get(key);
-                client.leases().keepAliveOnce(leaseId);
-                if (round % 3 == 0) {
+                for (int i = 0; i < RENEWALS_PER_ROUND; i++) client.leases().keepAliveOnce(leaseId);
+                if (round % 3 == 1) {
+                    client.kv().delete(key);
+                    watch.next();
+                } else if (round % 3 == 0) {
                     client.kv()
                             .txn(
                                     conditionalPut(
@@ -71,7 +77,6 @@ final class WarmupWorkload {
                 }
             }
             client.leases().revoke(leaseId);
-            client.kv().delete(prefix + 1);
             client.maintenance().status();
             client.cluster().list(true);
         }
