@@ -169,7 +169,7 @@ final class Startup {
                 open(() ->
                         ContinuousBackupFactory.open(
                                 config, dataDirs, plugins, auxiliaryBytes, metrics));
-        var witness = open(() -> WitnessPlugins.open(config, plugins));
+        var witness = open(() -> WitnessPlugins.open(config, dataDirs, plugins));
         var tracer =
                 open(() ->
                         config.tracing()

@@ -53,14 +53,9 @@ public final class ContinuousBackupFactory {
                         .map(name ->
                                 BackupPlugins.decorator(
                                         plugins, name.decorator(), storage.settings()));
+        StoreLocation.requireOutside("backup", BackupPlugins.parseUrl(url), dataDirs);
         BackupStore store =
                 BackupPlugins.openStore(plugins, url, config.get(BACKUP_SETTING).byPlugin());
-        try {
-            BackupLocation.requireOutside(BackupPlugins.parseUrl(url), dataDirs);
-        } catch (ConfigException e) {
-            store.close();
-            throw e;
-        }
         LOG.log(
                 INFO,
                 "configured continuous backup",

@@ -8,6 +8,8 @@ import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.spi.witness.WitnessStore;
 import io.quorate.spi.witness.WitnessStoreProvider;
 
+import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -21,18 +23,25 @@ public final class WitnessPlugins {
     /**
      * Opens the store without accessing it. The caller must close it.
      *
+     * @param dataDirs the directories of the member, which must not contain the witness
      * @return empty if no witness is configured
-     * @throws ConfigException if the URL or a setting is invalid, or the plugin is missing or
-     *     faulty
+     * @throws ConfigException if the URL or a setting is invalid, the URL is in the data directory,
+     *     or the plugin is missing or faulty
      */
-    public static Optional<WitnessStore> open(ServerConfig config, PluginRegistry registry) {
+    public static Optional<WitnessStore> open(
+            ServerConfig config, List<Path> dataDirs, PluginRegistry registry) {
         return Optional.of(config.get(WITNESS_URL))
                 .filter(url -> !url.isEmpty())
-                .map(url -> openStore(registry, url, config.get(WITNESS_SETTING).byPlugin()));
+                .map(url ->
+                        openStore(registry, url, config.get(WITNESS_SETTING).byPlugin(), dataDirs));
     }
 
     static WitnessStore openStore(
-            PluginRegistry registry, String url, Map<String, Map<String, String>> settings) {
+            PluginRegistry registry,
+            String url,
+            Map<String, Map<String, String>> settings,
+            List<Path> dataDirs) {
+        StoreLocation.requireOutside("witness", WITNESS.parseUrl(url), dataDirs);
         return WITNESS.open(registry.witnessStores(), url, settings, WitnessStoreProvider::open);
     }
 }

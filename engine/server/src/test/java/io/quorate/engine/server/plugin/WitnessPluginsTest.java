@@ -15,6 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -24,7 +25,7 @@ class WitnessPluginsTest {
     @Test
     void opensStoreByScheme(@TempDir Path directory) throws IOException {
         try (WitnessStore store =
-                WitnessPlugins.openStore(registry, "FILE://" + directory, Map.of())) {
+                WitnessPlugins.openStore(registry, "FILE://" + directory, Map.of(), List.of())) {
             assertTrue(store.compareAndSet("record", null, "value").isPresent());
         }
         assertTrue(Files.exists(directory.resolve("record.1")));
@@ -35,6 +36,7 @@ class WitnessPluginsTest {
         "/mnt/witness, like --witness-url=file:///",
         "file://nas/witness, mount the share",
         "file:///a b, the witness URL is malformed",
+        "file:///var/lib/etcd/witness, the witness URL file:///var/lib/etcd/witness is inside the member's data",
         "s3://bucket, etcd plugins install",
         "fiel:///a, did you mean \"file\"",
         "s3://id:hunter2@bucket, configure the store with --witness-setting"
@@ -57,7 +59,12 @@ class WitnessPluginsTest {
         ConfigException e =
                 assertThrows(
                         ConfigException.class,
-                        () -> WitnessPlugins.openStore(registry, url, settings));
+                        () ->
+                                WitnessPlugins.openStore(
+                                        registry,
+                                        url,
+                                        settings,
+                                        List.of(Path.of("/var/lib/etcd"))));
         assertTrue(e.getMessage().contains(expected), e::toString);
         assertFalse((e + " " + e.getCause()).matches("(?s).*(hunter2|backup).*"), e::toString);
     }

@@ -16,7 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-class BackupLocationTest {
+class StoreLocationTest {
     @TempDir Path root;
 
     /** The data directory is a link to "volume", and the WAL directory does not exist yet. */
@@ -37,7 +37,8 @@ class BackupLocationTest {
     }
 
     private void check(String scheme, String path) {
-        BackupLocation.requireOutside(
+        StoreLocation.requireOutside(
+                "backup",
                 URI.create(scheme + "://" + root.toUri().getRawPath() + path),
                 List.of(
                         root.resolve("data"),

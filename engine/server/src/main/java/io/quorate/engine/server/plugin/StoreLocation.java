@@ -13,37 +13,40 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Checks that a {@code file} backup would not be lost together with the member's data. */
-final class BackupLocation {
+/** Checks that a {@code file} backup or witness would not be lost with the member's data. */
+final class StoreLocation {
     /** A network mount that hangs must not prevent the member from starting. */
     private static final long TIMEOUT_SECONDS = 2;
 
     /** The limit of Linux, which also ends a cycle. */
     private static final int MAX_LINKS = 40;
 
-    private BackupLocation() {}
+    private StoreLocation() {}
 
     /**
-     * Checks a URL that its store has accepted. None of the directories needs to exist.
+     * Checks the URL of a store. None of the directories needs to exist.
      *
+     * @param kind {@code backup} or {@code witness}
      * @throws ConfigException if it is in one of the directories, by name or through symbolic links
      */
-    static void requireOutside(URI url, List<Path> memberDirectories) {
+    static void requireOutside(String kind, URI url, List<Path> memberDirectories) {
         if (!"file".equalsIgnoreCase(url.getScheme())) return;
-        Path backup = Path.of(url.getPath());
+        // The store itself reports a path that is invalid.
+        if (url.getPath().indexOf('\0') >= 0) return;
+        Path store = Path.of("/", url.getPath());
         Path resolved =
                 CompletableFuture.supplyAsync(
-                                () -> resolveLinks(backup),
-                                Thread.ofPlatform().daemon().name("backup-location")::start)
-                        .completeOnTimeout(backup.normalize(), TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                                () -> resolveLinks(store),
+                                Thread.ofPlatform().daemon().name(kind + "-location")::start)
+                        .completeOnTimeout(store.normalize(), TIMEOUT_SECONDS, TimeUnit.SECONDS)
                         .join();
         for (Path directory : memberDirectories) {
             Path absolute = directory.toAbsolutePath();
-            if (backup.normalize().startsWith(absolute.normalize())
+            if (store.normalize().startsWith(absolute.normalize())
                     || resolved.startsWith(resolveLinks(absolute))) {
                 throw new ConfigException(
-                        "the backup URL %s is inside the member's data in %s, and would be lost or deleted with it; choose a directory outside --data-dir and --wal-dir, preferably on another machine"
-                                .formatted(url, absolute));
+                        "the %s URL %s is inside the member's data in %s, and would be lost or deleted with it; choose a directory outside --data-dir and --wal-dir, preferably on another machine"
+                                .formatted(kind, url, absolute));
             }
         }
     }
