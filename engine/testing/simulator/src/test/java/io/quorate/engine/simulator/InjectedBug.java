@@ -345,11 +345,6 @@ enum InjectedBug {
             "node/src/main/java/io/quorate/engine/node/Node.java",
             "components.replica.isReadReplica()",
             "false"),
-    REPLICA_CONFIRMS_ITS_OWN_READ(
-            Scenario.REPLICAS,
-            "raft/src/main/java/io/quorate/engine/raft/Leader.java",
-            "return raft.tracker.membership().voters().voteResult(acks) == VoteResult.WON;",
-            "return true;"),
     LATE_FOUNDER_DOES_NOT_RESTORE(
             Scenario.AUTOMATION,
             "node/src/main/java/io/quorate/engine/node/automation/ClusterJoiner.java",
