@@ -39,6 +39,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
@@ -187,6 +188,31 @@ final class TlsContextsTest {
     void membersWithSameCaAuthenticateEachOther() throws Exception {
         String result = handshake(memberA, memberB);
         assertTrue(result.startsWith("CN=b TLSv1.3 "), result);
+    }
+
+    /** On a JDK with JEP 527, such as 25.0.5, they include the hybrid X25519MLKEM768. */
+    @Test
+    void everyKeyExchangeGroupOfTheJdkIsOfferedAndAccepted() throws Exception {
+        String[] groups = SSLContext.getDefault().getDefaultSSLParameters().getNamedGroups();
+        TlsContexts contexts = new TlsContexts(memberA, TlsPolicy.DEFAULT);
+        for (String group : groups) {
+            try (var listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+                    var plain = new Socket("127.0.0.1", listener.getLocalPort());
+                    var client =
+                            (SSLSocket)
+                                    contexts.clientSocketFactory()
+                                            .createSocket(
+                                                    plain, "127.0.0.1", plain.getPort(), true)) {
+                var accepted =
+                        CompletableFuture.supplyAsync(() -> acceptAndHandshake(listener, contexts));
+                SSLParameters parameters = client.getSSLParameters();
+                assertArrayEquals(groups, parameters.getNamedGroups());
+                parameters.setNamedGroups(new String[] {group});
+                client.setSSLParameters(parameters);
+                assertEquals(1, client.getInputStream().read(), group);
+                assertTrue(accepted.join().startsWith("CN=a TLSv1.3 "), group);
+            }
+        }
     }
 
     @Test
