@@ -68,6 +68,7 @@ public final class DataDirectory {
         MemberLayout layout = MemberLayout.of(config);
         Path dataDir = config.dataDir();
         requireSeparateLogDir(dataDir, layout.configuredLogDir());
+        requireNotMemberDir(dataDir);
         Set<String> names = listNames(dataDir);
         requireComplete(dataDir);
         boolean hasMember = names.contains(MEMBER_DIR);
@@ -192,6 +193,28 @@ public final class DataDirectory {
                     "the WAL directory %s overlaps the data in %s; use a separate directory"
                             .formatted(logDir, dataDir));
         }
+    }
+
+    /**
+     * Rejects the {@code member} directory of Quorate or etcd, which would look like an empty data
+     * directory.
+     *
+     * @throws ConfigException if it holds a member's files, and has no member of its own
+     */
+    public static void requireNotMemberDir(Path dataDir) {
+        boolean holdsMemberFiles =
+                Files.isRegularFile(dataDir.resolve(MemberLayout.DESCRIPTOR_FILE))
+                        || Files.isRegularFile(
+                                dataDir.resolve(MemberLayout.SNAP_DIR)
+                                        .resolve(MemberLayout.ETCD_DATABASE));
+        if (!holdsMemberFiles || Files.exists(dataDir.resolve(MEMBER_DIR))) return;
+        Path path = MemberLayout.canonical(dataDir);
+        throw new ConfigException(
+                dataDir
+                        + " is the \"member\" directory of a data directory; "
+                        + (path.endsWith(MEMBER_DIR)
+                                ? "use --data-dir=" + path.getParent()
+                                : "move its files to " + dataDir.resolve(MEMBER_DIR)));
     }
 
     private static void requireComplete(Path dataDir) {

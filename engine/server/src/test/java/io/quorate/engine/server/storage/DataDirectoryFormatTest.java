@@ -17,12 +17,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
@@ -93,6 +95,25 @@ class DataDirectoryFormatTest {
         try (LiveMember member = new LiveMember(directory, "file")) {
             assertEquals("3", member.get("in-log"));
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"descriptor", "snap/db"})
+    void memberDirectoryIsRejectedAsDataDirectory(String file) throws IOException {
+        Path memberDir = MemberLayout.of(directory).memberDir();
+        Files.createDirectories(memberDir.resolve("snap"));
+        Files.createFile(memberDir.resolve(file));
+        Set<String> names = DataDirectory.listNames(memberDir);
+
+        var e =
+                assertThrows(
+                        ConfigException.class, () -> new LiveMember(memberDir, "file").close());
+        assertTrue(e.getMessage().endsWith("use --data-dir=" + directory), e::toString);
+        assertEquals(names, DataDirectory.listNames(memberDir));
+
+        Path copy = Files.move(memberDir, directory.resolve("copy"));
+        e = assertThrows(ConfigException.class, () -> new LiveMember(copy, "file").close());
+        assertTrue(e.getMessage().endsWith("move its files to " + copy + "/member"), e::toString);
     }
 
     private void assertRejected(String expected) {
