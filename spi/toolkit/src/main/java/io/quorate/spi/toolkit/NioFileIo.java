@@ -21,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -76,10 +77,13 @@ public final class NioFileIo implements FileIo {
         Files.delete(path);
     }
 
+    /** Creates a directory with at most the permissions of its parent. */
     @Override
     public void createDirectory(Path path) throws IOException {
         try {
-            Files.createDirectory(path);
+            var permissions =
+                    Files.getPosixFilePermissions(path.toAbsolutePath().resolveSibling("."));
+            Files.createDirectory(path, PosixFilePermissions.asFileAttribute(permissions));
         } catch (IOException e) {
             throw translateDiskFull(e);
         }

@@ -19,6 +19,7 @@ import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -32,6 +33,16 @@ class NioFileIoTest {
 
     private Path createFile(String content) throws IOException {
         return Files.writeString(directory.resolve("file"), content);
+    }
+
+    @Test
+    void directoryIsAsPrivateAsItsParent() throws IOException {
+        var ownerOnly = PosixFilePermissions.fromString("rwx------");
+        Files.setPosixFilePermissions(directory, ownerOnly);
+
+        io.createDirectory(directory.resolve("index"));
+
+        assertEquals(ownerOnly, Files.getPosixFilePermissions(directory.resolve("index")));
     }
 
     @Test
