@@ -42,7 +42,8 @@ public record IdentityFile(Path memberDir) implements IdentityStore {
         }
         throw new StorageException.CorruptionException(
                 path()
-                        + " is corrupt; replace this member. If no quorum is left, see \"Lost data directory\" in docs/operations/failure-modes.md",
+                        + " is corrupt. Automatic membership replaces this member by itself, and the file must not be deleted."
+                        + " Otherwise, replace this member; if no quorum is left, see \"Lost data directory\" in docs/operations/failure-modes.md",
                 null);
     }
 
