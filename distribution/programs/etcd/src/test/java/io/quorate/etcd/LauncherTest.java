@@ -106,9 +106,9 @@ class LauncherTest {
                 "foo | \\\"foo\\\" is not a valid flag",
                 "--listen-client-urls http://127.0.0.1:1 | --advertise-client-urls is required when"
                         + " --listen-client-urls is set explicitly",
-                "--discovery-plugin acme --listen-client-urls http://127.0.0.1:1 |"
-                        + " --advertise-client-urls is required when --listen-client-urls is set"
-                        + " explicitly",
+                // Only the plugin can tell whether it derives the advertised URLs.
+                "--discovery-plugin acme --listen-client-urls http://127.0.0.1:1"
+                        + " --auto-compaction-mode daily | unknown auto-compaction-mode \\\"daily\\\"",
                 "--listen-client-urls http://foo.example:1 --advertise-client-urls"
                         + " http://127.0.0.1:1 | expected IP in URL for binding (http://foo.example:1)",
                 "--advertise-client-urls http://:1 | --advertise-client-urls \\\"http://:1\\\" must"

@@ -26,9 +26,11 @@ import io.quorate.engine.server.automation.StandbyListeners;
 import io.quorate.engine.server.automation.StatusExchange;
 import io.quorate.engine.server.automation.StoredBackups;
 import io.quorate.engine.server.bootstrap.MembershipDiscovery;
+import io.quorate.engine.server.config.DiscoverySelection;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.network.ServerTls;
 import io.quorate.engine.server.plugin.PluginRegistry;
+import io.quorate.engine.server.storage.DataDirectory;
 import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.engine.state.compat.UnsupportedEntryException;
 import io.quorate.spi.discovery.DesiredMembership;
@@ -86,6 +88,7 @@ public final class ManagedServer implements Server {
             MembershipSource source,
             Consumer<Node> beforeServing) {
         AutomationConfig.checkStorage(config, plugins);
+        DataDirectory.requireNotMemberDir(config.dataDir());
 
         if (config.get(REPLICA)) requireReplicaSupport(source);
         // Reports a bad password file now, and not when the cluster has formed.
@@ -116,6 +119,7 @@ public final class ManagedServer implements Server {
                 wrapConfigErrors(() -> PluginRegistry.load(config.get(PLUGINS_DIR)));
         Optional<MembershipSource> source = MembershipDiscovery.openSource(named, plugins);
         if (source.isEmpty()) {
+            DiscoverySelection.requireAdvertisedClientUrls(config.settings());
             var mode = new ManualStart(config, Optional.of(plugins));
             return EtcdServer.start(config, mode, beforeServing);
         }

@@ -135,13 +135,8 @@ public final class ServerConfigFactory {
         DiscoverySelection.validateFlags(values);
         values.validate(HEARTBEAT_INTERVAL, ELECTION_TIMEOUT, SNAPSHOT_COUNT);
         // A configuration file may set only the listen URLs.
-        if (!fromFile
-                && !hasAutomaticMembership()
-                && values.isSet(LISTEN_CLIENT_URLS)
-                && !values.isSet(ADVERTISE_CLIENT_URLS)) {
-            throw new ConfigException(
-                    "--advertise-client-urls is required when --listen-client-urls is set"
-                            + " explicitly");
+        if (!fromFile && !mayHaveAutomaticMembership()) {
+            DiscoverySelection.requireAdvertisedClientUrls(values);
         }
         values.validate(AUTO_COMPACTION_MODE, COMPACT_HASH_CHECK_TIME, FEATURE_GATES);
         rejectUnsupportedFlags();
@@ -238,12 +233,13 @@ public final class ServerConfigFactory {
         }
     }
 
-    private boolean hasAutomaticMembership() {
-        return values.text(DISCOVERY_PLUGIN).equals(DiscoverySelection.AUTOMATIC);
+    /** Only the discovery plugin can tell, and it is loaded when the server starts. */
+    private boolean mayHaveAutomaticMembership() {
+        return !values.text(DISCOVERY_PLUGIN).isEmpty();
     }
 
     private void warnIfDefaultName() {
-        if (isChanged(NAME) || hasAutomaticMembership()) return;
+        if (isChanged(NAME) || mayHaveAutomaticMembership()) return;
         log.warn(
                 "it isn't recommended to use default name, please set a value for --name. Note that"
                         + " etcd might run into issue when multiple members have the same default"

@@ -1,5 +1,6 @@
 package io.quorate.engine.server.config;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
 import static io.quorate.engine.node.settings.ClusteringSettings.DISCOVERY_CACERT;
 import static io.quorate.engine.node.settings.ClusteringSettings.DISCOVERY_CERT;
 import static io.quorate.engine.node.settings.ClusteringSettings.DISCOVERY_DIAL_TIMEOUT;
@@ -19,6 +20,7 @@ import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTI
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER;
 import static io.quorate.engine.node.settings.LegacySettings.DISCOVERY;
 import static io.quorate.engine.node.settings.LegacySettings.DISCOVERY_PROXY;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_PLUGIN;
 import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_SETTING;
@@ -46,9 +48,6 @@ import java.util.stream.Collectors;
 public record DiscoverySelection(String plugin, Map<String, String> settings) {
     /** The discovery plugin for a static member list. */
     public static final String STATIC = "static";
-
-    /** The built-in plugin for automatic membership, which derives a member's name and URLs. */
-    public static final String AUTOMATIC = "auto";
 
     /**
      * etcd's bootstrap methods, each with the flag that selects it, the plugin that implements it,
@@ -134,6 +133,20 @@ public record DiscoverySelection(String plugin, Map<String, String> settings) {
         if (methods.contains(DiscoveryMethod.TOKEN) == values.get(DISCOVERY_TOKEN).isEmpty()) {
             throw new ConfigException(
                     "both --discovery-token and --discovery-endpoints must be set");
+        }
+    }
+
+    /**
+     * Requires advertised client URLs if the listen URLs are set, as etcd does. Only automatic
+     * membership derives them.
+     *
+     * @throws ConfigException if they are missing
+     */
+    public static void requireAdvertisedClientUrls(Configuration values) {
+        if (values.isSet(LISTEN_CLIENT_URLS) && !values.isSet(ADVERTISE_CLIENT_URLS)) {
+            throw new ConfigException(
+                    "--advertise-client-urls is required when --listen-client-urls is set"
+                            + " explicitly");
         }
     }
 

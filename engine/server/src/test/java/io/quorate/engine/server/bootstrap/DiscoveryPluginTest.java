@@ -1,6 +1,11 @@
 package io.quorate.engine.server.bootstrap;
 
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.DATA_DIR;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
+import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_PLUGIN;
+import static io.quorate.engine.node.settings.PluginSettings.MEMBERSHIP_SECRET_FILE;
 import static io.quorate.engine.node.settings.PluginSettings.PLUGINS_DIR;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -10,9 +15,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.api.common.ConfigException;
 import io.quorate.engine.node.membership.MemberIds;
 import io.quorate.engine.server.EtcdServer;
+import io.quorate.engine.server.ManagedServer;
+import io.quorate.engine.server.Server;
 import io.quorate.engine.server.TestConfigs;
 import io.quorate.engine.server.TestPluginBuilder;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.storage.MemberLayout;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -20,6 +28,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -74,6 +83,54 @@ class DiscoveryPluginTest {
         assertTrue(
                 startError(config("none", Map.of()))
                         .startsWith("unknown discovery plugin \"acme\". Found: auto, dns, static"));
+    }
+
+    @Test
+    void pluginOfAnyNameSelectsAutomaticMembership() throws Exception {
+        String source =
+                """
+                return java.util.Optional.of(new MembershipSource() {
+                    public String localPeerUrl() { return "%s"; }
+                    public DesiredMembership desired() {
+                        return new DesiredMembership(java.util.List.of(localPeerUrl()), 1, java.util.Optional.empty());
+                    }
+                });
+                """;
+        TestPluginBuilder.discovery()
+                .withMethod(DISCOVER_SIGNATURE, "throw new AssertionError();")
+                .withMethod(
+                        "public java.util.Optional<MembershipSource> openMembershipSource(DiscoveryEnv env)",
+                        source.formatted(PEER_URL))
+                .install(directory.resolve("plugins"), "acme");
+        Path secret = Files.writeString(directory.resolve("secret"), "a secret of all members");
+        ServerConfig config = withoutAdvertisedUrls().with(MEMBERSHIP_SECRET_FILE, secret);
+
+        try (Server server = ManagedServer.start(config, _ -> {})) {
+            server.ready().get(60, TimeUnit.SECONDS);
+        }
+
+        assertTrue(Files.exists(MemberLayout.of(config).originFile()));
+    }
+
+    @Test
+    void pluginWithoutAutomaticMembershipNeedsAdvertisedClientUrls() throws IOException {
+        TestPluginBuilder.discovery().install(directory.resolve("plugins"), "acme");
+
+        var e =
+                assertThrows(
+                        ConfigException.class,
+                        () -> ManagedServer.start(withoutAdvertisedUrls(), _ -> {}).close());
+
+        assertTrue(e.getMessage().startsWith("--advertise-client-urls is required"), e::toString);
+    }
+
+    private ServerConfig withoutAdvertisedUrls() {
+        return ServerConfig.DEFAULT
+                .with(DATA_DIR, directory.resolve("data"))
+                .with(LISTEN_PEER_URLS, "http://127.0.0.1:0")
+                .with(LISTEN_CLIENT_URLS, "http://127.0.0.1:0")
+                .with(PLUGINS_DIR, directory.resolve("plugins"))
+                .with(DISCOVERY_PLUGIN, "acme");
     }
 
     private static String startError(ServerConfig config) {
