@@ -196,6 +196,8 @@ final class TlsContextsTest {
         String[] groups = SSLContext.getDefault().getDefaultSSLParameters().getNamedGroups();
         TlsContexts contexts = new TlsContexts(memberA, TlsPolicy.DEFAULT);
         for (String group : groups) {
+            // The JDK's client sends no list of groups if it has only finite field groups.
+            if (group.startsWith("ffdhe")) continue;
             try (var listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
                     var plain = new Socket("127.0.0.1", listener.getLocalPort());
                     var client =
