@@ -878,6 +878,22 @@
           </configuration>
         </plugin>
         <plugin>
+          <!-- Generates THIRD-PARTY.txt. -->
+          <groupId>org.codehaus.mojo</groupId>
+          <artifactId>license-maven-plugin</artifactId>
+          <version>2.7.0</version>
+          <configuration>
+            <fileTemplate>${maven.multiModuleProjectDirectory}/distribution/packaging/assembly/third-party.ftl</fileTemplate>
+            <outputDirectory>${project.build.directory}</outputDirectory>
+            <excludedGroups>^io\.quorate$</excludedGroups>
+            <excludedScopes>test</excludedScopes>
+            <acceptPomPackaging>true</acceptPomPackaging>
+            <addOutputDirectoryAsResourceDir>false</addOutputDirectoryAsResourceDir>
+            <failOnMissing>true</failOnMissing>
+            <force>true</force>
+          </configuration>
+        </plugin>
+        <plugin>
           <!-- 3.x is the last line that runs on Maven 3.8. -->
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
@@ -1344,6 +1360,23 @@
                 <configuration>
                   <skip>${plugin.zip.skip}</skip>
                   <includeProvidedScope>false</includeProvidedScope>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>license-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>bundled-libraries</id>
+                <phase>process-classes</phase>
+                <goals>
+                  <goal>add-third-party</goal>
+                </goals>
+                <configuration>
+                  <skipAddThirdParty>${plugin.zip.skip}</skipAddThirdParty>
+                  <excludedScopes>test,provided</excludedScopes>
                 </configuration>
               </execution>
             </executions>

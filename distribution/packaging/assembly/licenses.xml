@@ -9,7 +9,7 @@
       <source>${project.build.directory}/sbom.cdx.json</source>
     </file>
     <file>
-      <source>${maven.multiModuleProjectDirectory}/distribution/packaging/tarball/src/home/licenses/THIRD-PARTY.txt</source>
+      <source>${project.build.directory}/THIRD-PARTY.txt</source>
       <outputDirectory>licenses</outputDirectory>
     </file>
   </files>

@@ -50,7 +50,7 @@ public final class ReleaseArtifacts {
                     Files.isDirectory(ownTexts)
                             || otherTexts.contains(" " + valueAt(library, "group") + ":" + name)
                             || String.valueOf(valueAt(library, "licenses")).contains("Apache-2.0"),
-                    () -> "add the license of " + name + " to licenses/THIRD-PARTY.txt");
+                    () -> "add the license of " + name + " to third-party.ftl");
         }
     }
 

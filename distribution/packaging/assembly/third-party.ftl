@@ -1,29 +1,53 @@
+<#--
+  The template of licenses/THIRD-PARTY.txt, for the License Maven Plugin. It lists the libraries of one artifact, and adds
+  the reviewed texts that their JAR files lack. A text appears only if its library is bundled.
+-->
+<#function bundles prefixes...>
+  <#list dependencyMap as entry>
+    <#list prefixes as prefix>
+      <#if (entry.key.groupId + ":" + entry.key.artifactId)?starts_with(prefix)><#return true></#if>
+    </#list>
+  </#list>
+  <#return false>
+</#function>
 Third-party licenses and notices
 
-This file has the licenses and notices that the libraries of Quorate and its optional plugins do not carry in their own
-JAR files. It applies to those libraries that sbom.cdx.json lists. A library that has neither a directory next to this
-file nor a section below is licensed under the Apache License 2.0, whose text is in the file LICENSE.
+This file lists the bundled libraries, and has the licenses and notices that they do not carry in their own JAR files.
+A library that has neither a directory next to this file nor a section below is licensed under the Apache License 2.0,
+whose text is in the file LICENSE. Each library's source code is available from its project.
 
-Each library's source code is available from the project that its entry in sbom.cdx.json refers to.
+<#list dependencyMap as entry>
+${entry.key.groupId}:${entry.key.artifactId}:${entry.key.version} (${entry.value?join("; ")})
+    ${entry.key.url!"no project URL"}
+</#list>
 
 ====================================================================================================
 Notices under the Apache License 2.0
 ====================================================================================================
 
+<#if bundles("io.grpc:")>
 io.grpc:*
     Copyright 2014 The gRPC Authors
 
+</#if>
+<#if bundles("jakarta.validation:jakarta.validation-api")>
 jakarta.validation:jakarta.validation-api
     This content is produced and maintained by the Eclipse Jakarta Validation project. Jakarta Validation is a trademark
     of the Eclipse Foundation. All content is the property of the respective authors or their employers.
 
+</#if>
+<#if bundles("org.javassist:javassist")>
 org.javassist:javassist
     Used under the Apache License 2.0, one of its three licenses.
 
+</#if>
+<#if bundles("org.jetbrains.kotlin:kotlin-stdlib")>
 org.jetbrains.kotlin:kotlin-stdlib
     Copyright JetBrains s.r.o and respective authors and developers
     Contains code derived from GWT, (C) 2007-08 Google Inc.
 
+</#if>
+<#if bundles("eu.maveniverse.maven.mima.runtime:standalone-static-uber")>
 Contained in eu.maveniverse.maven.mima.runtime:standalone-static-uber
     Apache Commons Codec       Copyright 2002-2025 The Apache Software Foundation
     Apache HttpClient          Copyright 1999-2022 The Apache Software Foundation
@@ -38,10 +62,14 @@ Contained in eu.maveniverse.maven.mima.runtime:standalone-static-uber
     The Public Suffix List, mozilla/public-suffix-list.txt, is subject to the terms of the Mozilla Public License,
     v. 2.0, which you can obtain at https://mozilla.org/MPL/2.0/.
 
+</#if>
+<#if bundles("org.apache.maven.resolver:")>
 org.apache.maven.resolver:*
     Maven Artifact Resolver    Copyright 2010-2025 The Apache Software Foundation
     This product includes software developed at The Apache Software Foundation (https://www.apache.org/).
 
+</#if>
+<#if bundles("com.google.protobuf:protobuf-java")>
 ====================================================================================================
 BSD-3-Clause: com.google.protobuf:protobuf-java
 ====================================================================================================
@@ -76,6 +104,8 @@ THEORY OF LIABILITY, WHETHER IN CONTRACT, STRICT LIABILITY, OR TORT
 (INCLUDING NEGLIGENCE OR OTHERWISE) ARISING IN ANY WAY OUT OF THE USE
 OF THIS SOFTWARE, EVEN IF ADVISED OF THE POSSIBILITY OF SUCH DAMAGE.
 
+</#if>
+<#if bundles("com.google.code.findbugs:jsr305")>
 ====================================================================================================
 BSD-3-Clause: com.google.code.findbugs:jsr305
 ====================================================================================================
@@ -109,6 +139,8 @@ CONTRACT, STRICT LIABILITY, OR TORT (INCLUDING NEGLIGENCE OR OTHERWISE)
 ARISING IN ANY WAY OUT OF THE USE OF THIS SOFTWARE, EVEN IF ADVISED OF THE
 POSSIBILITY OF SUCH DAMAGE.
 
+</#if>
+<#if bundles("org.jetbrains.kotlin:kotlin-stdlib")>
 ====================================================================================================
 BSD-3-Clause: code from ThreeTen in org.jetbrains.kotlin:kotlin-stdlib
 ====================================================================================================
@@ -140,6 +172,8 @@ CONTRACT, STRICT LIABILITY, OR TORT (INCLUDING NEGLIGENCE OR OTHERWISE)
 ARISING IN ANY WAY OUT OF THE USE OF THIS SOFTWARE, EVEN IF ADVISED OF THE
 POSSIBILITY OF SUCH DAMAGE.
 
+</#if>
+<#if bundles("at.yawk.lz4:lz4-java")>
 ====================================================================================================
 BSD-2-Clause: the native LZ4 and xxHash libraries in at.yawk.lz4:lz4-java
 ====================================================================================================
@@ -167,6 +201,8 @@ ANY THEORY OF LIABILITY, WHETHER IN CONTRACT, STRICT LIABILITY, OR TORT
 (INCLUDING NEGLIGENCE OR OTHERWISE) ARISING IN ANY WAY OUT OF THE USE OF THIS
 SOFTWARE, EVEN IF ADVISED OF THE POSSIBILITY OF SUCH DAMAGE.
 
+</#if>
+<#if bundles("org.codehaus.mojo:animal-sniffer-annotations")>
 ====================================================================================================
 MIT: org.codehaus.mojo:animal-sniffer-annotations
 ====================================================================================================
@@ -193,6 +229,8 @@ LIABILITY, WHETHER IN AN ACTION OF CONTRACT, TORT OR OTHERWISE, ARISING FROM,
 OUT OF OR IN CONNECTION WITH THE SOFTWARE OR THE USE OR OTHER DEALINGS IN
 THE SOFTWARE.
 
+</#if>
+<#if bundles("org.reactivestreams:reactive-streams")>
 ====================================================================================================
 MIT-0: org.reactivestreams:reactive-streams
 ====================================================================================================
@@ -212,6 +250,8 @@ LIABILITY, WHETHER IN AN ACTION OF CONTRACT, TORT OR OTHERWISE, ARISING FROM,
 OUT OF OR IN CONNECTION WITH THE SOFTWARE OR THE USE OR OTHER DEALINGS IN
 THE SOFTWARE.
 
+</#if>
+<#if bundles("ch.qos.logback:logback-classic", "ch.qos.logback:logback-core", "eu.maveniverse.maven.mima:context", "eu.maveniverse.maven.mima.runtime:standalone-static-uber")>
 ====================================================================================================
 EPL-2.0: ch.qos.logback:logback-classic, ch.qos.logback:logback-core,
   eu.maveniverse.maven.mima:context, eu.maveniverse.maven.mima.runtime:standalone-static-uber
@@ -497,3 +537,4 @@ Eclipse Public License - v 2.0
       look for such a notice.
 
       You may add additional accurate notices of copyright ownership.
+</#if>
