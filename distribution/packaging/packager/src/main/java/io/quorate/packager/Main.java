@@ -20,12 +20,13 @@ Usage: quorate-pack FILE [--into DIR] [--formats LIST] [--jmods DIR]
 Builds the distribution described by the recipe FILE, based on this installation.
 
   --into DIR       output directory (default dist)
-  --formats LIST   comma-separated subset of tarball,with-runtime,deb,rpm
+  --formats LIST   comma-separated subset of tarball,with-runtime,binaries,deb,rpm
                    (default: every format whose tools are installed)
   --jmods DIR      link the runtime from these JMOD files, which can be for another CPU
-                   architecture; requires --formats with-runtime
+                   architecture; requires --formats with-runtime, binaries or both
 
-Both tarballs contain a Dockerfile.
+The formats tarball and with-runtime contain a Dockerfile. The format binaries has only etcd,
+etcdctl and etcdutl, as self-extracting files that can be copied.
 """;
     private static final List<Flag> FLAGS =
             List.of(
@@ -59,8 +60,11 @@ Both tarballs contain a Dockerfile.
                     Optional.of(flags.getString("jmods"))
                             .filter(directory -> !directory.isEmpty())
                             .map(Path::of);
-            if (jmods.isPresent() && !formats.equals(Set.of(PackageFormat.WITH_RUNTIME))) {
-                throw new UsageException("--jmods requires --formats with-runtime");
+            if (jmods.isPresent()
+                    && !Set.of(PackageFormat.WITH_RUNTIME, PackageFormat.BINARIES)
+                            .containsAll(formats)) {
+                throw new UsageException(
+                        "--jmods requires --formats with-runtime, binaries or both");
             }
             new Packager(base, recipe, jmods, Main::log)
                     .pack(formats, Path.of(flags.getString("into")));

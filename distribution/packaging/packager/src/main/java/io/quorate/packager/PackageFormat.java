@@ -11,6 +11,7 @@ import java.util.function.Consumer;
 enum PackageFormat {
     TARBALL("gzip"),
     WITH_RUNTIME("gzip"),
+    BINARIES("gzip"),
     DEB("dpkg-deb"),
     RPM("rpmbuild");
 

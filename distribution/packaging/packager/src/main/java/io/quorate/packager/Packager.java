@@ -10,7 +10,6 @@ import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -84,16 +83,21 @@ final class Packager {
     private void build(Set<PackageFormat> formats, StagingArea staging) throws IOException {
         Files.createDirectories(staging.artifactsDirectory());
         Sbom jarsSbom = InstallationAssembler.assemble(baseInstallation, recipe, staging.home());
-        if (formats.contains(PackageFormat.TARBALL)) writeSbom(writeTarball(staging, ""), jarsSbom);
+        if (formats.contains(PackageFormat.TARBALL))
+            writeSbom(writeInstallation(staging, ""), jarsSbom);
         if (formats.equals(Set.of(PackageFormat.TARBALL))) return;
 
         log.accept("linking a Java runtime");
         JavaRuntime runtime = JavaRuntime.link(staging.runtime(), jmods);
         Sbom sbom = jarsSbom.withComponent(runtime.sbomComponent());
         sbom.write(staging.home().resolve(Sbom.FILE_NAME));
+        String platform = "-linux-" + runtime.architecture();
         if (formats.contains(PackageFormat.WITH_RUNTIME)) {
-            String suffix = "-linux-" + runtime.architecture() + "-with-runtime";
-            writeSbom(writeTarball(staging, suffix), sbom);
+            writeSbom(writeInstallation(staging, platform + "-with-runtime"), sbom);
+        }
+        if (formats.contains(PackageFormat.BINARIES)) {
+            Path binaries = SelfExtractingCommands.write(staging);
+            writeSbom(writeTarball(staging, binaries, platform + "-binaries"), sbom);
         }
         if (!formats.contains(PackageFormat.DEB) && !formats.contains(PackageFormat.RPM)) return;
 
@@ -105,15 +109,25 @@ final class Packager {
         if (formats.contains(PackageFormat.RPM)) writeSbom(LinuxPackages.buildRpm(staging), sbom);
     }
 
-    private static Path writeTarball(StagingArea staging, String suffix) throws IOException {
+    /** Writes a tarball of the installation, whose top directory has etcd's commands as links. */
+    private static Path writeInstallation(StagingArea staging, String suffix) throws IOException {
+        Path home = staging.home();
+        for (String command : staging.commands()) {
+            Files.createSymbolicLink(home.resolve(command), Path.of("bin", command));
+        }
+        Path file = writeTarball(staging, home, suffix);
+        for (String command : staging.commands()) Files.delete(home.resolve(command));
+        return file;
+    }
+
+    private static Path writeTarball(StagingArea staging, Path directory, String suffix)
+            throws IOException {
         Path file =
                 staging.artifactsDirectory().resolve(staging.releaseName() + suffix + ".tar.gz");
-        FileTrees.normalizeModesAndTimestamps(staging.home());
-        List<Path> tarballOnlyFiles = SelfExtractingCommands.addTo(staging);
+        FileTrees.normalizeModesAndTimestamps(directory);
         // The S flag leaves the targets of symbolic links unchanged.
         String transform = "--transform=s,^\\.," + staging.releaseName() + ",S";
-        ExternalTools.tar(file, staging.home(), "--use-compress-program=gzip -n", transform, ".");
-        for (Path tarballOnlyFile : tarballOnlyFiles) Files.delete(tarballOnlyFile);
+        ExternalTools.tar(file, directory, "--use-compress-program=gzip -n", transform, ".");
         return file;
     }
 

@@ -46,9 +46,6 @@ extract_to() (
 
 # Whoever can write to this directory can also replace this file, unless the directory is shared, as /tmp is.
 if [ ! -k "$directory/" ]; then
-  # In the unpacked tarball, there is nothing to extract.
-  { read -r unpacked_release <"$directory/lib/release"; } 2>/dev/null || unpacked_release=
-  [ "$unpacked_release" != "$release" ] || run_from "$directory" "$@"
   run_from "$directory/.quorate/$release" "$@"
   extract_to "$directory/.quorate"
   run_from "$directory/.quorate/$release" "$@"

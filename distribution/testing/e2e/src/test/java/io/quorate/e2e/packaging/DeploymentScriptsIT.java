@@ -11,6 +11,7 @@ import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.ReleaseArtifacts;
 
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -31,6 +32,19 @@ final class DeploymentScriptsIT {
     /** Not under the build directory, which another user may be unable to enter. */
     @TempDir Path directory;
 
+    private static Path binariesTarball;
+
+    @BeforeAll
+    static void packBinaries(@TempDir Path output) {
+        String script =
+                """
+                "$1/bin/quorate-pack" "$1/../../quorate.yml" --formats binaries --into . >&2
+                ls *-binaries.tar.gz
+                """;
+        binariesTarball =
+                output.resolve(ReleaseArtifacts.sh(output, script, Binaries.home()).strip());
+    }
+
     @Test
     @Tag("PK-02")
     @Tag("SD-62")
@@ -39,8 +53,6 @@ final class DeploymentScriptsIT {
         unpackTarball();
         String install =
                 """
-                unpacked/etcdctl version
-                test ! -e unpacked/.quorate
                 (cd unpacked && cp etcd* ../bin/)
                 rm -r unpacked
                 bin/etcdctl version >first & bin/etcdutl version >second
@@ -105,7 +117,19 @@ final class DeploymentScriptsIT {
         ReleaseArtifacts.sh(
                 directory,
                 "mkdir unpacked bin; tar -xzf \"$1\" -C unpacked --strip-components=1",
-                ReleaseArtifacts.findBySuffix(ReleaseArtifacts.VERSION + ".tar.gz"));
+                binariesTarball);
+    }
+
+    @Test
+    void tarballHasTheInstallationOnceAndItsCommandsAtTheTop() throws IOException {
+        String script =
+                """
+                tar -xzf "$1" --strip-components=1
+                ./etcdctl version >/dev/null
+                find . -size +20M
+                """;
+        Path tarball = ReleaseArtifacts.findBySuffix(ReleaseArtifacts.VERSION + ".tar.gz");
+        assertEquals("", ReleaseArtifacts.sh(directory, script, tarball));
     }
 
     @Test
@@ -114,7 +138,7 @@ final class DeploymentScriptsIT {
                 ReleaseArtifacts.trySh(
                         directory, "mkdir copy; cp \"$1\" copy; copy/etcd", Binaries.quorate());
         assertEquals(1, result.exitCode());
-        assertTrue(result.stderr().contains("the tarball's top directory"), result::stderr);
+        assertTrue(result.stderr().contains("binaries.tar.gz"), result::stderr);
     }
 
     @Test
