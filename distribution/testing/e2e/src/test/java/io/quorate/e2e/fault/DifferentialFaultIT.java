@@ -141,7 +141,8 @@ final class DifferentialFaultIT {
         FaultOutcome expected = etcd.outcome();
         FaultOutcome actual = quorate.outcome();
         List<String> worse = actual.worseThan(expected, fault);
-        System.out.print(expected.format(fault, "etcd") + actual.format(fault, "Quorate"));
+        System.out.print(
+                expected.format(fault.name(), "etcd") + actual.format(fault.name(), "Quorate"));
         if (!worse.isEmpty()) System.out.println("  worse than etcd in " + worse);
         expected.violations().forEach(violation -> System.out.println("  etcd: " + violation));
         assertEquals(List.of(), actual.violations(), fault + "; seed " + SEED);

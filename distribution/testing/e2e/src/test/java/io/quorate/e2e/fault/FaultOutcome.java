@@ -111,6 +111,11 @@ final class FaultOutcome {
         return violations;
     }
 
+    /** Returns why leases were lost. */
+    List<String> lostLeases() {
+        return lostLeases;
+    }
+
     /** Returns the longest time under load in which no client got a write acknowledged. */
     private Duration writeGap() {
         var calls = requests.stream().mapToLong(Operation::callTime).summaryStatistics();
@@ -160,7 +165,7 @@ final class FaultOutcome {
     }
 
     /** Returns a row of the table, followed by the causes of the failures. */
-    String format(Fault fault, String server) {
+    String format(String fault, String server) {
         return ROW.formatted(
                         fault,
                         server,

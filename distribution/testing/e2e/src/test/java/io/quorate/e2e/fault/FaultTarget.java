@@ -47,7 +47,7 @@ final class FaultTarget implements AutoCloseable {
     private Process clients;
     private List<String> observations;
     private Thread outputReader;
-    private CompletableFuture<Void> probed;
+    private volatile CompletableFuture<Void> probed;
     private CompletableFuture<Duration> recovered;
 
     /** Starts three members, each with its own faulty disk and behind its own proxy. */
@@ -93,6 +93,11 @@ final class FaultTarget implements AutoCloseable {
     /** Starts new clients for a fault, and waits until their load is running. */
     void startClients(Fault nextFault, long seed) throws IOException {
         fault = nextFault;
+        startClients(fault == Fault.DELETE_AND_COMPACT ? BULK_KEYS : 0, seed);
+    }
+
+    /** Starts new clients, which first create that many keys, and waits for their load. */
+    void startClients(int bulkKeys, long seed) throws IOException {
         clients =
                 new ProcessBuilder(
                                 Binaries.faultWorkload().toString(),
@@ -100,7 +105,7 @@ final class FaultTarget implements AutoCloseable {
                                 "-ca=" + certificates.ca(),
                                 "-certificates=" + Path.of(certificates.ca()).getParent(),
                                 "-prefix=/" + ++faultCount + "/",
-                                "-keys=" + (fault == Fault.DELETE_AND_COMPACT ? BULK_KEYS : 0),
+                                "-keys=" + bulkKeys,
                                 "-seed=" + Long.toUnsignedString(seed))
                         .redirectErrorStream(true)
                         .start();
@@ -203,6 +208,25 @@ final class FaultTarget implements AutoCloseable {
             }
         }
         cluster.awaitLeader();
+    }
+
+    /** Returns the members, in the order of their names. */
+    List<Member> members() {
+        return members;
+    }
+
+    /**
+     * Stops a member with SIGTERM and starts another program on its data. Returns when writes and
+     * leases work through all members.
+     */
+    void restartWith(Member member, Path server) throws IOException {
+        long start = System.nanoTime();
+        member.stop();
+        member.withExecutable(server).start();
+        probed = new CompletableFuture<>();
+        send("probe " + endpoints(members, " "));
+        probed.join();
+        recovered = CompletableFuture.completedFuture(Duration.ofNanos(System.nanoTime() - start));
     }
 
     /** Stops the load, and waits for the final checks of the clients. */

@@ -49,19 +49,24 @@ public final class Binaries {
         return home().resolve("bin").resolve("etcdutl");
     }
 
+    /** Returns the server of Quorate's previous release. */
+    public static Path previousRelease() {
+        return installed("upgrade.from", "quorate-previous/bin/etcd");
+    }
+
     /** Returns the reference server, etcd 3.7. */
     public static Path etcd37() {
-        return installed("reference.etcd", "etcd-3.7.3/etcd");
+        return installed("reference.etcd", "etcd-3.7.5/etcd");
     }
 
     /** Returns the etcdctl of etcd 3.7. */
     public static Path etcdctl37() {
-        return installed("reference.etcdctl", "etcd-3.7.3/etcdctl");
+        return installed("reference.etcdctl", "etcd-3.7.5/etcdctl");
     }
 
     /** Returns the etcdutl of etcd 3.7. */
     public static Path etcdutl37() {
-        return installed("reference.etcdutl", "etcd-3.7.3/etcdutl");
+        return installed("reference.etcdutl", "etcd-3.7.5/etcdutl");
     }
 
     /** Returns etcd 3.4, the oldest release whose clients are supported. */

@@ -60,7 +60,7 @@ public final class Member {
     private static final int LOG_TAIL_CHARS = 6000;
 
     private final String name;
-    private final Path executable;
+    private Path executable;
     private final Path directory;
     private final List<String> flags;
     private boolean singleMember = true;
@@ -116,6 +116,12 @@ public final class Member {
     /** Prepends a program, which must {@code exec} the server, to the command line. */
     public Member withLauncher(String... command) {
         launcher = List.of(command);
+        return this;
+    }
+
+    /** Replaces the program for subsequent starts. */
+    public Member withExecutable(Path program) {
+        executable = program;
         return this;
     }
 
