@@ -125,7 +125,7 @@ spec:
                     app.kubernetes.io/instance: etcd
       containers:
         - name: etcd
-          image: "quorate:3.7.3-quorate.0.1.0-SNAPSHOT"
+          image: "quorate:3.7.5-quorate.0.1.0-SNAPSHOT"
           imagePullPolicy: IfNotPresent
           command: [/usr/local/bin/etcd]
           args:

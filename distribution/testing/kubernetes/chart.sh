@@ -22,7 +22,7 @@ scenario_chart_takeover() {
   create_chart_cluster
   step "chart: installing etcd"
   cp -r bitnami-layout "$share"
-  on n1 helm install etcd /share/bitnami-layout --set "image.repository=$registry/etcd,image.tag=3.7.3-0" --wait
+  on n1 helm install etcd /share/bitnami-layout --set "image.repository=$registry/etcd,image.tag=3.7.5-0" --wait
   etcdctl_on 0 put key value
   shell_on n1 'kubectl create secret generic etcd --from-literal="etcd-root-password=$(cat password)"; kubectl delete secret etcd-root'
   etcdctl_on 0 user add "root:$(on n1 cat password)"
@@ -92,7 +92,7 @@ create_chart_cluster() {
   shell_on n1 'kubectl get secret etcd-root -o "jsonpath={.data.password}" | base64 -d >password'
   rm -rf "$share"/{chart,backup,plugins,bitnami-layout}
   cp -r "$repository/distribution/packaging/helm/quorate" "$share/chart"
-  shell_on n1 'helm package /share/chart --app-version "3.7.3-quorate.$(cat /share/version)"; mv quorate-*.tgz /share/chart.tgz'
+  shell_on n1 'helm package /share/chart --app-version "3.7.5-quorate.$(cat /share/version)"; mv quorate-*.tgz /share/chart.tgz'
 }
 
 # Applies YAML from the standard input. kubectl takes input that begins with a brace for JSON.

@@ -84,7 +84,7 @@ END
     image iptables "" "$(echo /tools/kubernetes-1.34.3/bin/kube-{apiserver,controller-manager,scheduler,proxy})" \
       kube-{apiserver,controller-manager,scheduler,proxy}:v1.34.3
     image debian:13-slim \"coredns\" /tools/coredns-1.8.4/bin/coredns coredns:v1.8.4
-    for version in 3.6.5 3.7.3; do image debian:13-slim "" /tools/etcd-$version/etcd etcd:$version-0; done
+    for version in 3.6.5 3.7.5; do image debian:13-slim "" /tools/etcd-$version/etcd etcd:$version-0; done
     touch images.done'
   shell_on hub "rm -rf quorate-*; ln -s /share/${1##*/} .; $(block operations/kubeadm.md Prerequisites 1)"
 }

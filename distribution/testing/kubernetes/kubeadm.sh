@@ -3,7 +3,7 @@
 # Installs a cluster on Quorate, upgrades Quorate, and goes to an etcd that the cluster has never run.
 scenario_kubeadm_install() {
   local tag node
-  tag=3.7.3-quorate.$(cat "$share/version")
+  tag=3.7.5-quorate.$(cat "$share/version")
   step "kubeadm: installing"
   block operations/kubeadm.md Install 1 | sed "s/REPOSITORY/$registry/" | configure_cluster
   prepare_node n1
@@ -19,13 +19,13 @@ scenario_kubeadm_install() {
   for node in n2 n3; do kubeadm_guide $node Upgrade 2; done
   assert_control_plane "$tag.1"
 
-  go_back 3.7.3-0
+  go_back 3.7.5-0
 }
 
 # Switches a cluster from kubeadm's own etcd to Quorate, replaces a node, and goes back.
 scenario_kubeadm_switch() {
   local tag node
-  tag=3.7.3-quorate.$(cat "$share/version")
+  tag=3.7.5-quorate.$(cat "$share/version")
   step "kubeadm: installing with etcd"
   configure_cluster </dev/null
   prepare_node n1

@@ -4,6 +4,6 @@ description: An etcd-compatible key-value store that forms, heals and scales its
 type: application
 version: 0.1.0-SNAPSHOT
 # The image tag. It begins with the etcd version.
-appVersion: 3.7.3-quorate.0.1.0-SNAPSHOT
+appVersion: 3.7.5-quorate.0.1.0-SNAPSHOT
 kubeVersion: ">=1.27.0-0"
 keywords: [etcd, key-value, raft]

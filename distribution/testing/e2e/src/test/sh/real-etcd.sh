@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # Builds a release of etcd with Go, once, into ~/.cache/quorate/etcd-VERSION, and prints the path of the server.
 #
-#   real-etcd.sh           etcd, etcdctl and etcdutl 3.7.3, the reference of the compatibility tests
+#   real-etcd.sh           etcd, etcdctl and etcdutl 3.7.5, the reference of the compatibility tests
 #   real-etcd.sh 3.5.37    only the server of another release
 set -euo pipefail
 
-version=${1:-3.7.3}
+version=${1:-3.7.5}
 cache=$HOME/.cache/quorate/etcd-$version
 tools=(etcdctl etcdutl)
 [ $# = 0 ] || tools=()

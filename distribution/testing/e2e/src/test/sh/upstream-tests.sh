@@ -13,7 +13,7 @@
 # ATTEMPTS  how often a test runs before an unexpected outcome counts (default 3); many allow a request only 1 second
 set -euo pipefail
 
-version=3.7.3
+version=3.7.5
 here=$(cd "$(dirname "$0")" && pwd)
 page=$here/../../../../../../docs/reference/upstream-tests.md
 reference=$HOME/.cache/quorate/etcd-$version

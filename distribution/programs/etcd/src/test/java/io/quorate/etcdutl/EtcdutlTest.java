@@ -237,7 +237,7 @@ class EtcdutlTest {
     @Tag("UT-09")
     void versionAndCompletionNameTheTool() {
         assertEquals(0, run("version"));
-        assertEquals("etcdutl version: 3.7.3\nAPI version: 3.7\n", out());
+        assertEquals("etcdutl version: 3.7.5\nAPI version: 3.7\n", out());
         assertEquals(0, run("completion", "bash"));
         assertTrue(out().contains("__etcdutl_complete"), out());
     }

@@ -208,7 +208,7 @@ final class EtcdctlTest {
     void versionPrintsEmulatedEtcdVersion() {
         assertEquals(0, run("version"));
         assertEquals(
-                "etcdctl version: 3.7.3\nAPI version: 3.7\n", Latin1Strings.of(out.toByteArray()));
+                "etcdctl version: 3.7.5\nAPI version: 3.7\n", Latin1Strings.of(out.toByteArray()));
     }
 
     @ParameterizedTest
