@@ -83,8 +83,9 @@ final class Packager {
     private void build(Set<PackageFormat> formats, StagingArea staging) throws IOException {
         Files.createDirectories(staging.artifactsDirectory());
         Sbom jarsSbom = InstallationAssembler.assemble(baseInstallation, recipe, staging.home());
-        if (formats.contains(PackageFormat.TARBALL))
+        if (formats.contains(PackageFormat.TARBALL)) {
             writeSbom(writeInstallation(staging, ""), jarsSbom);
+        }
         if (formats.equals(Set.of(PackageFormat.TARBALL))) return;
 
         log.accept("linking a Java runtime");

@@ -38,8 +38,8 @@ final class WarmupWorkload {
     private WarmupWorkload() {}
 
     /**
-     * Puts, reads, updates, deletes and watches keys under a prefix that no other client uses, and renews a
-     * lease.
+     * Puts, reads, updates, deletes and watches keys under a prefix that no other client uses, and
+     * renews a lease.
      */
     static void runGrpc(ClientConfig config, String prefix) {
         WatchCreateRequest watchRequest =
