@@ -5,6 +5,7 @@ import io.quorate.api.common.ConfigException;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -31,9 +32,12 @@ final class StoreLocation {
      */
     static void requireOutside(String kind, URI url, List<Path> memberDirectories) {
         if (!"file".equalsIgnoreCase(url.getScheme())) return;
-        // The store itself reports a path that is invalid.
-        if (url.getPath().indexOf('\0') >= 0) return;
-        Path store = Path.of("/", url.getPath());
+        Path store;
+        try {
+            store = Path.of("/", url.getPath());
+        } catch (InvalidPathException e) {
+            return; // The store reports it.
+        }
         Path resolved =
                 CompletableFuture.supplyAsync(
                                 () -> resolveLinks(store),

@@ -42,7 +42,7 @@ public record IdentityFile(Path memberDir) implements IdentityStore {
         }
         throw new StorageException.CorruptionException(
                 path()
-                        + " is corrupt. Automatic membership replaces this member by itself, and the file must not be deleted."
+                        + " is corrupt. With automatic membership, keep the file; the cluster replaces this member."
                         + " Otherwise, replace this member; if no quorum is left, see \"Lost data directory\" in docs/operations/failure-modes.md",
                 null);
     }
