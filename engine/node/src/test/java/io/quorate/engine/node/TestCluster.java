@@ -377,7 +377,12 @@ public final class TestCluster implements AutoCloseable {
      * Waits until all members have caught up, and returns whether their key-value hashes are equal.
      */
     public boolean hashesMatch() {
-        long committedIndex = leader().node.cluster().committedIndex();
+        // A follower can commit an entry before the leader does (ADR 46).
+        long committedIndex =
+                replicas.values().stream()
+                        .mapToLong(r -> r.node.cluster().committedIndex())
+                        .max()
+                        .orElseThrow();
         until(() ->
                 replicas.values().stream()
                         .allMatch(r -> r.node.cluster().appliedIndex() >= committedIndex));
