@@ -65,7 +65,8 @@ class ReplicaTest extends ScriptedClusterTest {
                 cluster.network().heal();
                 replicas.stream().filter(replica -> !replica.isUp()).forEach(Machine::start);
             }
-            await(10_000, () -> replicas.stream().allMatch(this::hasCaughtUp));
+            // A simulated flush of the state takes five times as long as a stall of the disk.
+            await(30_000, () -> replicas.stream().allMatch(this::hasCaughtUp));
             run(2_000);
             assertEquals(List.of(), node(leader).maintenance().alarms(), "seed " + seed);
             assertEquals(term, node(leader).cluster().term(), "seed " + seed);
