@@ -49,6 +49,9 @@ import java.util.function.Consumer;
  * UNAVAILABLE may therefore have been applied.
  */
 public final class Client implements AutoCloseable {
+    private static final String INVALID_AUTH_TOKEN = "etcdserver: invalid auth token";
+    private static final String USER_NAME_EMPTY = "etcdserver: user name is empty";
+
     static final Metadata.Key<String> TOKEN_KEY =
             Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
     private static final Metadata.Key<String> REQUIRE_LEADER_KEY =
@@ -467,6 +470,13 @@ public final class Client implements AutoCloseable {
                     }
                 });
         return result;
+    }
+
+    /** Returns whether an RPC has failed for a reason that a new login can remove. */
+    boolean isTokenRejected(Status status) {
+        String description = String.valueOf(status.getDescription());
+        return config.credentials().isPresent()
+                && (description.equals(INVALID_AUTH_TOKEN) || description.equals(USER_NAME_EMPTY));
     }
 
     /**

@@ -77,7 +77,10 @@ final class LeaseRenewer implements AutoCloseable {
                     onResponse(response.get());
                 }
             } catch (StatusRuntimeException e) {
-                if (isFatal(e.getStatus())) {
+                // Tokens expire, and a member that has joined from a snapshot lacks earlier ones.
+                if (client.isTokenRejected(e.getStatus())) {
+                    client.invalidateToken();
+                } else if (isFatal(e.getStatus())) {
                     failAll(e);
                 }
             } catch (RuntimeException | Error e) {

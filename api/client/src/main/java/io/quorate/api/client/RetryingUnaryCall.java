@@ -37,15 +37,12 @@ final class RetryingUnaryCall<ReqT, RespT> {
         void onComplete(Optional<RespT> response, Status status, Metadata trailers);
     }
 
-    private static final String INVALID_AUTH_TOKEN = "etcdserver: invalid auth token";
     private static final String AUTH_REVISION_OLD = "etcdserver: revision of auth store is old";
 
     /**
      * The server's error for an RPC without a token. It occurs if authentication was enabled after
      * the client had found it disabled.
      */
-    private static final String USER_NAME_EMPTY = "etcdserver: user name is empty";
-
     private static final Status CLIENT_CLOSED =
             Status.CANCELLED.withDescription("the client was closed");
 
@@ -171,7 +168,7 @@ final class RetryingUnaryCall<ReqT, RespT> {
         } else if (hasRacedWithAuthChange(status)) {
             client.invalidateToken();
             retryOrFail(status, trailers);
-        } else if (isTokenRejected(status) && !tokenRenewed) {
+        } else if (client.isTokenRejected(status) && !tokenRenewed) {
             tokenRenewed = true;
             client.invalidateToken();
             attempt();
@@ -188,12 +185,6 @@ final class RetryingUnaryCall<ReqT, RespT> {
         return AUTH_REVISION_OLD.equals(status.getDescription())
                 && client.config().authToken().isEmpty()
                 && !extraMetadata.containsKey(Client.TOKEN_KEY);
-    }
-
-    private boolean isTokenRejected(Status status) {
-        String description = String.valueOf(status.getDescription());
-        return client.config().credentials().isPresent()
-                && (description.equals(INVALID_AUTH_TOKEN) || description.equals(USER_NAME_EMPTY));
     }
 
     /** Retries immediately while untried endpoints remain, and otherwise after a backoff. */

@@ -9,6 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.proto.LeaseKeepAliveResponse;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -17,6 +19,8 @@ import org.junit.jupiter.api.Timeout;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -137,6 +141,23 @@ final class LeaseKeepAliveTest {
             renewedTtls.take();
             keepAlive.close();
             keepAlive.completion().get();
+        }
+    }
+
+    @Test
+    void keepAliveLogsInAgainWhenItsTokenIsRejected() throws Exception {
+        createLease(7);
+        cluster.requiredToken.set(Optional.of("none yet"));
+        var config =
+                ClientConfig.of(cluster.startMember().endpoint()).withCredentials("root", "secret");
+        try (Client client = Client.connect(config)) {
+            client.kv().put("a", "1");
+            cluster.requiredToken.set(Optional.of("another"));
+            var renewed = new CompletableFuture<LeaseKeepAliveResponse>();
+            try (var keepAlive = client.leases().keepAlive(7, renewed::complete)) {
+                CompletableFuture.anyOf(renewed, keepAlive.completion()).get();
+                assertEquals(2, cluster.authenticateCount.get());
+            }
         }
     }
 
