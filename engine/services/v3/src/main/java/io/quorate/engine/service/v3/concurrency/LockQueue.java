@@ -75,6 +75,7 @@ public final class LockQueue {
      * @param createRevision distinguishes the key from a later one with the same name
      * @param revision the store revision at which the caller joined
      * @param isFirst whether the entry was at the head at that revision
+     * @param isNew false if an earlier request with the same lease created the entry
      * @param hasRequestedValue false if an earlier request with the same lease wrote another value
      */
     record Entry(
@@ -84,6 +85,7 @@ public final class LockQueue {
             long createRevision,
             long revision,
             boolean isFirst,
+            boolean isNew,
             boolean hasRequestedValue) {}
 
     /** Thrown when an entry no longer exists, because its lease ended or its key was deleted. */
@@ -125,6 +127,7 @@ public final class LockQueue {
                 ownKey.createRevision(),
                 result.revision(),
                 isFirst,
+                result.succeeded(),
                 Arrays.equals(ownKey.value(), value));
     }
 

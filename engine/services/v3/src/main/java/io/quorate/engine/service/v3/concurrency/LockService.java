@@ -8,9 +8,12 @@ import io.quorate.api.proto.lock.UnlockResponse;
 import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.rpc.Route;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.ZeroCopyBytes;
 
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.function.Function;
 
 /**
@@ -40,21 +43,39 @@ public final class LockService {
 
     private LockResponse lock(LockRequest request, RequestContext context) {
         LockQueue lockQueue = queues.apply(context);
-        LockQueue.Entry entry =
-                lockQueue.join(ZeroCopyBytes.of(request.getName()), request.getLease(), NO_VALUE);
-        long revision = entry.isFirst() ? entry.revision() : awaitLock(lockQueue, entry);
+        byte[] name = ZeroCopyBytes.of(request.getName());
+        LockQueue.Entry entry = lockQueue.join(name, request.getLease(), NO_VALUE);
+        OptionalLong revision = awaitLock(lockQueue, entry);
+        if (revision.isEmpty() && !entry.isNew()) {
+            // A client has retried, and its first call, as on a stopping member, has left since.
+            entry = rejoin(lockQueue, name, entry.lease());
+            revision = awaitLock(lockQueue, entry);
+        }
         return LockResponse.newBuilder()
-                .setHeader(responses.header(revision))
+                .setHeader(responses.header(revision.orElseThrow(LockService::sessionExpired)))
                 .setKey(ZeroCopyBytes.of(entry.entryKey()))
                 .build();
     }
 
-    /** Waits until all earlier keys are deleted, or until this key's lease ends. */
-    private static long awaitLock(LockQueue lockQueue, LockQueue.Entry entry) {
+    private static LockQueue.Entry rejoin(LockQueue lockQueue, byte[] name, long lease) {
+        try {
+            return lockQueue.join(name, lease, NO_VALUE);
+        } catch (EtcdException e) {
+            throw e.error() == EtcdError.LEASE_NOT_FOUND ? sessionExpired() : e;
+        }
+    }
+
+    private static RuntimeException sessionExpired() {
+        return LockQueue.unknownError("mutex: session is expired");
+    }
+
+    /** Returns the revision at which no earlier key was left, or empty if this key is deleted. */
+    private static OptionalLong awaitLock(LockQueue lockQueue, LockQueue.Entry entry) {
+        if (entry.isFirst()) return OptionalLong.of(entry.revision());
         try (CancellableWait wakeup = new CancellableWait()) {
-            return lockQueue.awaitHead(entry, wakeup);
+            return OptionalLong.of(lockQueue.awaitHead(entry, wakeup));
         } catch (LockQueue.EntryLostException e) {
-            throw LockQueue.unknownError("mutex: session is expired");
+            return OptionalLong.empty();
         } catch (RuntimeException failure) {
             lockQueue.leave(entry, failure);
             throw failure;

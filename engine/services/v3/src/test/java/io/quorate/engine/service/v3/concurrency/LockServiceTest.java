@@ -143,6 +143,47 @@ class LockServiceTest {
     }
 
     @Test
+    void retrySurvivesTheCleanupOfItsFirstCall() {
+        ListenableFuture<LockResponse> first = waitForHeldLock();
+        long created = server.kv.range(get("n/2")).getKvs(0).getCreateRevision();
+        ListenableFuture<LockResponse> retry = retryWait();
+
+        first.cancel(true);
+        awaitCondition(() ->
+                retry.isDone()
+                        || server.kv.range(get("n/2")).getKvsList().stream()
+                                .anyMatch(kv -> kv.getCreateRevision() > created));
+        unlock("n/1");
+
+        assertEquals("n/2", getResult(retry).getKey().toStringUtf8());
+    }
+
+    @Test
+    void retryWithRevokedLeaseFails() {
+        var _ = waitForHeldLock();
+        ListenableFuture<LockResponse> retry = retryWait();
+        revokeLease(2);
+        assertRejected(Status.Code.UNKNOWN, "mutex: session is expired", () -> getResult(retry));
+    }
+
+    private ListenableFuture<LockResponse> waitForHeldLock() {
+        grantLease(1);
+        grantLease(2);
+        getResult(lock("n", 1));
+        ListenableFuture<LockResponse> waiter = lock("n", 2);
+        awaitKeyCount(2);
+        return waiter;
+    }
+
+    /** Returns once the call has found the key of {@link #waitForHeldLock}. */
+    private ListenableFuture<LockResponse> retryWait() {
+        long index = server.node.cluster().committedIndex();
+        ListenableFuture<LockResponse> retry = lock("n", 2);
+        awaitCondition(() -> server.node.cluster().appliedIndex() > index);
+        return retry;
+    }
+
+    @Test
     @Tag("T14")
     void recreatedKeyDoesNotRestoreWaiter() {
         grantLease(1);
