@@ -102,9 +102,7 @@ public final class ElectionService {
         if (!entry.hasRequestedValue()) {
             updateCandidateValue(lockQueue, entry, value);
         }
-        if (!entry.isFirst()) {
-            awaitElected(lockQueue, entry);
-        }
+        entry = awaitElected(lockQueue, entry, value);
         return CampaignResponse.newBuilder()
                 .setHeader(responses.header(entry.revision()))
                 .setLeader(
@@ -135,14 +133,12 @@ public final class ElectionService {
      * never elected. etcd reports success in that case, and the candidate's first proclaim then
      * fails.
      */
-    private static void awaitElected(LockQueue lockQueue, LockQueue.Entry entry) {
-        try (CancellableWait wakeup = new CancellableWait()) {
-            lockQueue.awaitHead(entry, wakeup);
+    private static LockQueue.Entry awaitElected(
+            LockQueue lockQueue, LockQueue.Entry entry, byte[] value) {
+        try {
+            return lockQueue.awaitHead(entry, value).entry();
         } catch (LockQueue.EntryLostException e) {
             throw LockQueue.unknownError(NOT_LEADER);
-        } catch (RuntimeException failure) {
-            lockQueue.leave(entry, failure);
-            throw failure;
         }
     }
 

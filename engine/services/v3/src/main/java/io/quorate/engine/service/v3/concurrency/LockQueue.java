@@ -21,6 +21,7 @@ import io.quorate.engine.state.KvReader;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.model.RangeResult;
@@ -137,15 +138,50 @@ public final class LockQueue {
         return ((Result.LeaseGrant) context.propose(grant, context.authorizedCaller())).id();
     }
 
+    /** An entry, and the revision at which it was observed at the head of the queue. */
+    record Head(Entry entry, long revision) {}
+
     /**
-     * Waits until an entry is at the head of the queue. As in etcd, the wait continues during the
-     * grace period of a shutdown.
+     * Waits until an entry is at the head of the queue, and removes it if the wait fails. As in
+     * etcd, the wait continues during the grace period of a shutdown.
      *
-     * @return the revision at which that was observed
+     * <p>A client that retries, as after a member has stopped, finds the entry of its first call,
+     * which that call may yet remove. The retry then joins the queue again with {@code value}.
+     *
      * @throws EntryLostException if the entry no longer exists
      * @throws io.grpc.StatusRuntimeException {@code CANCELLED} if the call is cancelled
      */
-    long awaitHead(Entry entry, CancellableWait wakeup) {
+    Head awaitHead(Entry entry, byte[] value) {
+        try {
+            return awaitHeadOrLeave(entry);
+        } catch (EntryLostException lost) {
+            if (entry.isNew) throw lost;
+            return awaitHeadOrLeave(rejoin(entry, value));
+        }
+    }
+
+    private Entry rejoin(Entry entry, byte[] value) {
+        byte[] name = Arrays.copyOf(entry.keyPrefix, entry.keyPrefix.length - 1);
+        try {
+            return join(name, entry.lease, value);
+        } catch (EtcdException e) {
+            throw e.error() == EtcdError.LEASE_NOT_FOUND ? new EntryLostException() : e;
+        }
+    }
+
+    private Head awaitHeadOrLeave(Entry entry) {
+        if (entry.isFirst) return new Head(entry, entry.revision);
+        try (CancellableWait wakeup = new CancellableWait()) {
+            return new Head(entry, awaitNoPredecessor(entry, wakeup));
+        } catch (EntryLostException lost) {
+            throw lost;
+        } catch (RuntimeException failure) {
+            leave(entry, failure);
+            throw failure;
+        }
+    }
+
+    private long awaitNoPredecessor(Entry entry, CancellableWait wakeup) {
         context.onShutdown(ShutdownPhase.GRACE_PERIOD_OVER, wakeup::stop);
         while (true) {
             Position position = readPosition(entry);

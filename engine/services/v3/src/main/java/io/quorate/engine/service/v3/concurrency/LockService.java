@@ -8,12 +8,9 @@ import io.quorate.api.proto.lock.UnlockResponse;
 import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.rpc.Route;
-import io.quorate.engine.state.model.EtcdError;
-import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.ZeroCopyBytes;
 
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.function.Function;
 
 /**
@@ -43,42 +40,15 @@ public final class LockService {
 
     private LockResponse lock(LockRequest request, RequestContext context) {
         LockQueue lockQueue = queues.apply(context);
-        byte[] name = ZeroCopyBytes.of(request.getName());
-        LockQueue.Entry entry = lockQueue.join(name, request.getLease(), NO_VALUE);
-        OptionalLong revision = awaitLock(lockQueue, entry);
-        if (revision.isEmpty() && !entry.isNew()) {
-            // A client has retried, and its first call, as on a stopping member, has left since.
-            entry = rejoin(lockQueue, name, entry.lease());
-            revision = awaitLock(lockQueue, entry);
-        }
-        return LockResponse.newBuilder()
-                .setHeader(responses.header(revision.orElseThrow(LockService::sessionExpired)))
-                .setKey(ZeroCopyBytes.of(entry.entryKey()))
-                .build();
-    }
-
-    private static LockQueue.Entry rejoin(LockQueue lockQueue, byte[] name, long lease) {
+        LockQueue.Entry entry =
+                lockQueue.join(ZeroCopyBytes.of(request.getName()), request.getLease(), NO_VALUE);
         try {
-            return lockQueue.join(name, lease, NO_VALUE);
-        } catch (EtcdException e) {
-            throw e.error() == EtcdError.LEASE_NOT_FOUND ? sessionExpired() : e;
-        }
-    }
-
-    private static RuntimeException sessionExpired() {
-        return LockQueue.unknownError("mutex: session is expired");
-    }
-
-    /** Returns the revision at which no earlier key was left, or empty if this key is deleted. */
-    private static OptionalLong awaitLock(LockQueue lockQueue, LockQueue.Entry entry) {
-        if (entry.isFirst()) return OptionalLong.of(entry.revision());
-        try (CancellableWait wakeup = new CancellableWait()) {
-            return OptionalLong.of(lockQueue.awaitHead(entry, wakeup));
+            return LockResponse.newBuilder()
+                    .setHeader(responses.header(lockQueue.awaitHead(entry, NO_VALUE).revision()))
+                    .setKey(ZeroCopyBytes.of(entry.entryKey()))
+                    .build();
         } catch (LockQueue.EntryLostException e) {
-            return OptionalLong.empty();
-        } catch (RuntimeException failure) {
-            lockQueue.leave(entry, failure);
-            throw failure;
+            throw LockQueue.unknownError("mutex: session is expired");
         }
     }
 

@@ -144,6 +144,27 @@ class ElectionServiceTest {
     }
 
     @Test
+    void retrySurvivesTheCleanupOfItsFirstCampaign() {
+        grantLease(1);
+        grantLease(2);
+        LeaderKey leader = getResult(campaign("e", 1, "one")).getLeader();
+        ListenableFuture<CampaignResponse> first = campaign("e", 2, "two");
+        awaitKeyCount(2);
+        long created = server.kv.range(get("e/2")).getKvs(0).getCreateRevision();
+        ListenableFuture<CampaignResponse> retry = campaign("e", 2, "two");
+        LockServiceTest.awaitWaiters(server, 2);
+
+        first.cancel(true);
+        awaitCondition(() ->
+                retry.isDone()
+                        || server.kv.range(get("e/2")).getKvsList().stream()
+                                .anyMatch(kv -> kv.getCreateRevision() > created));
+        resign(leader);
+
+        getResult(proclaim(getResult(retry).getLeader(), "elected"));
+    }
+
+    @Test
     @Tag("EL-01")
     void cancelledCampaignDeletesItsKey() {
         grantLease(1);

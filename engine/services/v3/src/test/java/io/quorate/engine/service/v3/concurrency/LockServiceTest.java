@@ -166,6 +166,12 @@ class LockServiceTest {
         assertRejected(Status.Code.UNKNOWN, "mutex: session is expired", () -> getResult(retry));
     }
 
+    /** Each waiter watches its own key and that of its predecessor. */
+    static void awaitWaiters(TestServer server, int count) {
+        String sample = "etcd_debugging_mvcc_watcher_total " + 2 * count;
+        awaitCondition(() -> server.metricsText().lines().anyMatch(sample::equals));
+    }
+
     private ListenableFuture<LockResponse> waitForHeldLock() {
         grantLease(1);
         grantLease(2);
@@ -177,9 +183,8 @@ class LockServiceTest {
 
     /** Returns once the call has found the key of {@link #waitForHeldLock}. */
     private ListenableFuture<LockResponse> retryWait() {
-        long index = server.node.cluster().committedIndex();
         ListenableFuture<LockResponse> retry = lock("n", 2);
-        awaitCondition(() -> server.node.cluster().appliedIndex() > index);
+        awaitWaiters(server, 2);
         return retry;
     }
 
