@@ -49,7 +49,12 @@ import java.util.function.Consumer;
  * UNAVAILABLE may therefore have been applied.
  */
 public final class Client implements AutoCloseable {
-    private static final String INVALID_AUTH_TOKEN = "etcdserver: invalid auth token";
+    static final String INVALID_AUTH_TOKEN = "etcdserver: invalid auth token";
+
+    /**
+     * The server's error for an RPC without a token. It occurs if authentication was enabled after
+     * the client had found it disabled.
+     */
     private static final String USER_NAME_EMPTY = "etcdserver: user name is empty";
 
     static final Metadata.Key<String> TOKEN_KEY =
@@ -472,7 +477,7 @@ public final class Client implements AutoCloseable {
         return result;
     }
 
-    /** Returns whether an RPC has failed for a reason that a new login can remove. */
+    /** Returns whether an RPC has failed for a reason that a new login can resolve. */
     boolean isTokenRejected(Status status) {
         String description = String.valueOf(status.getDescription());
         return config.credentials().isPresent()

@@ -39,10 +39,6 @@ final class RetryingUnaryCall<ReqT, RespT> {
 
     private static final String AUTH_REVISION_OLD = "etcdserver: revision of auth store is old";
 
-    /**
-     * The server's error for an RPC without a token. It occurs if authentication was enabled after
-     * the client had found it disabled.
-     */
     private static final Status CLIENT_CLOSED =
             Status.CANCELLED.withDescription("the client was closed");
 

@@ -35,7 +35,6 @@ import java.util.concurrent.ThreadLocalRandom;
  */
 public final class Watch implements AutoCloseable {
     private static final String NO_LEADER = "etcdserver: no leader";
-    private static final String INVALID_AUTH_TOKEN = "etcdserver: invalid auth token";
     private static final String AUTH_REVISION_OLD = "etcdserver: revision of auth store is old";
 
     private final Client client;
@@ -264,7 +263,8 @@ public final class Watch implements AutoCloseable {
 
     private boolean isTokenRejected(String reason) {
         return client.config().credentials().isPresent()
-                && (reason.endsWith(INVALID_AUTH_TOKEN) || reason.endsWith(AUTH_REVISION_OLD));
+                && (reason.endsWith(Client.INVALID_AUTH_TOKEN)
+                        || reason.endsWith(AUTH_REVISION_OLD));
     }
 
     private synchronized BidiStream<WatchRequest, WatchResponse> currentStream() {

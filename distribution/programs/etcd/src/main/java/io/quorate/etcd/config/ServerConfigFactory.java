@@ -134,7 +134,8 @@ public final class ServerConfigFactory {
         checkAddresses();
         DiscoverySelection.validateFlags(values);
         values.validate(HEARTBEAT_INTERVAL, ELECTION_TIMEOUT, SNAPSHOT_COUNT);
-        // A configuration file may set only the listen URLs.
+        // As in etcd, a configuration file may set only the listen URLs. With a discovery plugin,
+        // ManagedServer makes this check, for a file too.
         if (!fromFile && !mayHaveAutomaticMembership()) {
             DiscoverySelection.requireAdvertisedClientUrls(values);
         }
