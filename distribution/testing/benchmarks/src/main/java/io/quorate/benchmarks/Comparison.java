@@ -18,14 +18,15 @@ import java.util.List;
 
 /**
  * The published comparison with etcd: a fixed selection from the results of other scenarios. The
- * first server must be Quorate. Less is better in every row.
+ * servers are Quorate, etcd and, optionally, Quorate without an AOT cache. Less is better in every
+ * row.
  */
 final class Comparison {
     /**
      * A run of another scenario.
      *
      * @param arguments its command line, without the servers
-     * @param quorateArguments additional arguments for the first server
+     * @param quorateArguments additional arguments for Quorate
      */
     private record Part(String title, String arguments, String quorateArguments, List<Row> rows) {
         Part(String title, String arguments, String quorateArguments, Row... rows) {
@@ -39,6 +40,8 @@ final class Comparison {
             "--server-flag --storage-log=xodus --server-flag --storage-state=xodus";
 
     private static final String SLOW_FSYNC = "latency --rtt-ms 2 --fsync-ms 2";
+
+    private static final String RESUME = "resume, one key each";
 
     private static final List<Row> LATENCY_ROWS =
             List.of(
@@ -106,6 +109,17 @@ final class Comparison {
                                     "failover, first put",
                                     MILLIS)),
                     new Part(
+                            "2,000 resumed watches",
+                            "scale --phases resume-key",
+                            "",
+                            new Row("60 MB of other history", RESUME, MILLIS),
+                            new Row("With the restart", RESUME + ", with the start", MILLIS)),
+                    new Part(
+                            "2,000 resumed watches",
+                            "scale --phases resume-key --history-mb 600",
+                            "",
+                            new Row("600 MB of other history", RESUME, MILLIS)),
+                    new Part(
                             "One million keys",
                             "scale --phases load,kill,compact,join",
                             "",
@@ -138,7 +152,7 @@ final class Comparison {
 
     private static BenchmarkOptions optionsOf(
             Part part, BenchmarkOptions options, BenchmarkOptions.Server server) {
-        boolean isQuorate = server.equals(options.servers().getFirst());
+        boolean isQuorate = !server.equals(options.servers().get(1));
         String arguments = part.arguments + " " + (isQuorate ? part.quorateArguments : "");
         List<String> args = new ArrayList<>(List.of(arguments.split(" ")));
         args.addAll(List.of("--server", server.name() + "=" + server.executable()));

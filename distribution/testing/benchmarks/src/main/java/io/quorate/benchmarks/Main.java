@@ -33,7 +33,7 @@ and every combination is measured. Defaults are in parentheses.
 
 Scenarios:
 compare     the published comparison of Quorate (the first server) with etcd: parts of the
-            scenarios below, with fixed options
+            scenarios below, with fixed options; a third server is Quorate without an AOT cache
   --publish DIR       write the results into the documentation of this source tree, from
                       which the server must have been built
 production  a Kubernetes-style workload on --keys (60000) objects of 2 to 6 kB, through

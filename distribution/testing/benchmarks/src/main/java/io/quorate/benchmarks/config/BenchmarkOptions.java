@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** A scenario and its options, validated on construction. */
@@ -129,14 +130,15 @@ public final class BenchmarkOptions {
             valuesByOption.computeIfAbsent(option, name -> new ArrayList<>()).add(args.get(i + 1));
         }
         servers = optionValues("--server").stream().map(BenchmarkOptions::parseServer).toList();
-        if (servers.isEmpty() || servers.size() > 2) {
+        if (scenario == Scenario.COMPARE) {
+            if (servers.size() < 2 || servers.size() > 3) {
+                throw new IllegalArgumentException("compare requires two or three servers");
+            }
+        } else if (servers.isEmpty() || servers.size() > 2) {
             throw new IllegalArgumentException("--server must be given once or twice");
         }
-        if (servers.size() == 2 && servers.get(0).name().equals(servers.get(1).name())) {
-            throw new IllegalArgumentException("both servers are named " + servers.get(0).name());
-        }
-        if (scenario == Scenario.COMPARE && servers.size() != 2) {
-            throw new IllegalArgumentException("compare requires two servers");
+        if (Set.copyOf(serverNames()).size() < servers.size()) {
+            throw new IllegalArgumentException("the servers must have different names");
         }
         if (scenario != Scenario.COMPARE && publicationRoot().isPresent()) {
             throw new IllegalArgumentException("only the results of compare can be published");
@@ -202,7 +204,7 @@ public final class BenchmarkOptions {
         return scenario;
     }
 
-    /** Returns one server, or two to compare. */
+    /** Returns the servers. The second, if any, is the one that the others are compared with. */
     public List<Server> servers() {
         return servers;
     }

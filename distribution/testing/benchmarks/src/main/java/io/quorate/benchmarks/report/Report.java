@@ -10,8 +10,8 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Collects the results of several rounds by server, operation, load profile and metric. With two
- * servers, it also computes the per-round ratios of the first to the second, and their range.
+ * Collects the results of several rounds by server, operation, load profile and metric. With
+ * several servers, it also computes the per-round ratios to the second, and their range.
  */
 public final class Report {
     public enum Metric {
@@ -108,8 +108,12 @@ public final class Report {
                         new IllegalArgumentException("no %s of %s".formatted(metric, operation)));
     }
 
-    /** Returns all rows. There must be two servers. */
-    List<PairedRow> pairedRows() {
+    int serverCount() {
+        return servers.size();
+    }
+
+    /** Returns all rows of the server with this index, paired with those of the second server. */
+    List<PairedRow> pairedRows(int server) {
         List<PairedRow> pairedRows = new ArrayList<>();
         rows.forEach((row, values) ->
                 pairedRows.add(
@@ -117,9 +121,9 @@ public final class Report {
                                 row.operation,
                                 row.loadLabel,
                                 row.metric,
-                                valuesOf(0, values),
+                                valuesOf(server, values),
                                 valuesOf(1, values),
-                                ratios(values))));
+                                ratios(server, values))));
         return pairedRows;
     }
 
@@ -134,7 +138,7 @@ public final class Report {
         StringBuilder out = new StringBuilder();
         out.append(String.format(Locale.ROOT, rowFormat, "", ""));
         for (String server : servers) out.append(String.format(Locale.ROOT, "%-36s", server));
-        if (servers.size() == 2) {
+        if (servers.size() > 1) {
             out.append(servers.get(0)).append(" / ").append(servers.get(1));
         }
         out.append('\n');
@@ -145,7 +149,7 @@ public final class Report {
                 out.append(
                         String.format(Locale.ROOT, "%-36s", formatMedianAndRange(serverValues, 1)));
             }
-            if (servers.size() == 2) out.append(formatMedianAndRange(ratios(values), 2));
+            if (servers.size() > 1) out.append(formatMedianAndRange(ratios(0, values), 2));
             out.append('\n');
         });
         return out.toString();
@@ -179,7 +183,7 @@ public final class Report {
         values.forEach((server, serverValues) ->
                 parts.add(JsonWriter.quote(server) + ": " + formatNumbers(serverValues)));
         out.append(String.join(", ", parts)).append('}');
-        List<Double> ratios = ratios(values);
+        List<Double> ratios = ratios(0, values);
         if (!ratios.isEmpty()) out.append(", \"ratio\": ").append(formatNumbers(ratios));
         return out.append('}').toString();
     }
@@ -199,12 +203,12 @@ public final class Report {
     }
 
     /**
-     * Returns the per-round ratios, omitting rounds with a zero divisor. Empty if there is only one
-     * server.
+     * Returns the per-round ratios of a server to the second, omitting rounds with a zero divisor.
+     * Empty if there is only one server.
      */
-    private List<Double> ratios(Map<String, List<Double>> values) {
+    private List<Double> ratios(int server, Map<String, List<Double>> values) {
         if (servers.size() < 2) return List.of();
-        List<Double> first = valuesOf(0, values);
+        List<Double> first = valuesOf(server, values);
         List<Double> second = valuesOf(1, values);
         List<Double> ratios = new ArrayList<>();
         for (int i = 0; i < Math.min(first.size(), second.size()); i++) {

@@ -85,7 +85,8 @@ final class BenchmarkOptionsTest {
                 "load                                            | --server must be given once or"
                         + " twice",
                 "load --server x                                 | NAME=FILE",
-                "load --server a=1 --server a=2                  | both servers are named a",
+                "load --server a=1 --server a=2                  | must have different names",
+                "compare --server a=1                            | two or three servers",
                 "load --server a=1 --clients                     | --clients requires a value",
                 "load --server a=1 --clients many                | --clients must be a number",
                 "load --server a=1 --clients 0                   | --clients must be at least 1",

@@ -3,6 +3,7 @@ package io.quorate.benchmarks.report;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -22,12 +23,19 @@ final class PublicationTest {
             After.
             """;
 
-    @Test
-    void readmeQuotesPartOfTheTableAndLossesAreBold(@TempDir Path root) throws IOException {
-        Path reference = root.resolve("docs/reference");
+    @TempDir Path root;
+    private Path reference;
+
+    @BeforeEach
+    void createPages() throws IOException {
+        reference = root.resolve("docs/reference");
         Files.createDirectories(reference.resolve("performance"));
         Files.writeString(reference.resolve("performance.md"), PAGE);
         Files.writeString(root.resolve("README.md"), PAGE);
+    }
+
+    @Test
+    void readmeQuotesPartOfTheTableAndLossesAreBold() throws IOException {
         Report report = new Report(List.of("quorate", "etcd"));
         for (int millis : List.of(3000, 1000, 5000)) {
             add(report, "60,000 creates", millis, 2000);
@@ -46,6 +54,21 @@ final class PublicationTest {
         assertTrue(
                 Files.readString(reference.resolve("performance/ratios.svg"))
                         .contains(">Snapshot<"));
+    }
+
+    @Test
+    void thirdServerIsComparedWithEtcdInASecondTable() throws IOException {
+        Report report = new Report(List.of("quorate", "etcd", "plain"));
+        add(report, "60,000 creates", 1000, 2000);
+        report.resultsOf("plain", "60,000 creates", "Kubernetes workload")
+                .add(Report.Metric.MILLIS, 3000);
+
+        Publication.write(root, report, Map.of());
+
+        String[] tables = Files.readString(reference.resolve("performance.md")).split("###");
+        assertTrue(tables[0].contains("| 1.0 s | 2.0 s | 0.50 "), tables[0]);
+        assertTrue(tables[1].contains("| 3.0 s | 2.0 s | **1.50** "), tables[1]);
+        assertEquals(1, rows(root.resolve("README.md")).size());
     }
 
     private static void add(Report report, String operation, double quorate, double etcd) {
