@@ -13,10 +13,9 @@
 # ATTEMPTS  how often a test runs before an unexpected outcome counts (default 3); many allow a request only 1 second
 set -euo pipefail
 
-version=3.7.5
+version=3.7.3
 here=$(cd "$(dirname "$0")" && pwd)
 page=$here/../../../../../../docs/reference/upstream-tests.md
-reference=$HOME/.cache/quorate/etcd-$version
 build=$HOME/.cache/quorate/etcd-tests-$version
 client_suites=(clientv3 clientv3/{concurrency,connectivity,examples,experimental/recipes,lease,naming,watch})
 
@@ -187,7 +186,8 @@ if [ "$installation" != etcd ]; then
   [ -x "$installation/bin/etcd" ] || fail "$installation/bin/etcd not found; build or unpack the tarball first"
   installation=$(realpath "$installation")
 fi
-"$here/real-etcd.sh" >/dev/null
+reference=$("$here/real-etcd.sh")
+reference=${reference%/etcd}
 compile
 install_programs
 list_expected >"$results/expected"
