@@ -31,7 +31,7 @@ directory_of() {
 
 # Compiles each suite to $build/source/DIRECTORY/suite, unless that is current. No test file is changed.
 compile() {
-  local source=$build/source replacement=$here/../go/upstream modules file suite directory overlay
+  local source=$build/source replacement=$here/../go/upstream modules file suite directory overlay ldflags
   if [ ! -d "$source" ]; then
     mkdir -p "$build"
     modules=$(go env GOMODCACHE)/go.etcd.io/etcd
@@ -46,14 +46,17 @@ compile() {
   overlay='"framework/integration/integration.go": ""'
   for file in "$replacement"/*.go; do overlay+=", \"framework/integration/${file##*/}\": \"$file\""; done
   echo "{\"Replace\": {$overlay}}" >"$build/overlay.json"
+  # The tests expect programs of their own release, so they get the number of the reference.
+  ldflags="-s -w -X go.etcd.io/etcd/api/v3/version.Version=${reference##*-}"
   for suite in e2e common "${client_suites[@]}"; do
     directory=$(directory_of "$suite")
     case $suite in
       clientv3*) set -- -overlay="$build/overlay.json" && cat "$replacement"/*.go ;;
       *) set -- -tags=e2e ;;
     esac >"$build/inputs"
+    echo "$ldflags" >>"$build/inputs"
     ! cmp -s "$build/inputs" "$source/$directory/suite.inputs" || continue
-    go -C "$source" test -c -mod=mod -vet=off -ldflags='-s -w' "$@" -o "$directory/suite" "./$directory"
+    go -C "$source" test -c -mod=mod -vet=off -ldflags="$ldflags" "$@" -o "$directory/suite" "./$directory"
     mv "$build/inputs" "$source/$directory/suite.inputs"
   done
 }
