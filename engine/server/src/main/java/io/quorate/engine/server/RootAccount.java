@@ -11,6 +11,7 @@ import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.auth.Passwords;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.storage.DataDirectory;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.command.AuthCommand;
 
@@ -72,7 +73,10 @@ final class RootAccount {
         } catch (CharacterCodingException e) {
             throw invalidPassword(file);
         } catch (IOException e) {
-            throw new ConfigException("cannot read " + ROOT_PASSWORD_FILE + ": " + e, e);
+            throw new ConfigException(
+                    "cannot read %s %s: %s"
+                            .formatted(ROOT_PASSWORD_FILE, file, DataDirectory.describeFailure(e)),
+                    e);
         }
     }
 

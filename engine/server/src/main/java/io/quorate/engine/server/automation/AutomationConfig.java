@@ -17,6 +17,7 @@ import io.quorate.api.common.MemberUrl;
 import io.quorate.engine.node.settings.Setting;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry;
+import io.quorate.engine.server.storage.DataDirectory;
 import io.quorate.engine.server.storage.Stores;
 
 import java.io.IOException;
@@ -155,7 +156,11 @@ public final class AutomationConfig {
                         if (secret.length() >= MIN_SECRET_BYTES) return secret.getBytes(ISO_8859_1);
                     } catch (IOException e) {
                         throw new ConfigException(
-                                "cannot read " + MEMBERSHIP_SECRET_FILE + ": " + e, e);
+                                "cannot read "
+                                        + MEMBERSHIP_SECRET_FILE
+                                        + ": "
+                                        + DataDirectory.describeFailure(e),
+                                e);
                     }
                     throw new ConfigException(
                             "the secret in %s is shorter than %d bytes; create one with \"openssl rand -hex 32\""

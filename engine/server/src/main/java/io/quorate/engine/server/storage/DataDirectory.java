@@ -202,11 +202,13 @@ public final class DataDirectory {
      * @throws ConfigException if it holds a member's files, and has no member of its own
      */
     public static void requireNotMemberDir(Path dataDir) {
+        Path snapDir = dataDir.resolve(MemberLayout.SNAP_DIR);
+        // A restored member has no descriptor until its first start.
         boolean holdsMemberFiles =
                 Files.isRegularFile(dataDir.resolve(MemberLayout.DESCRIPTOR_FILE))
-                        || Files.isRegularFile(
-                                dataDir.resolve(MemberLayout.SNAP_DIR)
-                                        .resolve(MemberLayout.ETCD_DATABASE));
+                        || Files.isRegularFile(snapDir.resolve(MemberLayout.ETCD_DATABASE))
+                        || (Files.isDirectory(snapDir)
+                                && Files.isDirectory(dataDir.resolve(MemberLayout.STATE_DIR)));
         if (!holdsMemberFiles || Files.exists(dataDir.resolve(MEMBER_DIR))) return;
         Path path = MemberLayout.canonical(dataDir);
         throw new ConfigException(
@@ -292,7 +294,8 @@ public final class DataDirectory {
         }
     }
 
-    static String describeFailure(IOException failure) {
+    /** Returns the cause of a failed file operation in the words of the operating system. */
+    public static String describeFailure(IOException failure) {
         return switch (failure) {
             case NoSuchFileException e -> "no such file or directory";
             case NotDirectoryException e -> "not a directory";

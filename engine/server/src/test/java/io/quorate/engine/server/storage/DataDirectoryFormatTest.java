@@ -98,10 +98,11 @@ class DataDirectoryFormatTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"descriptor", "snap/db"})
+    @ValueSource(strings = {"descriptor", "snap/db", "state/data"})
     void memberDirectoryIsRejectedAsDataDirectory(String file) throws IOException {
         Path memberDir = MemberLayout.of(directory).memberDir();
         Files.createDirectories(memberDir.resolve("snap"));
+        Files.createDirectories(memberDir.resolve(file).getParent());
         Files.createFile(memberDir.resolve(file));
         Set<String> names = DataDirectory.listNames(memberDir);
 
