@@ -95,7 +95,9 @@ final class MigrateCommand {
             implements ValidatingAction {
         private RequiredArguments selectMode(FlagValues flags) {
             if (flags.isSet(INTO)) return copyMode;
-            return flags.isSet(V2_KEYS) ? v2KeysMode : versionMode;
+            if (flags.isSet(V2_KEYS)) return v2KeysMode;
+            boolean lacksInto = !flags.isSet(TARGET_VERSION) && StorageFlags.selectsPlugin(flags);
+            return lacksInto ? copyMode : versionMode;
         }
 
         @Override

@@ -74,6 +74,10 @@ final class StorageFlags {
                 usage);
     }
 
+    static boolean selectsPlugin(FlagValues flags) {
+        return STORAGE_PLUGIN_FLAGS.stream().anyMatch(flags::isSet);
+    }
+
     /** Returns the configuration for a copy, which keeps the source's plugins by default. */
     static ServerConfig.Storage forCopyOf(
             MemberLayout source, FlagValues flags, Installation installation) {

@@ -132,6 +132,12 @@ class EtcdutlTest {
     }
 
     @Test
+    void migrationToAnotherPluginAsksForTheNewDirectory() {
+        assertEquals(1, run("migrate", "--data-dir", "d", "--storage-state", "xodus"));
+        assertTrue(err().contains("required flag(s) \"into\" not set"), this::err);
+    }
+
+    @Test
     void malformedTargetVersionIsRejectedWithEtcdsMessage() {
         assertEquals(128, run("migrate", "--data-dir", "d", "--target-version", "3.a"));
         assertEquals(

@@ -13,9 +13,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
+import java.util.stream.Stream;
 
 /** Parses the {@code etcd} command line with the syntax of Go's {@code flag} package. */
 public final class CommandLine {
+    private static final int MAX_SUGGESTIONS = 5;
+
     /** Hints for flags that etcd removed before 3.5, by flag name. */
     private static final Map<String, String> REMOVED_FLAG_HINTS =
             Map.ofEntries(
@@ -81,9 +84,22 @@ public final class CommandLine {
     private static String hintForUnknownFlag(String name) {
         String removalHint = REMOVED_FLAG_HINTS.get(name);
         if (removalHint != null) return removalHint;
-        return ClosestMatch.find(name, SettingCatalog.ACCEPTED.stream().map(Setting::name).toList())
-                .map(nearestName -> "did you mean --" + nearestName + "?")
-                .orElse("");
+        List<String> names = SettingCatalog.ACCEPTED.stream().map(Setting::name).toList();
+        List<String> suggestions =
+                ClosestMatch.find(name, names).map(List::of).orElseGet(() -> related(name, names));
+        return suggestions.isEmpty()
+                ? ""
+                : "did you mean --" + String.join(" or --", suggestions) + "?";
+    }
+
+    /** Returns the first small group of flags that begin with a word of a guessed name. */
+    private static List<String> related(String guess, List<String> names) {
+        return Stream.of(guess.split("-"))
+                .map(word ->
+                        names.stream().filter(name -> (name + "-").startsWith(word + "-")).toList())
+                .filter(group -> !group.isEmpty() && group.size() <= MAX_SUGGESTIONS)
+                .findFirst()
+                .orElse(List.of());
     }
 
     private static Optional<Setting<?>> findByArgument(String argument) {

@@ -100,6 +100,9 @@ class CommandLineTest {
             delimiter = '|',
             value = {
                 "--eletion-timeout=5 | did you mean --election-timeout?",
+                "--storage-backend=xodus | did you mean --storage-log or --storage-state or"
+                        + " --storage-decorator or --storage-setting?",
+                "--read-replica | did you mean --replica?",
                 "--log-output=stdout | use --log-outputs",
                 "--log-package-levels=etcdserver=DEBUG | use --log-level",
                 "--peer-ca-file=x | use --peer-trusted-ca-file and --peer-client-cert-auth",
