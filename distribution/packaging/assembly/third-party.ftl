@@ -12,8 +12,9 @@
 </#function>
 Third-party licenses and notices
 
-This file lists the bundled libraries, and has the licenses and notices that they do not carry in their own JAR files.
-A library that has neither a directory next to this file nor a section below is licensed under the Apache License 2.0,
+This file lists the libraries that Quorate's build bundles, and has the licenses and notices that they do not carry in
+their own JAR files. A custom distribution may omit some and add others; its licenses/README.md has the exact list.
+A listed library that has neither a directory next to this file nor a section below is licensed under the Apache License 2.0,
 whose text is in the file LICENSE. Each library's source code is available from its project.
 
 <#list dependencyMap as entry>

@@ -66,7 +66,9 @@ record Recipe(
     Recipe {
         if (!name.matches("[a-z][a-z0-9]+(-[a-z0-9]+)*+")) {
             throw new PackagingException(
-                    "invalid name \"" + name + "\"; it must look like acme-store");
+                    "invalid name \""
+                            + name
+                            + "\"; it must look like acme-store: at least two lower-case letters or digits, with optional hyphens");
         }
         if (!version.matches("[0-9]\\p{Alnum}*([.-]\\p{Alnum}+)*+")) {
             throw new PackagingException(
