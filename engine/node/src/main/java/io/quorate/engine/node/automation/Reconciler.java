@@ -35,18 +35,19 @@ import java.util.stream.Stream;
  * <pre>
  * condition                                        change
  * -----------------------------------------------  --------------------------------------------
- * a member runs only at another, desired URL       update its URL, once that is free
- * there is a learner                               remove it if it has been superseded or is
- *                                                  not desired; promote it when it is ready
+ * a member runs only at another URL                update its URL, once that is free
  * a pending member responds at a voter's URL       remove the voter
  * all desired URLs respond, but a surplus voter    remove it
  * does not
+ * there is a learner                               remove it if it has been superseded or is
+ *                                                  not desired; promote it when it is ready
  * a pending member responds at a desired URL       add it as a learner
  * all desired members vote, and another remains    remove it
  * the voters are as desired                        see {@link ReplicaPlanner}
  * </pre>
  *
- * <p>The other rows do not see the replicas.
+ * <p>The other rows do not see the replicas. Voters that are gone are removed before a learner is
+ * considered, because a member that continues alone with a witness can do only that (ADR 48).
  *
  * <p>A voter is thus removed because it says that it has lost its data, or because it is not
  * desired, but never because it is silent.
@@ -151,13 +152,13 @@ final class Reconciler {
      *
      * @param catchUpIndex positive. A learner that has applied it has caught up
      */
-    private record Round(DesiredMembership desired, Running own, Peers peers, long catchUpIndex) {
+    record Round(DesiredMembership desired, Running own, Peers peers, long catchUpIndex) {
         Plan plan() {
             return followMove()
-                    .or(() ->
-                            members().filter(Member::learner).findFirst().map(this::planForLearner))
                     .or(this::removeSuperseded)
                     .or(() -> removeSurplus(false))
+                    .or(() ->
+                            members().filter(Member::learner).findFirst().map(this::planForLearner))
                     .or(this::addPendingMember)
                     .or(() -> removeSurplus(true))
                     .orElseGet(this::awaitPeers);
@@ -195,7 +196,7 @@ final class Reconciler {
         private Optional<String> newUrlOf(Member member) {
             return statusOf(member)
                     .map(Running::peerUrl)
-                    .filter(url -> isDesiredUrl(url) && !member.peerUrls().contains(url));
+                    .filter(url -> !member.peerUrls().contains(url));
         }
 
         private static Plan move(Member member, String url) {
@@ -221,8 +222,7 @@ final class Reconciler {
         }
 
         private Optional<Plan> removeSuperseded() {
-            return members()
-                    .filter(this::isSuperseded)
+            return voters().filter(this::isSuperseded)
                     .findFirst()
                     .map(voter -> remove(voter, "it has lost its data"));
         }
@@ -256,8 +256,8 @@ final class Reconciler {
                     || (running && countReady(remaining) < desired.size())) {
                 return Optional.empty();
             }
-            return members()
-                    .filter(voter -> !isDesired(voter) && statusOf(voter).isPresent() == running)
+            return voters().filter(
+                            voter -> !isDesired(voter) && statusOf(voter).isPresent() == running)
                     .min(Comparator.comparing(voter -> statusOf(voter).orElse(own).leader()))
                     .map(voter ->
                             voter.id() == own.memberId() && own.leader()
@@ -279,8 +279,7 @@ final class Reconciler {
         }
 
         private Plan remove(Member member, String reason) {
-            List<Member> voters =
-                    members().filter(other -> !other.learner() && !other.equals(member)).toList();
+            List<Member> voters = voters().filter(other -> !other.equals(member)).toList();
             long responding = voters.stream().filter(voter -> statusOf(voter).isPresent()).count();
             if (!member.learner() && responding <= voters.size() / 2) {
                 return Plan.await(
@@ -321,6 +320,10 @@ final class Reconciler {
                     .filter(member ->
                             !ReplicaPlanner.isReplica(member, desired)
                                     || statusOf(member).isPresent());
+        }
+
+        private Stream<Member> voters() {
+            return members().filter(member -> !member.learner());
         }
 
         private Stream<Running> clusterPeers() {
