@@ -113,6 +113,14 @@ public final class Cluster {
         return node.witness.map(WitnessController::status);
     }
 
+    /**
+     * Returns whether this member is a quorum by itself, because it holds the witness. Unlike
+     * {@link #witnessStatus}, this does not lag by up to a tick.
+     */
+    public boolean isAlone() {
+        return node.replica.isAlone();
+    }
+
     /** Returns the highest log index known to be committed. */
     public long committedIndex() {
         return node.replica.view().commit();

@@ -169,8 +169,9 @@ final class SimulatedWitness {
     /** Checks the members that act alone. */
     void afterEvent() {
         for (Machine machine : cluster.machines()) {
-            if (!machine.isUp() || stateOf(machine) != State.ALONE) continue;
+            if (!machine.isUp()) continue;
             Cluster member = machine.incarnation().node().cluster();
+            if (!member.isAlone()) continue;
             List<Member> peers =
                     member.membership().members().stream()
                             .filter(other -> !other.learner() && other.id() != machine.id())
