@@ -8,7 +8,7 @@
 # example '^e2e/TestCtlV3Lock'. RESULTS receives SUITE/NAME.log and SUITE/NAME.outcome. A test that has an outcome there
 # is not run again, so the same command resumes an interrupted run. Environment variables:
 #
-# JOBS      number of tests that run at once (default 2)
+# JOBS      number of tests that run at once in the first attempt (default 2)
 # TIMEOUT   seconds after which a test fails (default 300)
 # ATTEMPTS  how often a test runs before an unexpected outcome counts (default 3); many allow a request only 1 second
 set -euo pipefail
@@ -135,20 +135,26 @@ outcome_of() {
     }' "$1"
 }
 
-# Runs one test, repeats it after an unexpected outcome, and records "OUTCOME ATTEMPTS SECONDS".
+# Runs attempt $2 of test $1, and records "OUTCOME ATTEMPT SECONDS".
 run_test() {
-  local test=$1 log=$results/$1.log expected attempt outcome
-  expected=$(sed -n "s|^$test ||p" "$results/expected")
+  local test=$1 attempt=$2 log=$results/$1.log outcome
   mkdir -p "${log%/*}"
-  for ((attempt = 1; ; attempt++)); do
-    SECONDS=0
-    unshare --net --mount-proc --pid --kill-child bash -ec 'run_isolated "$0"' "$test" >"$log" 2>&1 </dev/null
-    outcome=$(outcome_of "$log")
-    [ "$expected" != any ] && [ "$outcome" != "${expected:-passed}" ] && [ $attempt -lt "${ATTEMPTS:-3}" ] || break
-    mv "$log" "$log.$attempt"
-  done
+  [ "$attempt" = 1 ] || mv "$log" "$log.$((attempt - 1))"
+  SECONDS=0
+  unshare --net --mount-proc --pid --kill-child bash -ec 'run_isolated "$0"' "$test" >"$log" 2>&1 </dev/null || true
+  outcome=$(outcome_of "$log")
   echo "$outcome $attempt $SECONDS" >"$results/$test.outcome"
   echo "$test: $outcome (attempt $attempt, $SECONDS s)"
+}
+
+# Repeats a test while its outcome is unexpected.
+repeat_if_unexpected() {
+  local test=$1 expected outcome attempt
+  expected=$(sed -n "s|^$test ||p" "$results/expected")
+  while read -r outcome attempt _ <"$results/$test.outcome" &&
+    [ "$expected" != any ] && [ "$outcome" != "${expected:-passed}" ] && [ "$attempt" -lt "${ATTEMPTS:-3}" ]; do
+    run_test "$test" $((attempt + 1))
+  done
 }
 
 # Prints the counts as rows of the page's table, and each difference from the page. Fails if there is one.
@@ -198,5 +204,7 @@ list_tests | grep -E "${3-.}" >"$results/selected" || fail "no test matches ${3-
 export build results
 export -f directory_of outcome_of run_isolated run_test
 while read -r test; do [ -f "$results/$test.outcome" ] || echo "$test"; done <"$results/selected" |
-  xargs -r -n 1 -P "${JOBS:-2}" bash -c 'run_test "$0"'
+  xargs -r -n 1 -P "${JOBS:-2}" bash -c 'run_test "$0" 1'
+# One at a time, because most unexpected outcomes are timeouts.
+while read -r test; do repeat_if_unexpected "$test"; done <"$results/selected"
 compare || fail "the outcomes differ from docs/reference/upstream-tests.md; the logs are in $results"
