@@ -68,7 +68,7 @@ record Recipe(
             throw new PackagingException(
                     "invalid name \""
                             + name
-                            + "\"; it must look like acme-store: at least two lower-case letters or digits, with optional hyphens");
+                            + "\"; it must look like acme-store: lower-case letters, digits and single hyphens, starting with a letter and a letter or digit");
         }
         if (!version.matches("[0-9]\\p{Alnum}*([.-]\\p{Alnum}+)*+")) {
             throw new PackagingException(

@@ -47,7 +47,8 @@ import java.util.stream.Stream;
  * </pre>
  *
  * <p>The other rows do not see the replicas. Voters that are gone are removed before a learner is
- * considered, because a member that continues alone with a witness can do only that (ADR 48).
+ * considered, because a member that continues alone with a witness can neither promote nor remove a
+ * learner (ADR 48).
  *
  * <p>A voter is thus removed because it says that it has lost its data, or because it is not
  * desired, but never because it is silent.
