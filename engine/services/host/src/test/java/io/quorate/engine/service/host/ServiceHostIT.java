@@ -396,7 +396,9 @@ class ServiceHostIT {
             Thread stopping = Thread.ofPlatform().start(ServiceHostIT::stopMember);
             try {
                 goAway.await();
-                assertThrows(ConnectException.class, () -> new Socket("127.0.0.1", port).close());
+                // A closed socket keeps listening until a blocked accept returns, which can be
+                // after GOAWAY. If it stayed open, the grace period would end the call below.
+                while (!refusesConnections()) LockSupport.parkNanos(5_000_000);
                 assertFails(Status.Code.UNAVAILABLE, watch::next);
                 chat.write("put alice/stop during");
                 assertEquals("true", chat.read());
@@ -405,6 +407,14 @@ class ServiceHostIT {
             } finally {
                 stopping.join();
                 start(nextDirectory, Duration.ofSeconds(3));
+            }
+        }
+
+        private static boolean refusesConnections() {
+            try (var _ = new Socket("127.0.0.1", port)) {
+                return false;
+            } catch (IOException e) {
+                return e instanceof ConnectException;
             }
         }
 
