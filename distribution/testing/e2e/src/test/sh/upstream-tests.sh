@@ -72,7 +72,7 @@ list_tests() {
 # Prints "SUITE/NAME OUTCOME" for each test that the page lists. The outcome "any" depends on the speed of the machine.
 list_expected() {
   awk -F'|' '
-    /^## / { outcome = /Failed/ ? "failed" : /Skipped/ ? "skipped" : /start-up time/ ? "any" : "" }
+    /^## / { outcome = /Failed/ ? "failed" : /Skipped/ ? "skipped" : /timing/ ? "any" : "" }
     outcome && $2 ~ /`/ {
       gsub(/[` ]/, "", $2)
       for (i = split($3, names, "`") - 1; i > 0; i -= 2) print $2 "/" names[i], outcome
