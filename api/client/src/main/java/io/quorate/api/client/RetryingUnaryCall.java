@@ -37,7 +37,7 @@ final class RetryingUnaryCall<ReqT, RespT> {
         void onComplete(Optional<RespT> response, Status status, Metadata trailers);
     }
 
-    private static final String AUTH_REVISION_OLD = "etcdserver: revision of auth store is old";
+    static final String AUTH_REVISION_OLD = "etcdserver: revision of auth store is old";
 
     private static final Status CLIENT_CLOSED =
             Status.CANCELLED.withDescription("the client was closed");

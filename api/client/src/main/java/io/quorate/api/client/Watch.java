@@ -35,7 +35,6 @@ import java.util.concurrent.ThreadLocalRandom;
  */
 public final class Watch implements AutoCloseable {
     private static final String NO_LEADER = "etcdserver: no leader";
-    private static final String AUTH_REVISION_OLD = "etcdserver: revision of auth store is old";
 
     private final Client client;
     private final WatchCreateRequest request;
@@ -264,7 +263,7 @@ public final class Watch implements AutoCloseable {
     private boolean isTokenRejected(String reason) {
         return client.config().credentials().isPresent()
                 && (reason.endsWith(Client.INVALID_AUTH_TOKEN)
-                        || reason.endsWith(AUTH_REVISION_OLD));
+                        || reason.endsWith(RetryingUnaryCall.AUTH_REVISION_OLD));
     }
 
     private synchronized BidiStream<WatchRequest, WatchResponse> currentStream() {

@@ -8,10 +8,10 @@ import static java.lang.System.Logger.Level.WARNING;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.api.common.ConfigException;
+import io.quorate.api.common.FileErrors;
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.auth.Passwords;
 import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.engine.server.storage.DataDirectory;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.command.AuthCommand;
 
@@ -75,7 +75,7 @@ final class RootAccount {
         } catch (IOException e) {
             throw new ConfigException(
                     "cannot read %s %s: %s"
-                            .formatted(ROOT_PASSWORD_FILE, file, DataDirectory.describeFailure(e)),
+                            .formatted(ROOT_PASSWORD_FILE, file, FileErrors.reason(e)),
                     e);
         }
     }

@@ -8,13 +8,13 @@ import static io.quorate.engine.node.settings.SecuritySettings.CLIENT_SKIP_SAN_V
 
 import io.quorate.api.common.ClosestMatch;
 import io.quorate.api.common.ConfigException;
+import io.quorate.api.common.FileErrors;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.Redaction;
 import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.node.settings.Setting;
 import io.quorate.engine.node.settings.SettingCatalog;
 import io.quorate.engine.node.settings.SettingType;
-import io.quorate.etcd.format.FileErrors;
 import io.quorate.etcd.logging.Log;
 
 import org.snakeyaml.engine.v2.api.LoadSettings;

@@ -11,9 +11,9 @@ import ch.qos.logback.classic.util.LogbackMDCAdapter;
 import ch.qos.logback.core.OutputStreamAppender;
 
 import io.quorate.api.common.ConfigException;
+import io.quorate.api.common.FileErrors;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.RotatingFile;
-import io.quorate.etcd.format.FileErrors;
 
 import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;

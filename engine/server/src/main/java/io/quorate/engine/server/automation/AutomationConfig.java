@@ -13,11 +13,11 @@ import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.quorate.api.common.ConfigException;
+import io.quorate.api.common.FileErrors;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.engine.node.settings.Setting;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry;
-import io.quorate.engine.server.storage.DataDirectory;
 import io.quorate.engine.server.storage.Stores;
 
 import java.io.IOException;
@@ -159,7 +159,7 @@ public final class AutomationConfig {
                                 "cannot read "
                                         + MEMBERSHIP_SECRET_FILE
                                         + ": "
-                                        + DataDirectory.describeFailure(e),
+                                        + FileErrors.reason(e),
                                 e);
                     }
                     throw new ConfigException(

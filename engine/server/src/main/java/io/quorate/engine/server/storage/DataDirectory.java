@@ -7,6 +7,7 @@ import static io.quorate.engine.server.storage.MemberLayout.PROXY_DIR;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.DurableFiles;
+import io.quorate.api.common.FileErrors;
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.server.config.ServerConfig;
@@ -15,12 +16,8 @@ import io.quorate.spi.storage.StorageException;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.AccessDeniedException;
-import java.nio.file.FileAlreadyExistsException;
-import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
-import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -128,7 +125,7 @@ public final class DataDirectory {
                 }
             } catch (IOException e) {
                 throw new ConfigException(
-                        "cannot access data directory: mkdir " + path + ": " + describeFailure(e),
+                        "cannot access data directory: mkdir " + path + ": " + FileErrors.reason(e),
                         e);
             }
         }
@@ -290,21 +287,7 @@ public final class DataDirectory {
             return Set.of();
         } catch (IOException e) {
             throw new ConfigException(
-                    "failed to list data directory " + path + ": " + describeFailure(e), e);
+                    "failed to list data directory " + path + ": " + FileErrors.reason(e), e);
         }
-    }
-
-    /** Returns the cause of a failed file operation in the words of the operating system. */
-    public static String describeFailure(IOException failure) {
-        return switch (failure) {
-            case NoSuchFileException e -> "no such file or directory";
-            case NotDirectoryException e -> "not a directory";
-            case FileAlreadyExistsException e -> "not a directory";
-            case AccessDeniedException e -> "permission denied";
-            case FileSystemException e when e.getReason() != null ->
-                    e.getReason().substring(0, 1).toLowerCase(java.util.Locale.ROOT)
-                            + e.getReason().substring(1);
-            default -> failure.toString();
-        };
     }
 }

@@ -4,6 +4,7 @@ import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.DurableFiles;
+import io.quorate.api.common.FileErrors;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.StorageName;
 import io.quorate.spi.storage.StorageException;
@@ -149,8 +150,7 @@ public record MemberDescriptor(String log, String state, String transport) {
                     .filter(pair -> pair.length == 2)
                     .forEach(pair -> fields.put(pair[0], pair[1]));
         } catch (IOException e) {
-            throw new ConfigException(
-                    "cannot read " + file + ": " + DataDirectory.describeFailure(e), e);
+            throw new ConfigException("cannot read " + file + ": " + FileErrors.reason(e), e);
         }
         String format = field(layout, fields, FORMAT_KEY);
         if (!format.matches("[1-9][0-9]{0,8}")) throw corrupt(layout, FORMAT_KEY);

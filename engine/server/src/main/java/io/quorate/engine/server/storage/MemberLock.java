@@ -1,6 +1,7 @@
 package io.quorate.engine.server.storage;
 
 import io.quorate.api.common.ConfigException;
+import io.quorate.api.common.FileErrors;
 import io.quorate.spi.storage.DirectoryLock;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.toolkit.NioFileIo;
@@ -47,7 +48,7 @@ public final class MemberLock implements AutoCloseable {
         } catch (IOException e) {
             throw new ConfigException(
                     "cannot access data directory: open %s: %s"
-                            .formatted(file, DataDirectory.describeFailure(e)),
+                            .formatted(file, FileErrors.reason(e)),
                     e);
         }
         try {
