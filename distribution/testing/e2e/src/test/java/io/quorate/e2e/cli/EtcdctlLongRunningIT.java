@@ -307,8 +307,8 @@ final class EtcdctlLongRunningIT {
             for (String line :
                     List.of(
                             "(PASS|FAIL): Throughput",
-                            "(PASS|FAIL): Slowest request",
-                            "(PASS|FAIL): Stddev",
+                            "PASS: Slowest request|Slowest request took too long",
+                            "PASS: Stddev|Stddev too high",
                             "Compacting with revision \\d+",
                             "Defragmenting \"")) {
                 assertTrue(Pattern.compile(line).matcher(report.stdout()).find(), report::stdout);

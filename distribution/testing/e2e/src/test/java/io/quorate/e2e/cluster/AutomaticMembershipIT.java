@@ -452,13 +452,13 @@ final class AutomaticMembershipIT {
             assertEquals("without " + lost.name(), client.get(lost, "key"));
         }
 
-        // The member that is alone loses its volume, and the other follows the advice in its log.
+        // The member that is alone loses its volume, and the other follows the runbook in its log.
         awaitProtected(a, b);
         b.kill();
         client.putAt(a, "key", "lost");
         a.kill();
         Members.deleteRecursively(a.dataDir());
-        var advice = b.whenLogged("start this member once with --force-new-cluster");
+        var advice = b.whenLogged("A member is waiting");
         all.forEach(Member::launch);
         b.await(advice);
         awaitActivity("waiting_for_quorum", b);

@@ -336,14 +336,21 @@ final class AuthKillIT {
         }
         for (Writer writer : writers) {
             List<Long> values = history.getOrDefault(writer.key, List.of());
-            assertEquals(
-                    values.stream().sorted().distinct().toList(),
-                    values,
-                    "writes must be applied in order and at most once");
+            assertEquals(Set.copyOf(values).size(), values.size(), "a write was applied twice");
             assertTrue(
                     Set.copyOf(values).containsAll(writer.acknowledgedValues),
                     "an acknowledged write was lost");
+            long highest = -1;
             for (long value : values) {
+                // A write whose outcome is unknown may still be in flight when the next one starts.
+                assertFalse(
+                        value < highest && writer.acknowledgedValues.contains(value),
+                        "an acknowledged write was applied after a later one: " + value);
+                if (value < highest) {
+                    System.out.printf(
+                            "auth kill test: %s=%d was applied late%n", writer.key, value);
+                }
+                highest = Math.max(highest, value);
                 assertFalse(
                         writer.rejectedValues.contains(value),
                         "a rejected write was applied: " + value);

@@ -92,8 +92,11 @@ class ImageIT {
         assertNull(ReleaseArtifacts.valueAt(config, "User"));
         assertNull(ReleaseArtifacts.valueAt(config, "Entrypoint"));
         assertEquals(
-                "LICENSE\nbin\nlib\nlicenses\nmaven\nplugins\nruntime\nsbom.cdx.json\n",
+                "LICENSE\nbin\nconf\nlib\nlicenses\nmaven\nplugins\nruntime\nsbom.cdx.json\n",
                 ReleaseArtifacts.sh(root, "LC_ALL=C ls -A opt/quorate"));
+        assertEquals(
+                "jvm-gateway.options\njvm.options\n",
+                ReleaseArtifacts.sh(root, "LC_ALL=C ls -A opt/quorate/conf"));
     }
 
     /** kubeadm sets no user, and its data directory and keys are accessible only to root. */
