@@ -13,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -64,6 +65,7 @@ public final class Member {
     private final Path directory;
     private final List<String> flags;
     private boolean singleMember = true;
+    private Duration startTimeout = Duration.ofSeconds(START_TIMEOUT_SECONDS);
     private String jvmOptions = JVM_OPTIONS;
     private String scheme = "http";
     private final Map<String, String> environment = new HashMap<>();
@@ -143,6 +145,12 @@ public final class Member {
         return this;
     }
 
+    /** Sets how long subsequent starts may take. */
+    public Member withStartTimeout(Duration timeout) {
+        startTimeout = timeout;
+        return this;
+    }
+
     /** Starts the process and waits until it is ready. A failure includes its log. */
     public void start() {
         CompletableFuture<String> readyFuture = whenReady();
@@ -168,7 +176,7 @@ public final class Member {
     /** Waits for a future from {@link #whenLogged}. A failure includes the log. */
     public void await(CompletableFuture<String> line) {
         try {
-            line.orTimeout(START_TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
+            line.orTimeout(startTimeout.toSeconds(), TimeUnit.SECONDS).join();
         } catch (CompletionException e) {
             throw new AssertionError(name + " did not start: " + e.getCause() + diagnostics(), e);
         }

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.regex.Matcher;
 
@@ -90,7 +91,9 @@ class ReleaseIT {
         assertTrue(
                 ReleaseArtifacts.sh(home, script, Binaries.arm64Root())
                         .contains("Go OS/Arch: linux/arm64\n"));
-        Member member = create(home).withEnv("JAVA_HOME", "");
+        // Under emulation, a start takes about 90 seconds of CPU time.
+        Member member =
+                create(home).withEnv("JAVA_HOME", "").withStartTimeout(Duration.ofMinutes(10));
         member.start();
         assertEquals("OK\n", etcdctl(home, member, "put greeting hello"));
         member.kill();
