@@ -106,12 +106,14 @@ public final class Pipeline {
     }
 
     private void runIfDue(RequestContext request, ShutdownAction registration) {
-        ShutdownPhase phase = shutdownPhase;
-        if (phase != null
-                && phase.compareTo(registration.phase) >= 0
-                && shutdownActions.remove(request, registration)) {
+        if (hasReached(registration.phase) && shutdownActions.remove(request, registration)) {
             registration.action.run();
         }
+    }
+
+    boolean hasReached(ShutdownPhase phase) {
+        ShutdownPhase current = shutdownPhase;
+        return current != null && current.compareTo(phase) >= 0;
     }
 
     /** Returns whether audit logging is enabled. */

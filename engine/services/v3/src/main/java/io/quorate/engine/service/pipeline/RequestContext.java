@@ -101,6 +101,11 @@ public final class RequestContext implements AutoCloseable {
         if (closed) close();
     }
 
+    /** Returns whether a shutdown has reached a phase or a later one. Does not block. */
+    public boolean hasReached(ShutdownPhase phase) {
+        return pipeline.hasReached(phase);
+    }
+
     // ---- Rate limit
 
     /**

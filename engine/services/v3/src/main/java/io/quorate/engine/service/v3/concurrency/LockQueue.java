@@ -102,8 +102,14 @@ public final class LockQueue {
      * Joins the queue, or returns the existing entry of the lease.
      *
      * @param lease 0 to grant a new 60-second lease
+     * @throws EtcdException STOPPED after the grace period of a shutdown
      */
     Entry join(byte[] name, long lease, byte[] value) {
+        // The connection is about to close. The call could outlive it, find the entry that the
+        // client's retry has created through another member, and remove that.
+        if (context.hasReached(ShutdownPhase.GRACE_PERIOD_OVER)) {
+            throw EtcdError.STOPPED.exception();
+        }
         long leaseId = lease == 0 ? grantSessionLease() : lease;
         byte[] prefix = keyPrefix(name);
         byte[] key = entryKey(prefix, leaseId);

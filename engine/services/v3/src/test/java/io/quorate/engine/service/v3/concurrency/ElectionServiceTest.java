@@ -4,6 +4,8 @@ import static io.quorate.engine.service.v3.TestRequests.assertRejected;
 import static io.quorate.engine.service.v3.TestRequests.bytes;
 import static io.quorate.engine.service.v3.TestRequests.get;
 import static io.quorate.engine.service.v3.TestRequests.getAll;
+import static io.quorate.engine.service.v3.TestRequests.put;
+import static io.quorate.engine.service.v3.concurrency.LockServiceTest.assertStopped;
 import static io.quorate.engine.service.v3.concurrency.LockServiceTest.awaitCondition;
 import static io.quorate.engine.service.v3.concurrency.LockServiceTest.getResult;
 
@@ -29,6 +31,7 @@ import io.quorate.api.proto.election.ProclaimRequest;
 import io.quorate.api.proto.election.ProclaimResponse;
 import io.quorate.api.proto.election.ResignRequest;
 import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.service.pipeline.ShutdownPhase;
 import io.quorate.engine.service.v3.TestServer;
 
 import org.junit.jupiter.api.AfterEach;
@@ -97,6 +100,20 @@ class ElectionServiceTest {
         assertEquals("e/2", getResult(pendingCampaign).getLeader().getKey().toStringUtf8());
         assertEquals("two", getResult(getLeader("e")).getKv().getValue().toStringUtf8());
         assertEquals(4, resign(firstLeader));
+    }
+
+    @Test
+    void campaignAfterGracePeriodKeepsTheKeyOfItsRetry() {
+        grantLease(1);
+        grantLease(2);
+        getResult(campaign("e", 1, "one"));
+        server.pipeline.enter(ShutdownPhase.GRACE_PERIOD_OVER);
+        // The retry has overtaken the call through another member.
+        server.kv.put(put("e/2", "two").toBuilder().setLease(2).build());
+
+        assertStopped(campaign("e", 2, "two"));
+
+        assertEquals(2, server.kv.range(getAll()).getCount());
     }
 
     @Test

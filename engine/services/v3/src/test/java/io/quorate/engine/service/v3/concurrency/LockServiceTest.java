@@ -28,6 +28,7 @@ import io.quorate.api.proto.lock.LockRequest;
 import io.quorate.api.proto.lock.LockResponse;
 import io.quorate.api.proto.lock.UnlockRequest;
 import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.service.pipeline.ShutdownPhase;
 import io.quorate.engine.service.v3.TestRequests;
 import io.quorate.engine.service.v3.TestServer;
 
@@ -156,6 +157,40 @@ class LockServiceTest {
         unlock("n/1");
 
         assertEquals("n/2", getResult(retry).getKey().toStringUtf8());
+    }
+
+    @Test
+    void waiterLeavesWhenGracePeriodIsOver() {
+        ListenableFuture<LockResponse> waiter = waitForHeldLock();
+        server.pipeline.enter(ShutdownPhase.GRACE_PERIOD_OVER);
+        assertStopped(waiter);
+        assertEquals(1, countLockKeys(server));
+    }
+
+    @Test
+    void lockIsGrantedDuringGracePeriod() {
+        grantLease(1);
+        server.pipeline.enter(ShutdownPhase.DRAINING);
+        assertEquals("n/1", getResult(lock("n", 1)).getKey().toStringUtf8());
+    }
+
+    @Test
+    void callAfterGracePeriodKeepsTheKeyOfItsRetry() {
+        grantLease(1);
+        grantLease(2);
+        getResult(lock("n", 1));
+        server.pipeline.enter(ShutdownPhase.GRACE_PERIOD_OVER);
+        // The retry has overtaken the call through another member.
+        server.kv.put(put("n/2", "").toBuilder().setLease(2).build());
+
+        assertStopped(lock("n", 2));
+
+        assertEquals(2, countLockKeys(server));
+    }
+
+    static void assertStopped(ListenableFuture<?> call) {
+        assertRejected(
+                Status.Code.UNAVAILABLE, "etcdserver: server stopped", () -> getResult(call));
     }
 
     @Test
