@@ -13,6 +13,7 @@ import org.snakeyaml.engine.v2.events.CollectionEndEvent;
 import org.snakeyaml.engine.v2.events.CollectionStartEvent;
 import org.snakeyaml.engine.v2.events.Event;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
+import org.snakeyaml.engine.v2.nodes.Tag;
 import org.snakeyaml.engine.v2.parser.ParserImpl;
 import org.snakeyaml.engine.v2.scanner.StreamReader;
 import org.snakeyaml.engine.v2.schema.FailsafeSchema;
@@ -130,12 +131,14 @@ record Recipe(
     }
 
     /** Loads all scalars as strings, so that version 1.10 does not become 1.1. */
-    private static Object loadYaml(Path file) throws IOException {
+    private static @Nullable Object loadYaml(Path file) throws IOException {
         if (!Files.isRegularFile(file)) throw new PackagingException(file + " is not a file");
         LoadSettings settings =
                 LoadSettings.builder()
                         .setLabel(file.toString())
                         .setSchema(new FailsafeSchema())
+                        // The schema resolves an empty value to null, but cannot construct it.
+                        .setTagConstructors(Map.of(Tag.NULL, _ -> null))
                         .build();
         try {
             String text = Files.readString(file);
@@ -147,6 +150,8 @@ record Recipe(
                     file + " must contain exactly one YAML document, with at least a name");
         } catch (YamlEngineException e) {
             throw new PackagingException(String.valueOf(e.getMessage()));
+        } catch (NumberFormatException e) {
+            throw new PackagingException(file + " has an invalid hexadecimal escape sequence");
         }
     }
 
@@ -212,7 +217,7 @@ record Recipe(
                 .toList();
     }
 
-    private static String requireSingleLine(String description, Object value) {
+    private static String requireSingleLine(String description, @Nullable Object value) {
         if (value instanceof String line && line.matches(".*")) return line;
         throw new PackagingException(description + " must be one line of text");
     }

@@ -2,6 +2,7 @@ package io.quorate.packager;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -63,6 +64,35 @@ class RecipeFuzzTest {
     void deepNestingAndNestedAliasesAreRejectedBeforeLoading() {
         assertRejected("plugins: " + "[".repeat(101) + "]".repeat(101), "levels deep");
         assertRejected("plugins: &a [a]\nwithout: &b [*a]", "alias");
+    }
+
+    @Test
+    void emptyValueIsTheSameAsAnOmittedKey() throws IOException {
+        Path file = directory.resolve("recipe.yaml");
+        Recipe expected = Recipe.read(Files.writeString(file, "name: acme"), "0.7.0");
+        for (String key : List.of("version", "product", "without", "plugins", "defaults")) {
+            Files.writeString(file, "name: acme\n" + key + ":\n");
+            assertEquals(expected, Recipe.read(file, "0.7.0"), key);
+        }
+    }
+
+    @Test
+    void emptyDocumentKeyOrListEntryIsRejected() {
+        assertThrows(PackagingException.class, () -> recipe("---\n".getBytes(UTF_8)));
+        assertRejected("plugins:\n  -\n", "each entry of plugins");
+        assertRejected("defaults:\n  ?\n  : a\n", "a key in defaults");
+    }
+
+    @Test
+    void everyTruncationIsAcceptedOrRejectedWithAMessage() throws IOException {
+        String text = recipeSeeds().getFirst();
+        for (int length = 0; length < text.length(); length++) {
+            try {
+                recipe(text.substring(0, length).getBytes(UTF_8));
+            } catch (PackagingException e) {
+                assertFalse(e.getMessage().isBlank());
+            }
+        }
     }
 
     private void assertRejected(String lines, String reason) {
