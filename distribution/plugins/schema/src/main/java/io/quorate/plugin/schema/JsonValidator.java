@@ -120,7 +120,8 @@ final class JsonValidator {
         SchemaRegistryConfig config =
                 SchemaRegistryConfig.builder()
                         .locale(Locale.ENGLISH)
-                        .pathType(PathType.JSON_PATH)
+                        // JSON_PATH throws for an empty property name.
+                        .pathType(PathType.LEGACY)
                         .regularExpressionFactory(Budget::compileRegex)
                         .build();
         SchemaRegistry registry =

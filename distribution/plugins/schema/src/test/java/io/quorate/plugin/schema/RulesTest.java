@@ -83,6 +83,8 @@ class RulesTest {
                     """
                     {'properties': {'a': {'maximum': 9}}} | {'a': 10}        | $.a: must have a maximum value of 9
                     {'properties': {'a': {'maximum': 9}}} | {'a': 10, 'a': 1} | the value is not valid JSON
+                    {'properties': {'': {'maximum': 9}}}  | {'': 10}         | $.: must have a maximum value of 9
+                    {'items': {'maximum': 9}}             | [1, 10]          | $[1]: must have a maximum value of 9
                     {'maximum': 9}                        | 1e400            | $: must have a maximum value of 9
                     {'maximum': 9}                        | 1e401            | the value has a number that is out of range
                     {'pattern': '^a$'}                    | 'a\\n'           | $: does not match
