@@ -15,7 +15,7 @@ import io.quorate.api.proto.mvcc.KeyValue;
 
 import java.io.IOException;
 import java.util.Arrays;
-import java.util.Set;
+import java.util.List;
 
 /**
  * Strips a prefix from the keys of a serialized response. Parsing a list of small keys would take
@@ -26,8 +26,9 @@ final class PrefixStripper {
     private static final FieldDescriptor LEASE_KEYS =
             LeaseTimeToLiveResponse.getDescriptor().findFieldByName("keys");
 
-    private static final Set<FieldDescriptor> KEY_FIELDS =
-            Set.of(
+    /** Not a set, whose elements Jazzer would compare, which descriptors do not allow. */
+    private static final List<FieldDescriptor> KEY_FIELDS =
+            List.of(
                     KeyValue.getDescriptor().findFieldByName("key"),
                     LockResponse.getDescriptor().findFieldByName("key"),
                     LeaderKey.getDescriptor().findFieldByName("name"),
