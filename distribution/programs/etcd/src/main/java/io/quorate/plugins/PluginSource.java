@@ -124,7 +124,8 @@ record PluginSource(
         }
         try (ZipInputStream zip = new ZipInputStream(Files.newInputStream(file))) {
             for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
-                String entryFileName = entry.getName().replaceAll(".*[/\\\\]", "");
+                String path = entry.getName().replace('\\', '/');
+                String entryFileName = path.substring(path.lastIndexOf('/') + 1);
                 if (entryFileName.endsWith(".jar")) {
                     Files.copy(zip, directory.resolve(entryFileName));
                 }

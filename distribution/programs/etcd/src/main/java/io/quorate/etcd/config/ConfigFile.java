@@ -124,6 +124,11 @@ public final class ConfigFile {
                             .replaceAll("(undefined (alias|tag handle)).*", "$1");
             throw new ConfigException(
                     "error converting YAML to JSON: yaml: " + path + position + ": " + problem);
+        } catch (NumberFormatException e) {
+            throw new ConfigException(
+                    "error converting YAML to JSON: yaml: "
+                            + path
+                            + ": invalid hexadecimal escape sequence");
         } catch (YamlEngineException e) {
             throw new ConfigException(
                     "error converting YAML to JSON: yaml: "

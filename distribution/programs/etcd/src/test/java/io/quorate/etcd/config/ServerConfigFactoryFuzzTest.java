@@ -57,8 +57,20 @@ class ServerConfigFactoryFuzzTest {
         }
     }
 
-    /** Treats each input line as one argument. */
-    @FuzzTarget(allowedExceptions = UsageException.class, maxLength = 512)
+    @Test
+    void fileThatEndsInsideAQuotedValueIsAConfigurationError() {
+        String text = "name: \"\\x61\\U00000061\\n\"";
+        for (int length = text.indexOf('"') + 1; length < text.length(); length++) {
+            byte[] truncated = text.substring(0, length).getBytes(UTF_8);
+            assertThrows(ConfigException.class, () -> yaml(truncated));
+        }
+    }
+
+    /**
+     * Treats each input line as one argument. The hint for an unknown flag compares each of its
+     * words with every flag, which needs the higher allocation limit.
+     */
+    @FuzzTarget(allowedExceptions = UsageException.class, maxLength = 512, allocationMiB = 256)
     void flags(byte[] input) throws UsageException {
         List<String> arguments = List.of(new String(input, UTF_8).split("\n"));
         CommandLine.redact(arguments, Setting::redact);
