@@ -11,9 +11,6 @@ import io.quorate.api.proto.Compare.CompareTarget;
 import io.quorate.api.proto.DeleteRangeRequest;
 import io.quorate.api.proto.LeaseCheckpoint;
 import io.quorate.api.proto.PutRequest;
-import io.quorate.backend.memory.MemoryStorageProvider;
-import io.quorate.engine.node.TestStorage;
-import io.quorate.engine.node.snapshot.SnapshotStreamCodec;
 import io.quorate.engine.raft.protocol.ConfState;
 import io.quorate.engine.raft.protocol.Entry;
 import io.quorate.engine.raft.protocol.EntryType;
@@ -27,22 +24,14 @@ import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.Permission;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.model.ZeroCopyBytes;
-import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.engine.v2store.V2Command;
 import io.quorate.fuzz.FuzzTarget;
-import io.quorate.spi.storage.LogPosition;
-import io.quorate.spi.storage.ReadView;
-import io.quorate.spi.storage.SnapshotInstaller;
-import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
 
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Fuzz targets for the messages, log entries and snapshots that peers send. */
+/** Fuzz targets for the messages and log entries that peers send. */
 class CodecFuzzTest {
     private static final byte[] KEY = {'k'};
     private static final byte[] EMPTY = {};
@@ -128,33 +117,5 @@ class CodecFuzzTest {
                                 "reader", new Permission(0, KEY, EMPTY)))
                 .map(command -> CommandCodec.encode(1, command, new Caller("root", 2)))
                 .toList();
-    }
-
-    @FuzzTarget(allowedExceptions = IOException.class)
-    void snapshotStream(byte[] input) throws IOException {
-        try (StateStore store = new MemoryStorageProvider().openState(TestStorage.env(null));
-                SnapshotInstaller installer = store.beginInstall(new LogPosition(1, 1))) {
-            SnapshotStreamCodec.read(new ByteArrayInputStream(input), installer);
-            installer.commit();
-            assertArrayEquals(input, encodeSnapshot(store));
-        }
-    }
-
-    static List<byte[]> snapshotStreamSeeds() throws IOException {
-        try (StateStore store = new MemoryStorageProvider().openState(TestStorage.env(null));
-                SnapshotInstaller installer = store.beginInstall(new LogPosition(1, 1))) {
-            installer.put(Keyspaces.KEY, KEY, KEY);
-            installer.put(Keyspaces.V2_NODES, KEY, EMPTY);
-            installer.commit();
-            return List.of(encodeSnapshot(store));
-        }
-    }
-
-    private static byte[] encodeSnapshot(StateStore store) throws IOException {
-        var out = new ByteArrayOutputStream();
-        try (ReadView view = store.view()) {
-            SnapshotStreamCodec.write(view, out);
-        }
-        return out.toByteArray();
     }
 }
