@@ -24,6 +24,7 @@
     <module>api/json</module>
     <module>api/proto</module>
     <module>spi/extension</module>
+    <module>spi/loader</module>
     <module>spi/plugin</module>
     <module>spi/service</module>
     <module>spi/storage</module>
@@ -719,6 +720,11 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-spi-tck</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-spi-loader</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

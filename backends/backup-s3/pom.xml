@@ -17,10 +17,7 @@
   </properties>
 
   <dependencies>
-    <!--
-      The server provides these four; the plugin must not bundle them. The exclusions below keep them out when the plugin
-      is installed from a Maven repository, where these declarations have no effect.
-    -->
+    <!-- The server provides these three. -->
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-spi-extension</artifactId>
@@ -37,11 +34,6 @@
       <scope>provided</scope>
     </dependency>
     <dependency>
-      <groupId>org.apache.httpcomponents.core5</groupId>
-      <artifactId>httpcore5</artifactId>
-      <scope>provided</scope>
-    </dependency>
-    <dependency>
       <groupId>software.amazon.awssdk</groupId>
       <artifactId>s3</artifactId>
       <exclusions>
@@ -52,10 +44,6 @@
         <exclusion>
           <groupId>software.amazon.awssdk</groupId>
           <artifactId>apache5-client</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>org.slf4j</groupId>
-          <artifactId>slf4j-api</artifactId>
         </exclusion>
       </exclusions>
     </dependency>
@@ -72,26 +60,12 @@
           <groupId>software.amazon.awssdk</groupId>
           <artifactId>apache5-client</artifactId>
         </exclusion>
-        <exclusion>
-          <groupId>org.slf4j</groupId>
-          <artifactId>slf4j-api</artifactId>
-        </exclusion>
       </exclusions>
     </dependency>
     <!-- The smaller client on HttpURLConnection has no timeout for writes. -->
     <dependency>
       <groupId>software.amazon.awssdk</groupId>
       <artifactId>apache5-client</artifactId>
-      <exclusions>
-        <exclusion>
-          <groupId>org.apache.httpcomponents.core5</groupId>
-          <artifactId>httpcore5</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>org.slf4j</groupId>
-          <artifactId>slf4j-api</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>

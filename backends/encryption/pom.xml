@@ -21,14 +21,13 @@
   </properties>
 
   <dependencies>
-    <!-- The server provides the SPI; the plugin must not bundle it. -->
+    <!-- The server provides the SPI; the plugin need not bundle it. -->
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-spi-storage</artifactId>
       <scope>provided</scope>
     </dependency>
     <dependency>
-      <!-- Tink is an automatic module, so it would read both a bundled copy and the server's. -->
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
       <scope>provided</scope>

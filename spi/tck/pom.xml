@@ -39,6 +39,10 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
+      <artifactId>quorate-spi-loader</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
       <artifactId>quorate-spi-toolkit</artifactId>
     </dependency>
     <!-- Only service plugins need it, with gRPC and the Jakarta APIs, and they declare it themselves. -->

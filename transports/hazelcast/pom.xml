@@ -19,7 +19,7 @@
   </properties>
 
   <dependencies>
-    <!-- The server provides both; the plugin must not bundle them. -->
+    <!-- The server provides both; the plugin need not bundle them. -->
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-spi-transport</artifactId>

@@ -37,7 +37,7 @@
   </dependencyManagement>
 
   <dependencies>
-    <!-- The server provides the SPI; the plugin must not bundle it. -->
+    <!-- The server provides the SPI; the plugin need not bundle it. -->
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-spi-storage</artifactId>

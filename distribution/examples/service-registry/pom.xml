@@ -20,7 +20,7 @@
 
   <dependencies>
     <dependency>
-      <!-- The server provides it, with gRPC, protobuf and the Jakarta APIs; the plugin must not bundle them. -->
+      <!-- The server provides it, with gRPC, protobuf and the Jakarta APIs; the plugin need not bundle them. -->
       <groupId>io.quorate</groupId>
       <artifactId>quorate-spi-service</artifactId>
       <scope>provided</scope>

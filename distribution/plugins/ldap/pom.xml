@@ -17,13 +17,12 @@
   </properties>
 
   <dependencies>
-    <!-- The server provides it; the plugin must not bundle it. -->
+    <!-- The server provides it; the plugin need not bundle it. -->
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-spi-extension</artifactId>
       <scope>provided</scope>
     </dependency>
-    <!-- The LDAP SDK is an automatic module, which would read both the server's copy and a bundled one. -->
     <dependency>
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>

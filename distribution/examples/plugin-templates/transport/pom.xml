@@ -10,7 +10,7 @@
   <artifactId>transport</artifactId>
 
   <dependencies>
-    <!-- The server provides the SPI; the plugin must not bundle it. -->
+    <!-- The server provides the SPI; the plugin need not bundle it. -->
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-transports-common</artifactId>

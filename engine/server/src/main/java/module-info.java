@@ -6,12 +6,12 @@ module io.quorate.engine.server {
     requires static transitive org.jspecify;
     requires transitive io.quorate.engine.service;
     requires transitive io.quorate.engine.node;
+    requires io.quorate.spi.loader;
     requires io.quorate.spi.toolkit;
     requires transitive io.quorate.engine.backup;
     requires transitive io.quorate.api.http.server;
     requires transitive io.quorate.api.net;
-    // JDK modules that plugins may use, although the server itself does not.
-    requires java.sql;
+    // For libraries that are automatic modules, and so declare no dependencies.
     requires jdk.net;
     requires jdk.unsupported;
     requires io.quorate.api.json;

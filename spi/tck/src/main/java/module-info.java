@@ -5,6 +5,7 @@ import org.jspecify.annotations.NullMarked;
 module io.quorate.spi.tck {
     requires static transitive org.jspecify;
     requires transitive io.quorate.spi.storage;
+    requires io.quorate.spi.loader;
     requires io.quorate.spi.toolkit;
     requires transitive org.junit.jupiter.api;
     requires transitive org.junit.jupiter.params;
@@ -15,6 +16,7 @@ module io.quorate.spi.tck {
     // Only service plugins need it, and they require it themselves.
     requires static io.quorate.spi.service;
 
+    exports io.quorate.spi.plugin.tck;
     exports io.quorate.spi.storage.tck;
     exports io.quorate.spi.transport.tck;
     exports io.quorate.spi.discovery.tck;

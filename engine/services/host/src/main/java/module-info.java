@@ -18,6 +18,10 @@ module io.quorate.engine.service.host {
     requires org.glassfish.jersey.core.server;
     requires org.glassfish.jersey.inject.hk2;
 
+    uses io.grpc.LoadBalancerProvider;
+    uses io.grpc.ManagedChannelProvider;
+    uses io.grpc.NameResolverProvider;
+
     provides io.quorate.engine.service.extension.ServiceHost with
             io.quorate.engine.service.host.HelidonServiceHost;
 }

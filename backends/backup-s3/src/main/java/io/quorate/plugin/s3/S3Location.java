@@ -74,10 +74,6 @@ final class S3Location {
 
     /** Runs requests, and reports any failure with the operation, the key and advice. */
     <T> T call(String operation, String key, Call<T> call) throws IOException {
-        Thread thread = Thread.currentThread();
-        ClassLoader callerLoader = thread.getContextClassLoader();
-        // The SDK finds its parts, such as the HTTP client for STS, through this loader.
-        thread.setContextClassLoader(S3Location.class.getClassLoader());
         try {
             return call.run(client());
         } catch (IOException | RuntimeException e) {
@@ -85,8 +81,6 @@ final class S3Location {
                     "cannot %s s3://%s/%s: %s%s"
                             .formatted(operation, bucket, key, e.getMessage(), advice(e)),
                     e);
-        } finally {
-            thread.setContextClassLoader(callerLoader);
         }
     }
 

@@ -3,8 +3,10 @@ package io.quorate.packager;
 import static java.util.Objects.requireNonNull;
 
 import java.io.IOException;
+import java.lang.module.FindException;
 import java.lang.module.ModuleDescriptor;
 import java.lang.module.ModuleFinder;
+import java.lang.module.ModuleReference;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -25,14 +27,13 @@ record JavaRuntime(String architecture, String version) {
             Pattern.compile("(?ms)^java\\.base@(\\S+).*^platform linux-(\\S+)");
 
     /**
-     * The JDK modules that the server and its libraries need. They are listed here because
-     * automatic modules declare no dependencies.
+     * The JDK modules that the server and the common libraries of plugins need. They are listed
+     * here because jars without a module descriptor declare no dependencies.
      */
     private static final String BASE_MODULES =
-            "java.base,java.compiler,java.desktop,java.instrument,java.logging,java.management,"
-                    + "java.naming,java.net.http,java.security.jgss,java.security.sasl,java.sql,"
-                    + "java.xml,jdk.crypto.ec,jdk.httpserver,jdk.jfr,jdk.management,"
-                    + "jdk.naming.dns,jdk.net,jdk.unsupported,jdk.zipfs,jdk.jcmd";
+            "java.se,jdk.charsets,jdk.crypto.ec,jdk.httpserver,jdk.jcmd,jdk.jfr,jdk.management,"
+                    + "jdk.naming.dns,jdk.net,jdk.security.auth,jdk.security.jgss,jdk.unsupported,"
+                    + "jdk.zipfs";
 
     JavaRuntime {
         architecture = architecture.replace("aarch64", "arm64");
@@ -43,14 +44,18 @@ record JavaRuntime(String architecture, String version) {
      *
      * @param jmods the JMOD files of a JDK for any CPU architecture; if empty, the runtime is
      *     linked from the JDK that runs the packager
+     * @param extraModules the JDK modules that the recipe adds
      */
-    static JavaRuntime link(Path runtime, Optional<Path> jmods) throws IOException {
+    static JavaRuntime link(Path runtime, Optional<Path> jmods, List<String> extraModules)
+            throws IOException {
         JavaRuntime target =
                 jmods.isPresent()
                         ? describe(jmods.get())
                         : new JavaRuntime(
                                 System.getProperty("os.arch"), Runtime.version().toString());
         Set<String> modules = requiredJdkModules(requireNonNull(runtime.getParent()));
+        requireKnown(extraModules);
+        modules.addAll(extraModules);
         ProcessBuilder jlink =
                 new ProcessBuilder(
                         jdkTool("jlink"),
@@ -96,13 +101,39 @@ record JavaRuntime(String architecture, String version) {
         Set<String> modules = new TreeSet<>(List.of(BASE_MODULES.split(",")));
         for (Path jar : FileTrees.findJars(home)) {
             if (jar.startsWith(home.resolve("maven"))) continue;
-            ModuleFinder.of(jar).findAll().stream()
+            findModules(jar).stream()
                     .flatMap(module -> module.descriptor().requires().stream())
                     .map(ModuleDescriptor.Requires::name)
                     .filter(name -> ModuleFinder.ofSystem().find(name).isPresent())
                     .forEach(modules::add);
         }
         return modules;
+    }
+
+    private static Set<ModuleReference> findModules(Path jar) {
+        try {
+            return ModuleFinder.of(jar).findAll();
+        } catch (FindException e) {
+            // A jar on a plugin's class path need not be valid as a module.
+            return Set.of();
+        }
+    }
+
+    /**
+     * Checks the names of JDK modules against the JDK that runs the packager.
+     *
+     * @throws PackagingException if one is unknown
+     */
+    private static void requireKnown(List<String> modules) {
+        List<String> known =
+                ModuleFinder.ofSystem().findAll().stream()
+                        .map(module -> module.descriptor().name())
+                        .sorted()
+                        .toList();
+        for (String name : modules) {
+            if (!known.contains(name))
+                throw PackagingException.unknownName("JDK module", name, known);
+        }
     }
 
     /**

@@ -89,7 +89,7 @@ final class Packager {
         if (formats.equals(Set.of(PackageFormat.TARBALL))) return;
 
         log.accept("linking a Java runtime");
-        JavaRuntime runtime = JavaRuntime.link(staging.runtime(), jmods);
+        JavaRuntime runtime = JavaRuntime.link(staging.runtime(), jmods, recipe.jdkModules());
         Sbom sbom = jarsSbom.withComponent(runtime.sbomComponent());
         sbom.write(staging.home().resolve(Sbom.FILE_NAME));
         String platform = "-linux-" + runtime.architecture();

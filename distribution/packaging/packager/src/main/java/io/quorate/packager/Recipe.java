@@ -37,6 +37,7 @@ import java.util.Optional;
  * @param name the name of the artifacts, packages, image and directory under {@code /opt}
  * @param excludedModules the modules to remove, named as described in {@link ModuleRemover}
  * @param plugins the plugins to add, each an argument of {@code etcd plugins install}
+ * @param jdkModules the modules to add to the Java runtime
  */
 record Recipe(
         Path directory,
@@ -48,6 +49,7 @@ record Recipe(
         List<Path> licenseFiles,
         List<String> excludedModules,
         List<String> plugins,
+        List<String> jdkModules,
         List<DistributionConfig.Default> defaults) {
     private static final List<String> KEYS =
             List.of(
@@ -59,6 +61,7 @@ record Recipe(
                     "license-texts",
                     "without",
                     "plugins",
+                    "jdk-modules",
                     "defaults");
 
     private static final int MAX_DEPTH = 100;
@@ -104,6 +107,7 @@ record Recipe(
                 licenseFiles(directory, stringList(yaml, "license-texts")),
                 stringList(yaml, "without"),
                 stringList(yaml, "plugins"),
+                stringList(yaml, "jdk-modules"),
                 defaults(asMap("defaults", yaml.get("defaults"))));
     }
 

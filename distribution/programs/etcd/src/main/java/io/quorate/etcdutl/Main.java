@@ -5,6 +5,7 @@ import io.quorate.cli.system.DistributionConfig;
 import io.quorate.cli.system.ProcessName;
 import io.quorate.cli.terminal.ExitException;
 import io.quorate.cli.terminal.Terminal;
+import io.quorate.etcd.logging.JulConfig;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -21,6 +22,7 @@ public final class Main {
      */
     public static void main(String[] arguments) {
         ProcessName.set("etcdutl");
+        JulConfig.install();
         Optional<Path> home = Optional.ofNullable(System.getProperty("quorate.home")).map(Path::of);
         try {
             Installation installation = new Installation(home, DistributionConfig.load(home));

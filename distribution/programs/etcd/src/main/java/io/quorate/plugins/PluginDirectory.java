@@ -1,5 +1,6 @@
 package io.quorate.plugins;
 
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.DurableFiles;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.plugin.PluginRegistry.PluginInfo;
@@ -37,8 +38,10 @@ final class PluginDirectory {
      * The result of an installation.
      *
      * @param signers the signers of the jars; empty if none is signed
+     * @param shadowedJars the jars with classes that the server's copies replace
      */
-    record InstallResult(Path path, List<PluginInfo> plugins, Set<String> signers) {}
+    record InstallResult(
+            Path path, List<PluginInfo> plugins, Set<String> signers, List<String> shadowedJars) {}
 
     /** Returns the names of the plugin subdirectories, sorted. */
     List<String> pluginNames() throws IOException {
@@ -58,8 +61,7 @@ final class PluginDirectory {
      * @param nameOrEmpty the name of the subdirectory; empty to use the plugin's name
      * @throws IOException if the plugin cannot be fetched, fails verification or is already
      *     installed
-     * @throws io.quorate.api.common.ConfigException if the jars are not a valid plugin for this
-     *     server
+     * @throws ConfigException if the jars are not a valid plugin for this server
      */
     InstallResult install(PluginSource source, String nameOrEmpty) throws IOException {
         DurableFiles.createDirectories(directory);
@@ -68,8 +70,17 @@ final class PluginDirectory {
                     Files.createDirectories(transaction.installStaging().resolve("plugin"));
             source.fetch(stagingDirectory);
             Set<String> signers = JarSignatures.verify(stagingDirectory);
+            PluginRegistry staged =
+                    loadStaged(transaction.installStaging(), stagingDirectory, source);
             List<PluginInfo> plugins =
-                    loadStagedPlugins(transaction.installStaging(), stagingDirectory);
+                    staged.list().stream()
+                            .filter(plugin ->
+                                    Path.of(plugin.location()).startsWith(stagingDirectory))
+                            .toList();
+            if (plugins.isEmpty())
+                throw new IOException(
+                        source.location()
+                                + " contains no jar; give the plugin's jar, or the directory or ZIP file with its jars");
             String name = nameOrEmpty.isEmpty() ? plugins.getFirst().name() : nameOrEmpty;
             Path target = resolve(name);
             if (Files.exists(target)) {
@@ -79,18 +90,22 @@ final class PluginDirectory {
             rejectDuplicates(plugins);
             Checksums.write(stagingDirectory);
             DurableFiles.publish(stagingDirectory, target);
-            return new InstallResult(target, plugins, signers);
+            return new InstallResult(target, plugins, signers, staged.shadowedJars());
         }
     }
 
-    /**
-     * Loads the staged jars and returns the plugins that they provide. The registry rejects
-     * incompatible ones.
-     */
-    private static List<PluginInfo> loadStagedPlugins(Path root, Path stagingDirectory) {
-        return PluginRegistry.load(Optional.of(root)).list().stream()
-                .filter(plugin -> Path.of(plugin.location()).startsWith(stagingDirectory))
-                .toList();
+    /** Loads the staged jars. Errors do not name the staging directory, which is then deleted. */
+    private static PluginRegistry loadStaged(
+            Path root, Path stagingDirectory, PluginSource source) {
+        try {
+            return PluginRegistry.load(Optional.of(root));
+        } catch (ConfigException e) {
+            throw new ConfigException(
+                    String.valueOf(e.getMessage())
+                            .replace(stagingDirectory + "/", "")
+                            .replace(stagingDirectory.toString(), source.location()),
+                    e);
+        }
     }
 
     private void rejectDuplicates(List<PluginInfo> plugins) throws IOException {

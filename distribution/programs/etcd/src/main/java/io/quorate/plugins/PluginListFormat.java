@@ -19,6 +19,7 @@ final class PluginListFormat {
             json.name("name").value(plugin.name());
             json.name("kind").value(plugin.kind());
             json.name("version").value(plugin.version());
+            json.name("loader").value(plugin.loader());
             json.name("description").value(plugin.description());
             json.name("location").value(plugin.location());
             json.endObject();
@@ -46,6 +47,7 @@ final class PluginListFormat {
                 plugin.name(),
                 plugin.kind(),
                 plugin.version(),
+                plugin.loader(),
                 plugin.description(),
                 plugin.location());
     }

@@ -2,9 +2,6 @@ package io.quorate.plugins;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.lang.module.FindException;
-import java.lang.module.ModuleFinder;
-import java.lang.module.ModuleReference;
 import java.lang.reflect.InvocationTargetException;
 import java.net.URI;
 import java.net.URL;
@@ -19,7 +16,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
@@ -64,9 +60,10 @@ record PluginSource(
             download(URI.create(location), directory);
         } else if (location.matches("[^:/\\s]+:[^:/\\s]+:[^:/\\s]+")) {
             for (Path jar : resolveArtifact(directory.resolveSibling(".repository"))) {
-                Files.copy(jar, directory.resolve(jar.getFileName()));
+                String name = jar.getFileName().toString();
+                // A dependency of type pom only groups other dependencies.
+                if (name.endsWith(".jar")) Files.copy(jar, unusedPath(directory, name));
             }
-            removeModulesProvidedByServer(directory);
             if (!checksum.isEmpty()) verifyJarChecksums(directory);
         } else {
             throw new IOException(
@@ -191,24 +188,12 @@ record PluginSource(
         }
     }
 
-    /**
-     * If the plugin has an automatic module, removes the jars of modules that the server already
-     * has, such as a logging API. An automatic module reads every other module, so duplicate module
-     * names would fail resolution.
-     */
-    private static void removeModulesProvidedByServer(Path directory) throws IOException {
-        Set<ModuleReference> modules;
-        try {
-            modules = ModuleFinder.of(directory).findAll();
-        } catch (FindException e) {
-            // The subsequent trial load reports which jar is invalid.
-            return;
-        }
-        if (modules.stream().noneMatch(module -> module.descriptor().isAutomatic())) return;
-        for (ModuleReference module : modules) {
-            if (ModuleLayer.boot().findModule(module.descriptor().name()).isEmpty()) continue;
-            Files.delete(Path.of(module.location().orElseThrow()));
-        }
+    /** Artifacts of different groups can have the same file name. */
+    private static Path unusedPath(Path directory, String name) {
+        Path path = directory.resolve(name);
+        for (int i = 2; Files.exists(path); i++)
+            path = directory.resolve(name.replaceFirst("\\.jar$", "_" + i + ".jar"));
+        return path;
     }
 
     /**

@@ -214,6 +214,11 @@ public final class PluginsCommand {
                             .formatted(
                                     plugin.name(), plugin.version(), plugin.kind(), result.path()));
         }
+        if (!result.shadowedJars().isEmpty()) {
+            text.append(
+                    "uses the server's version of the shared APIs in %s%n"
+                            .formatted(String.join(", ", result.shadowedJars())));
+        }
         text.append(result.signers().isEmpty() ? "not signed\n" : "");
         for (String signer : result.signers()) {
             text.append("signed by ").append(signer).append('\n');

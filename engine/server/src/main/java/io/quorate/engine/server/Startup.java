@@ -150,6 +150,7 @@ final class Startup {
         // 2. Open the plugins, which may still reject their settings.
         registerFeatureGauges();
         mode.register(metrics);
+        metrics.include(plugins.metrics());
         long auxiliaryBytes = memory.auxiliaryBytes();
         RequestPolicies policies =
                 wrapConfigErrors(() ->

@@ -30,6 +30,7 @@ public final class Settings {
 
     private final String owner;
     private final Map<String, String> values;
+    private final PluginMetrics metrics;
     private final Map<String, Definition> definitions = new TreeMap<>();
 
     /**
@@ -47,14 +48,25 @@ public final class Settings {
     }
 
     /**
-     * Creates settings from a copy of the given values.
+     * Creates settings from a copy of the given values, with metrics that are discarded.
      *
      * @param owner identifies the plugin in error messages, such as {@code state store file}
      * @param values the configured values by key
      */
     public Settings(String owner, Map<String, String> values) {
+        this(owner, values, PluginMetrics.NONE);
+    }
+
+    /** Creates settings that also carry the plugin's metrics. */
+    public Settings(String owner, Map<String, String> values, PluginMetrics metrics) {
         this.owner = owner;
         this.values = new TreeMap<>(values);
+        this.metrics = metrics;
+    }
+
+    /** Returns the metrics of the plugin, which it may keep and use on any thread. */
+    public PluginMetrics metrics() {
+        return metrics;
     }
 
     /** Returns a string setting, or the default if it is not configured. */

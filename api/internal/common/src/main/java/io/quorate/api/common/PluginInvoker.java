@@ -177,7 +177,8 @@ public final class PluginInvoker implements AutoCloseable {
         return cause + (stack.length == 0 ? "" : " at " + stack[0]);
     }
 
-    private static ThreadFactory threads(String prefix) {
+    /** Returns a factory of numbered daemon threads with the caller's context class loader. */
+    public static ThreadFactory threads(String prefix) {
         ClassLoader loader = Thread.currentThread().getContextClassLoader();
         ThreadFactory factory =
                 Thread.ofPlatform()

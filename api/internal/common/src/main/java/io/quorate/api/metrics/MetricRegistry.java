@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.DoubleSupplier;
 
 /**
@@ -21,6 +22,12 @@ import java.util.function.DoubleSupplier;
  */
 public final class MetricRegistry {
     private final Map<String, Family> families = new ConcurrentSkipListMap<>();
+    private final List<MetricRegistry> included = new CopyOnWriteArrayList<>();
+
+    /** Appends another registry, which must have other names, to the output for all families. */
+    public void include(MetricRegistry other) {
+        included.add(other);
+    }
 
     /** Returns the counter with the given name and labels, registering it on first use. */
     public Counter counter(String name, String help, String... labels) {
@@ -65,6 +72,7 @@ public final class MetricRegistry {
         for (Family family : families.values()) {
             PrometheusText.write(family, out);
         }
+        for (MetricRegistry other : included) other.writeText(out);
     }
 
     /** Writes one family in the Prometheus text format, or nothing if it is not registered. */

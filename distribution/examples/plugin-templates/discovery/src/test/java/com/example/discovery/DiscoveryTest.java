@@ -2,6 +2,7 @@ package com.example.discovery;
 
 import io.quorate.spi.discovery.DiscoveryProvider;
 import io.quorate.spi.discovery.tck.DiscoveryContract;
+import io.quorate.spi.plugin.tck.PackagedPlugin;
 
 import org.junit.jupiter.api.io.TempDir;
 
@@ -14,7 +15,7 @@ class DiscoveryTest extends DiscoveryContract {
 
     @Override
     protected DiscoveryProvider provider() {
-        return new DirectoryDiscovery();
+        return PackagedPlugin.load(Path.of("target/plugin"), DiscoveryProvider.class);
     }
 
     @Override

@@ -1,11 +1,14 @@
 package com.example.storage;
 
+import io.quorate.spi.plugin.tck.PackagedPlugin;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.tck.StateStoreContract;
+
+import java.nio.file.Path;
 
 class StateStoreTest extends StateStoreContract {
     @Override
     protected StorageProvider provider() {
-        return new HeapStorage();
+        return PackagedPlugin.load(Path.of("target/plugin"), StorageProvider.class);
     }
 }

@@ -1,14 +1,16 @@
 package com.example.transport;
 
+import io.quorate.spi.plugin.tck.PackagedPlugin;
 import io.quorate.spi.transport.TransportProvider;
 import io.quorate.spi.transport.tck.TransportContract;
 
+import java.nio.file.Path;
 import java.util.Map;
 
 class TransportTest extends TransportContract {
     @Override
     protected TransportProvider provider() {
-        return new QosTransport();
+        return PackagedPlugin.load(Path.of("target/plugin"), TransportProvider.class);
     }
 
     @Override

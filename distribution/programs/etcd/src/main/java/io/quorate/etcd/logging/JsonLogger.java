@@ -11,8 +11,7 @@ import java.util.ResourceBundle;
  * A {@link System.Logger} that writes to {@link Log}.
  *
  * <p>If the only parameter is a map, its entries become structured fields and the message is used
- * verbatim. Other parameters are formatted into the message. Messages of third-party loggers below
- * {@code WARNING} are written only if debug logging is enabled.
+ * verbatim. Other parameters are formatted into the message.
  */
 final class JsonLogger implements System.Logger {
     private final String name;

@@ -9,7 +9,7 @@ package io.quorate.etcd.logging;
  * They print their own output, so they show only warnings and errors from loggers.
  */
 public final class JsonLoggerFinder extends System.LoggerFinder {
-    private static final boolean IS_SERVER =
+    static final boolean IS_SERVER =
             System.getProperty("jdk.module.main.class", "io.quorate.etcd.Main")
                     .startsWith("io.quorate.etcd.");
 

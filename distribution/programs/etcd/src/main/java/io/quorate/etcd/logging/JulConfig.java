@@ -17,7 +17,7 @@ import java.util.logging.LogManager;
 public final class JulConfig {
     /** Called by the log manager in place of reading its configuration file. */
     public JulConfig() throws IOException {
-        String level = Log.process().isEnabled(Log.Level.DEBUG) ? "FINE" : "WARNING";
+        String level = Log.process().isEnabled(Log.Level.DEBUG) ? "FINE" : "INFO";
         String text = "handlers=" + SLF4JBridgeHandler.class.getName() + "\n.level=" + level + "\n";
         InputStream input = new ByteArrayInputStream(text.getBytes(StandardCharsets.ISO_8859_1));
         LogManager.getLogManager().readConfiguration(input);

@@ -40,10 +40,7 @@ import java.util.Set;
  * Thread-safe.
  */
 public final class Log {
-    /**
-     * The parent of all Quorate loggers. Third-party loggers report only warnings and errors,
-     * unless the level is debug.
-     */
+    /** The parent of all Quorate loggers. */
     static final String SERVER_LOGGER = "io.quorate";
 
     /**
@@ -54,7 +51,20 @@ public final class Log {
 
     /** Libraries of plugins whose debug messages contain credentials and transferred data. */
     private static final List<String> CONFIDENTIAL_LOGGERS =
-            List.of("org.apache.hc", "software.amazon.awssdk");
+            List.of("org.apache.hc", "org.apache.http", "software.amazon.awssdk");
+
+    /**
+     * Libraries of the server and its transports, whose info messages are shown only at debug
+     * level.
+     */
+    private static final List<String> QUIET_LOGGERS =
+            List.of(
+                    "com.hazelcast",
+                    "io.helidon",
+                    "io.opentelemetry",
+                    "jetbrains.exodus",
+                    "org.glassfish",
+                    "org.jvnet");
 
     private final LoggerContext context;
     private final OutputStream standardError;
@@ -104,7 +114,9 @@ public final class Log {
         threshold = settings.level;
         var level = ch.qos.logback.classic.Level.toLevel(threshold.name(), OFF);
         Logger root = logger(Logger.ROOT_LOGGER_NAME);
-        root.setLevel(threshold == Level.INFO ? WARN : level);
+        var quietLevel = threshold == Level.INFO ? WARN : level;
+        root.setLevel(JsonLoggerFinder.IS_SERVER ? level : quietLevel);
+        for (String name : QUIET_LOGGERS) logger(name).setLevel(quietLevel);
         logger(SERVER_LOGGER).setLevel(level);
         logger(FATAL_LOGGER).setLevel(ERROR);
         for (String name : CONFIDENTIAL_LOGGERS) {

@@ -341,8 +341,11 @@ class PluginsIT {
                         "");
         assertEquals(0, installResult.exitCode(), installResult::stderr);
         assertEquals(
-                List.of("SHA256SUMS", "acme-1.jar", "helper-1.jar"),
+                List.of("SHA256SUMS", "acme-1.jar", "helper-1.jar", "logging-1.jar"),
                 installedEntries(directory.resolve("acme")));
+        assertTrue(
+                installResult.stdout().contains("shared APIs in logging-1.jar"),
+                installResult::stdout);
     }
 
     private static Path serverLibrary(String name) throws IOException {

@@ -39,6 +39,7 @@ record Release(Path directory, String version) {
             List.of(
                     "api/internal/common",
                     "api/internal/net",
+                    "spi/loader",
                     "spi/plugin",
                     "spi/storage",
                     "spi/toolkit",

@@ -29,7 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 
-/** Runs the installed plugin {@code s3}, whose module layer the plugin's own tests do not cover. */
+/** Runs the installed plugin {@code s3}, whose class loader the plugin's own tests do not cover. */
 @Tag("ci")
 class S3PluginIT {
     private static final Path BASE = Path.of(System.getProperty("quorate.base", ""));

@@ -53,7 +53,7 @@ public final class MembershipDiscovery {
         }
         try {
             DiscoveryProvider discovery = plugins.discovery(selection.plugin());
-            DiscoveryEnv env = envFor(config, discovery);
+            DiscoveryEnv env = envFor(config, plugins, discovery);
             InitialCluster discoveredCluster =
                     PluginCalls.run(
                             "discovery",
@@ -77,17 +77,18 @@ public final class MembershipDiscovery {
     public static Optional<MembershipSource> openSource(
             ServerConfig config, PluginRegistry plugins) {
         DiscoveryProvider discovery = plugins.discovery(config.discovery().plugin());
-        DiscoveryEnv env = envFor(config, discovery);
+        DiscoveryEnv env = envFor(config, plugins, discovery);
         return PluginCalls.configure(
                 "discovery", discovery, () -> discovery.openMembershipSource(env));
     }
 
-    private static DiscoveryEnv envFor(ServerConfig config, DiscoveryProvider discovery) {
+    private static DiscoveryEnv envFor(
+            ServerConfig config, PluginRegistry plugins, DiscoveryProvider discovery) {
         return new Env(
                 config.get(NAME),
                 MemberUrl.toStrings(config.get(INITIAL_ADVERTISE_PEER_URLS)),
                 config.get(INITIAL_CLUSTER_TOKEN),
-                new Settings("discovery " + discovery.name(), config.discovery().settings()));
+                plugins.settings("discovery", discovery, config.discovery().settings()));
     }
 
     /** The environment passed to a discovery plugin. */

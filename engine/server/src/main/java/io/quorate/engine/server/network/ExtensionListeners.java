@@ -14,9 +14,9 @@ import io.quorate.engine.server.plugin.PluginCalls;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.service.extension.ServiceHost;
 import io.quorate.engine.service.extension.ServiceHostEnv;
+import io.quorate.spi.loader.ContextScope;
 import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.service.ServiceProvider;
-import io.quorate.spi.service.ServiceSet;
 
 import org.jspecify.annotations.Nullable;
 
@@ -55,17 +55,22 @@ public final class ExtensionListeners implements AutoCloseable {
         for (String name : config.get(SERVICE_PLUGIN).stream().sorted().toList()) {
             ServiceProvider provider = registry.service(name);
             Settings settings =
-                    new Settings("service " + name, config.get(SERVICE_SETTING).of(name));
+                    registry.settings("service", provider, config.get(SERVICE_SETTING).of(name));
             PluginCalls.run(
                     "service",
                     provider,
                     "open its services",
                     () -> {
-                        ServiceSet services =
-                                Objects.requireNonNull(provider.open(settings), "it returned null");
-                        loadedHost.add(name, services, config.get(SERVICE_TIMEOUT));
+                        try (var _ = ContextScope.of(provider)) {
+                            loadedHost.add(
+                                    name,
+                                    () ->
+                                            Objects.requireNonNull(
+                                                    provider.open(settings), "it returned null"),
+                                    config.get(SERVICE_TIMEOUT));
+                        }
                         settings.rejectUnknown();
-                        return services;
+                        return provider;
                     });
         }
     }

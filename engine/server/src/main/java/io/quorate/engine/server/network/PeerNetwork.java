@@ -56,6 +56,7 @@ import javax.net.ssl.SSLSocketFactory;
 public final class PeerNetwork implements TransportFactory {
     private static final String FALLBACK_TRANSPORT = "rafthttp";
 
+    private final PluginRegistry plugins;
     private final TransportProvider provider;
     private final Optional<TransportProvider> fallbackProvider;
     private final Map<String, String> settings;
@@ -94,6 +95,7 @@ public final class PeerNetwork implements TransportFactory {
             boolean automatic) {
         // Automatic membership stops members on purpose, and itself warns of one that stays away.
         this.disconnectLevel = automatic ? System.Logger.Level.INFO : System.Logger.Level.WARNING;
+        this.plugins = plugins;
         this.provider = plugins.transport(config.get(TRANSPORT));
         this.fallbackProvider =
                 provider.supportsEtcdPeers()
@@ -302,7 +304,7 @@ public final class PeerNetwork implements TransportFactory {
 
         @Override
         public Settings settings() {
-            return new Settings("transport " + plugin.name(), isPreferred ? settings : Map.of());
+            return plugins.settings("transport", plugin, isPreferred ? settings : Map.of());
         }
 
         @Override

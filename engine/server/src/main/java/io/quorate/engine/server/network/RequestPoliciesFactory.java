@@ -67,7 +67,7 @@ public final class RequestPoliciesFactory {
     private static AuditListener openPlugin(
             String name, ServerConfig config, PluginRegistry plugins) {
         AuditProvider provider = plugins.audit(name);
-        Settings settings = new Settings("audit " + name, config.get(AUDIT_SETTING).of(name));
+        Settings settings = plugins.settings("audit", provider, config.get(AUDIT_SETTING).of(name));
         return PluginCalls.run(
                 "audit",
                 provider,

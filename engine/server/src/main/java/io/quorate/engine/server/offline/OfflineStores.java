@@ -100,7 +100,7 @@ final class OfflineStores implements AutoCloseable {
     private Stores.Env createEnv(StoragePlugin plugin, Path directory, Part part) {
         return new Stores.Env(
                 directory,
-                Stores.settings(storage, plugin, part),
+                Stores.settings(storage, plugins, plugin, part),
                 Stores.memoryBudgetBytes(STORAGE_BYTES, part),
                 backgroundExecutor,
                 (timing, nanos) -> {},

@@ -48,7 +48,9 @@ public final class AdmissionChainFactory {
         SequencedMap<String, AdmissionController> controllers = new LinkedHashMap<>();
         try {
             for (String name : names) {
-                open(registry.admission(name), config.get(ADMISSION_SETTING).of(name), controllers);
+                AdmissionProvider provider = registry.admission(name);
+                Map<String, String> values = config.get(ADMISSION_SETTING).of(name);
+                open(provider, registry.settings("admission", provider, values), controllers);
             }
         } catch (RuntimeException e) {
             new AdmissionChain(controllers, config.get(ADMISSION_TIMEOUT), metrics).close();
@@ -64,9 +66,8 @@ public final class AdmissionChainFactory {
     /** Opens a plugin, and adds it to a map before the remaining checks so that it gets closed. */
     private static void open(
             AdmissionProvider provider,
-            Map<String, String> values,
+            Settings settings,
             Map<String, AdmissionController> opened) {
-        var settings = new Settings("admission " + provider.name(), values);
         PluginCalls.run(
                 "admission",
                 provider,

@@ -46,7 +46,11 @@ public final class AuthenticationPluginsFactory {
         try {
             for (String name : config.get(AUTHENTICATION_PLUGIN)) {
                 Map<String, String> values = config.get(AUTHENTICATION_SETTING).of(name);
-                open(registry.authentication(name), values, authenticators);
+                AuthenticationProvider provider = registry.authentication(name);
+                open(
+                        provider,
+                        registry.settings("authentication", provider, values),
+                        authenticators);
             }
         } catch (RuntimeException e) {
             newChain(authenticators, config, memoryBytes).close();
@@ -57,10 +61,7 @@ public final class AuthenticationPluginsFactory {
 
     /** Opens a plugin, and adds it to a map before the remaining checks so that it gets closed. */
     private static void open(
-            AuthenticationProvider provider,
-            Map<String, String> values,
-            Map<String, Authenticator> opened) {
-        var settings = new Settings("authentication " + provider.name(), values);
+            AuthenticationProvider provider, Settings settings, Map<String, Authenticator> opened) {
         PluginCalls.run(
                 "authentication",
                 provider,

@@ -3,7 +3,6 @@ package io.quorate.engine.server.plugin;
 import io.quorate.api.common.ConfigException;
 import io.quorate.spi.backup.BackupStore;
 import io.quorate.spi.backup.BackupStoreProvider;
-import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.storage.BackupDecorator;
 import io.quorate.spi.storage.StorageDecoratorProvider;
 
@@ -36,7 +35,8 @@ public final class BackupPlugins {
      */
     public static BackupStore openStore(
             PluginRegistry registry, String url, Map<String, Map<String, String>> settings) {
-        return BACKUP.open(registry.backupStores(), url, settings, BackupStoreProvider::open);
+        return BACKUP.open(
+                registry, registry.backupStores(), url, settings, BackupStoreProvider::open);
     }
 
     /**
@@ -61,7 +61,8 @@ public final class BackupPlugins {
             PluginRegistry registry, String name, Map<String, Map<String, String>> settings) {
         StorageDecoratorProvider provider = registry.storageDecorators().find(name);
         var values =
-                new Settings("storage decorator " + name, settings.getOrDefault(name, Map.of()));
+                registry.settings(
+                        "storage decorator", provider, settings.getOrDefault(name, Map.of()));
         return PluginCalls.configure(
                 "storage decorator", provider, () -> provider.create(values).backupDecorator());
     }

@@ -3,6 +3,7 @@ package io.quorate.engine.server.plugin;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
 import io.quorate.spi.discovery.DiscoveryException;
+import io.quorate.spi.loader.LinkageErrors;
 import io.quorate.spi.plugin.Plugin;
 import io.quorate.spi.storage.DecoratedStorageProvider;
 import io.quorate.spi.storage.StorageException;
@@ -79,36 +80,22 @@ public final class PluginCalls {
                 "plugin failed",
                 LogFields.of("plugin", plugin.name(), "stacktrace", stackTrace(thrown)));
         PluginOrigin origin =
-                PluginOrigin.of(
+                PluginOrigin.ofInstance(
                         plugin instanceof DecoratedStorageProvider decorated
-                                ? decorated.decorator().getClass()
-                                : plugin.getClass());
+                                ? decorated.decorator()
+                                : plugin);
         return new ConfigException(
-                "%s plugin \"%s\" (version %s, %s) cannot %s: %s; %s"
+                "%s plugin \"%s\" (version %s, %s) cannot %s: %s"
                         .formatted(
                                 kind,
                                 plugin.name(),
                                 origin.version(),
                                 origin.location(),
                                 operation,
-                                describe(thrown),
-                                remediation(thrown)),
+                                LinkageErrors.describeWithRemedy(
+                                        thrown,
+                                        "see the plugin's documentation, or choose another plugin")),
                 thrown);
-    }
-
-    /** Describes an exception and its root cause on one line. */
-    static String describe(Throwable thrown) {
-        Throwable root = thrown;
-        while (root.getCause() != null) root = root.getCause();
-        String text = root == thrown ? thrown.toString() : thrown + ", caused by " + root;
-        return text.strip().replaceAll("\\s*\\R\\s*", " ");
-    }
-
-    private static String remediation(Throwable thrown) {
-        return thrown instanceof LinkageError
-                ? "a dependency is missing or incompatible: install the plugin again, in"
-                        + " a version built for this server and platform"
-                : "see the plugin's documentation, or choose another plugin";
     }
 
     private static String stackTrace(Throwable thrown) {

@@ -2,15 +2,17 @@ package io.quorate.engine.server.plugin;
 
 import io.quorate.api.common.ClosestMatch;
 import io.quorate.api.common.ConfigException;
+import io.quorate.spi.loader.LinkageErrors;
+import io.quorate.spi.loader.PluginBundle;
 import io.quorate.spi.plugin.Plugin;
 
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.ServiceConfigurationError;
 import java.util.ServiceLoader;
 import java.util.TreeMap;
 import java.util.function.Function;
-import java.util.function.Predicate;
 
 /** The installed plugins of one kind, by name. */
 final class PluginCatalog<P extends Plugin> {
@@ -39,36 +41,53 @@ final class PluginCatalog<P extends Plugin> {
     }
 
     /**
-     * Adds the plugins of a service loader.
+     * Adds a plugin.
      *
-     * @param source the location being loaded, for messages
-     * @param isFromSource whether a class comes from that location rather than from a parent layer
-     * @return the number of plugins added
-     * @throws ConfigException if a name is duplicated or a plugin is unusable
+     * @throws ConfigException if its name is taken, or it is unusable
      */
-    int add(String source, ServiceLoader<P> loader, Predicate<Class<?>> isFromSource) {
-        int sizeBefore = byName.size();
+    private void add(P plugin) {
         try {
-            for (ServiceLoader.Provider<P> entry : loader.stream().toList()) {
-                if (isFromSource.test(entry.type())) add(entry.get());
-            }
+            checkAndAdd(plugin);
         } catch (ConfigException e) {
             throw e;
-        } catch (ServiceConfigurationError | LinkageError | RuntimeException e) {
-            throw new ConfigException(
-                    "a %s plugin in %s cannot be instantiated: %s; remove it, or install a version compatible with this server, whose %s SPI version is %s"
-                            .formatted(
-                                    kindName,
-                                    source,
-                                    PluginCalls.describe(e),
-                                    kindName,
-                                    serverSpiVersion),
-                    e);
+        } catch (LinkageError | RuntimeException e) {
+            throw unusable(PluginOrigin.ofInstance(plugin).location(), e);
         }
-        return byName.size() - sizeBefore;
     }
 
-    private void add(P plugin) {
+    /** Adds the plugins on the server's module path. */
+    void addBuiltIn() {
+        ModuleLayer layer = PluginCatalog.class.getModule().getLayer();
+        ServiceLoader<P> loader =
+                layer == null
+                        ? ServiceLoader.load(service, PluginCatalog.class.getClassLoader())
+                        : ServiceLoader.load(layer, service);
+        try {
+            loader.forEach(this::add);
+        } catch (ServiceConfigurationError | LinkageError e) {
+            throw unusable("the server's module path", e);
+        }
+    }
+
+    /** Adds the plugins of a directory, and returns their number. */
+    int addFrom(PluginBundle bundle) {
+        List<P> providers = bundle.providers(service);
+        providers.forEach(this::add);
+        return providers.size();
+    }
+
+    private ConfigException unusable(String source, Throwable thrown) {
+        String remedy =
+                "remove it, or install a version compatible with this server, whose %s SPI version is %s"
+                        .formatted(kindName, serverSpiVersion);
+        return new ConfigException(
+                "a %s plugin in %s cannot be instantiated: %s"
+                        .formatted(
+                                kindName, source, LinkageErrors.describeWithRemedy(thrown, remedy)),
+                thrown);
+    }
+
+    private void checkAndAdd(P plugin) {
         SpiVersion requiredVersion = spiVersionOf.apply(plugin);
         if (!serverSpiVersion.supports(requiredVersion)) {
             throw new ConfigException(
@@ -76,7 +95,7 @@ final class PluginCatalog<P extends Plugin> {
                             .formatted(
                                     kindName,
                                     plugin.name(),
-                                    PluginOrigin.of(plugin.getClass()).location(),
+                                    PluginOrigin.ofInstance(plugin).location(),
                                     requiredVersion,
                                     kindName,
                                     serverSpiVersion,
@@ -91,8 +110,8 @@ final class PluginCatalog<P extends Plugin> {
                             .formatted(
                                     kindName,
                                     plugin.name(),
-                                    PluginOrigin.of(duplicate.getClass()).location(),
-                                    PluginOrigin.of(plugin.getClass()).location()));
+                                    PluginOrigin.ofInstance(duplicate).location(),
+                                    PluginOrigin.ofInstance(plugin).location()));
         }
     }
 

@@ -1,5 +1,8 @@
 package io.quorate.engine.server.plugin;
 
+import io.quorate.spi.loader.ContextProxy;
+import io.quorate.spi.loader.PluginBundle;
+
 import java.lang.module.ModuleDescriptor;
 import java.net.URI;
 import java.nio.file.Path;
@@ -9,12 +12,24 @@ import java.util.Optional;
 /**
  * The version and location of a plugin.
  *
- * @param version the module version, or {@code unknown}
+ * @param version the version of the module or jar, or {@code unknown}
  * @param location the path of the jar or class directory
+ * @param loader {@code built-in}, {@code class-path} or {@code module-layer}
  */
-public record PluginOrigin(String version, String location) {
+public record PluginOrigin(String version, String location, String loader) {
+    /** Returns the origin of a provider, or of another object of its plugin. */
+    static PluginOrigin ofInstance(Object instance) {
+        return of(ContextProxy.targetClass(instance));
+    }
+
     public static PluginOrigin of(Class<?> type) {
-        return new PluginOrigin(version(type), location(type));
+        return PluginBundle.sourceOf(type)
+                .map(source ->
+                        new PluginOrigin(
+                                source.version().orElse("unknown"),
+                                source.jar().toString(),
+                                type.getModule().isNamed() ? "module-layer" : "class-path"))
+                .orElseGet(() -> new PluginOrigin(version(type), location(type), "built-in"));
     }
 
     /**

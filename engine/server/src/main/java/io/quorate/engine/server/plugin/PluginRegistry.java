@@ -2,6 +2,7 @@ package io.quorate.engine.server.plugin;
 
 import io.quorate.api.common.ClosestMatch;
 import io.quorate.api.common.ConfigException;
+import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.spi.admission.AdmissionProvider;
@@ -9,6 +10,8 @@ import io.quorate.spi.audit.AuditProvider;
 import io.quorate.spi.authentication.AuthenticationProvider;
 import io.quorate.spi.backup.BackupStoreProvider;
 import io.quorate.spi.discovery.DiscoveryProvider;
+import io.quorate.spi.loader.PluginBundle;
+import io.quorate.spi.loader.PluginLoadException;
 import io.quorate.spi.plugin.Plugin;
 import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.service.ServiceProvider;
@@ -29,16 +32,14 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.ServiceLoader;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
  * The installed plugins: those on the server's module path, and one per subdirectory of the plugin
- * directory. Each subdirectory becomes its own {@link ModuleLayer}, so a plugin can bundle library
+ * directory. Each subdirectory becomes a {@link PluginBundle}, so a plugin can bundle library
  * versions that differ from those of the server or of other plugins.
  *
  * <p>There is no precedence by location. Loading fails if two plugins of one kind have the same
@@ -120,6 +121,9 @@ public final class PluginRegistry {
                     backupCatalog,
                     witnessCatalog);
 
+    private final PluginMetricRegistry metrics = new PluginMetricRegistry();
+    private final List<PluginBundle> bundles = new ArrayList<>();
+
     private PluginRegistry() {}
 
     /**
@@ -130,52 +134,45 @@ public final class PluginRegistry {
      */
     public static PluginRegistry load(Optional<Path> pluginsDir) {
         PluginRegistry registry = new PluginRegistry();
-        for (PluginCatalog<?> catalog : registry.catalogs) addBuiltInPlugins(catalog);
-        for (Path directory : PluginLayer.listDirectories(pluginsDir)) {
-            registry.addPlugins(PluginLayer.load(directory));
-        }
+        for (PluginCatalog<?> catalog : registry.catalogs) catalog.addBuiltIn();
+        for (Path directory : PluginDirectories.list(pluginsDir)) registry.addPlugins(directory);
         return registry;
     }
 
+    private void addPlugins(Path directory) {
+        try {
+            PluginBundle bundle = PluginBundle.load(directory);
+            int count = 0;
+            for (PluginCatalog<?> catalog : catalogs) count += catalog.addFrom(bundle);
+            if (count == 0)
+                throw bundle.missingProvider(
+                        catalogs.stream().map(PluginCatalog::service).toList());
+            bundles.add(bundle);
+        } catch (PluginLoadException e) {
+            throw new ConfigException(String.valueOf(e.getMessage()), e);
+        }
+    }
+
     /**
-     * Adds the plugins on the module path. Must be in this module, because {@link ServiceLoader}
-     * requires the caller to declare {@code uses}.
+     * Returns the file names of the plugins' jars with classes that the server's copies replace.
      */
-    private static <P extends Plugin> void addBuiltInPlugins(PluginCatalog<P> catalog) {
-        ModuleLayer layer = PluginRegistry.class.getModule().getLayer();
-        ServiceLoader<P> loader =
-                layer == null
-                        ? ServiceLoader.load(
-                                catalog.service(), PluginRegistry.class.getClassLoader())
-                        : ServiceLoader.load(layer, catalog.service());
-        catalog.add("the server's module path", loader, type -> true);
+    public List<String> shadowedJars() {
+        return bundles.stream().flatMap(bundle -> bundle.shadowedJars().stream()).toList();
     }
 
-    private void addPlugins(PluginLayer pluginLayer) {
-        int count = 0;
-        for (PluginCatalog<?> catalog : catalogs) count += addPlugins(catalog, pluginLayer);
-        if (count > 0) return;
-        String services =
-                catalogs.stream()
-                        .map(catalog -> catalog.service().getName())
-                        .collect(Collectors.joining(", "));
-        throw new ConfigException(
-                "no plugin found in "
-                        + pluginLayer.path()
-                        + ": none of its modules ("
-                        + String.join(", ", pluginLayer.modules())
-                        + ") provides one of "
-                        + services
-                        + ". Declare the provider in module-info.java with provides ... with ...,"
-                        + " or remove the directory if it is not a plugin");
+    /**
+     * Returns the settings with which to open a plugin, including its metrics. Thread-safe.
+     *
+     * @param role what the plugin is opened as, for messages; for example, {@code audit}
+     * @param provider a provider of this registry
+     */
+    public Settings settings(String role, Plugin provider, Map<String, String> values) {
+        return new Settings(role + " " + provider.name(), values, metrics.of(provider));
     }
 
-    private static <P extends Plugin> int addPlugins(
-            PluginCatalog<P> catalog, PluginLayer pluginLayer) {
-        Predicate<Class<?>> isFromLayer =
-                type -> type.getModule().getLayer() == pluginLayer.layer();
-        ServiceLoader<P> loader = ServiceLoader.load(pluginLayer.layer(), catalog.service());
-        return catalog.add(pluginLayer.path().toString(), loader, isFromLayer);
+    /** Returns the metrics that the plugins publish. */
+    public MetricRegistry metrics() {
+        return metrics.registry();
     }
 
     /** Returns all storage plugins, sorted by name. */
@@ -279,8 +276,9 @@ public final class PluginRegistry {
         if (!name.isDecorated()) return backend;
         StorageDecoratorProvider provider = decoratorCatalog.find(name.decorator());
         Settings settings =
-                new Settings(
-                        "storage decorator " + provider.name(),
+                settings(
+                        "storage decorator",
+                        provider,
                         config.settings().getOrDefault(provider.name(), Map.of()));
         Supplier<StorageProvider> decorate =
                 () ->
@@ -291,7 +289,7 @@ public final class PluginRegistry {
                                 Keyspaces::hasUserDataInKeys);
         StorageProvider decorated =
                 PluginCalls.configure(decoratorCatalog.kindName(), provider, decorate);
-        PluginOrigin origin = PluginOrigin.of(provider.getClass());
+        PluginOrigin origin = PluginOrigin.ofInstance(provider);
         return new StoragePlugin(decorated, origin.version(), origin.location());
     }
 
@@ -387,7 +385,7 @@ public final class PluginRegistry {
     private static String describeByLocation(Iterable<StoragePlugin> plugins) {
         Map<String, List<String>> byLocation = new TreeMap<>();
         for (StoragePlugin plugin : plugins) {
-            String location = PluginOrigin.of(plugin.provider().getClass()).shortLocation();
+            String location = PluginOrigin.ofInstance(plugin.provider()).shortLocation();
             byLocation.computeIfAbsent(location, f -> new ArrayList<>()).add(plugin.name());
         }
         return byLocation.entrySet().stream()
@@ -399,15 +397,26 @@ public final class PluginRegistry {
      * A plugin of any kind, as shown by {@code etcd plugins}.
      *
      * @param kind the plugin kind, followed for storage plugins by the parts that they implement
-     * @param version the module version, or {@code unknown}
+     * @param version the version of the module or jar, or {@code unknown}
+     * @param loader {@code built-in}, {@code class-path} or {@code module-layer}
      * @param location the path of the jar or class directory
      */
     public record PluginInfo(
-            String name, String kind, String version, String description, String location) {
+            String name,
+            String kind,
+            String version,
+            String loader,
+            String description,
+            String location) {
         private static PluginInfo of(String kind, Plugin plugin) {
-            PluginOrigin origin = PluginOrigin.of(plugin.getClass());
+            PluginOrigin origin = PluginOrigin.ofInstance(plugin);
             return new PluginInfo(
-                    plugin.name(), kind, origin.version(), plugin.description(), origin.location());
+                    plugin.name(),
+                    kind,
+                    origin.version(),
+                    origin.loader(),
+                    plugin.description(),
+                    origin.location());
         }
     }
 
@@ -419,7 +428,7 @@ public final class PluginRegistry {
      */
     public record StoragePlugin(StorageProvider provider, String version, String location) {
         private static StoragePlugin of(StorageProvider provider) {
-            PluginOrigin origin = PluginOrigin.of(provider.getClass());
+            PluginOrigin origin = PluginOrigin.ofInstance(provider);
             return new StoragePlugin(provider, origin.version(), origin.location());
         }
 

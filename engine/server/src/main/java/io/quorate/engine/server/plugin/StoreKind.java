@@ -49,6 +49,7 @@ record StoreKind(String name, String fileExample) {
 
     /** Opens a store with the provider for a URL. The settings are by scheme and key. */
     <P extends Plugin, S> S open(
+            PluginRegistry registry,
             PluginCatalog<P> providers,
             String url,
             Map<String, Map<String, String>> settings,
@@ -64,7 +65,8 @@ record StoreKind(String name, String fileExample) {
             }
         }
         var values =
-                new Settings(name + " store " + scheme, settings.getOrDefault(scheme, Map.of()));
+                registry.settings(
+                        name + " store", provider, settings.getOrDefault(scheme, Map.of()));
         return PluginCalls.configure(name, provider, () -> opener.open(provider, parsed, values));
     }
 

@@ -42,6 +42,7 @@ public final class WitnessPlugins {
             Map<String, Map<String, String>> settings,
             List<Path> dataDirs) {
         StoreLocation.requireOutside("witness", WITNESS.parseUrl(url), dataDirs);
-        return WITNESS.open(registry.witnessStores(), url, settings, WitnessStoreProvider::open);
+        return WITNESS.open(
+                registry, registry.witnessStores(), url, settings, WitnessStoreProvider::open);
     }
 }

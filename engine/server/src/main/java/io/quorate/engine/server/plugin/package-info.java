@@ -1,5 +1,5 @@
 /**
  * Discovers, validates and calls plugins of all kinds. {@link PluginRegistry} loads each plugin
- * directory into its own module layer.
+ * directory with its own class loader.
  */
 package io.quorate.engine.server.plugin;

@@ -90,7 +90,7 @@ public final class Stores implements AutoCloseable {
         Env logEnv =
                 new Env(
                         directory.logDir(),
-                        settings(config, logPlugin, Part.LOG),
+                        settings(config, plugins, logPlugin, Part.LOG),
                         memoryBudgetBytes(storageBytes, Part.LOG),
                         background,
                         timingObserver,
@@ -98,7 +98,7 @@ public final class Stores implements AutoCloseable {
         Env stateEnv =
                 new Env(
                         directory.stateDir(),
-                        settings(config, statePlugin, Part.STATE),
+                        settings(config, plugins, statePlugin, Part.STATE),
                         memoryBudgetBytes(storageBytes, Part.STATE),
                         background,
                         timingObserver,
@@ -240,11 +240,14 @@ public final class Stores implements AutoCloseable {
     }
 
     /** Returns the backend's settings for one part. */
-    public static Settings settings(ServerConfig.Storage config, StoragePlugin plugin, Part part) {
+    public static Settings settings(
+            ServerConfig.Storage config, PluginRegistry plugins, StoragePlugin plugin, Part part) {
         String backend = StorageName.parse(plugin.name()).backend();
         Map<String, String> values = config.settings().getOrDefault(backend, Map.of());
-        return new Settings(
-                PluginRegistry.displayName(part) + " " + backend, settingsForPart(values, part));
+        return plugins.settings(
+                PluginRegistry.displayName(part),
+                plugins.findStoragePlugin(backend, part).provider(),
+                settingsForPart(values, part));
     }
 
     /**

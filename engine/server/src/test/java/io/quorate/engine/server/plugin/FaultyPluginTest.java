@@ -44,7 +44,7 @@ class FaultyPluginTest {
         assertTrue(message.startsWith("storage plugin \"acme\" (version 2.5, "), message);
         assertTrue(message.contains("acme/acme.jar) cannot open the state store in "), message);
         assertTrue(message.contains("java.lang.UnsatisfiedLinkError: no acme-native"), message);
-        assertTrue(message.contains("install the plugin again"), message);
+        assertTrue(message.contains("provide the native library for"), message);
         assertFalse(message.contains("\n"), message);
     }
 

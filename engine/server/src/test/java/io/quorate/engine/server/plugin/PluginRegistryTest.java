@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.engine.server.TestPluginBuilder;
+import io.quorate.spi.loader.ContextProxy;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.StorageProvider.Part;
 
@@ -88,8 +89,8 @@ class PluginRegistryTest {
                 PluginRegistry.load(Optional.of(directory)).findStoragePlugin("acme", Part.LOG);
         assertEquals("2.5", plugin.version());
         assertTrue(plugin.location().endsWith("acme/acme.jar"), plugin.location());
-        ModuleLayer layer = plugin.provider().getClass().getModule().getLayer();
-        assertTrue(layer != PluginRegistryTest.class.getModule().getLayer());
+        ModuleLayer layer = ContextProxy.targetClass(plugin.provider()).getModule().getLayer();
+        assertTrue(layer != null && layer != PluginRegistryTest.class.getModule().getLayer());
     }
 
     @Test
@@ -173,10 +174,10 @@ class PluginRegistryTest {
     }
 
     @Test
-    void invalidJarErrorNamesItsDirectory() throws IOException {
+    void invalidJarErrorNamesIt() throws IOException {
         Files.createDirectories(directory.resolve("broken"));
         Files.writeString(directory.resolve("broken/a.jar"), "not a jar");
-        assertLoadFails(directory.resolve("broken").toString());
+        assertLoadFails(directory.resolve("broken/a.jar").toString(), "replace it");
     }
 
     @Test
@@ -184,16 +185,13 @@ class PluginRegistryTest {
         TestPluginBuilder.storage().withoutProvides().install(directory, "acme");
         assertLoadFails(
                 "no plugin found in " + directory.resolve("acme"),
-                "none of its modules (com.acme) provides one of"
-                        + " io.quorate.spi.storage.StorageProvider, ");
+                "none of its jars (acme.jar) declares a provider",
+                "META-INF/services/",
+                "io.quorate.spi.storage.StorageProvider, ");
     }
 
-    /**
-     * The plugin's provider would implement the bundled copy of the interface instead of the
-     * server's.
-     */
     @Test
-    void pluginThatBundlesSpiIsRejected() throws IOException {
+    void bundledSpiIsReplacedByThatOfServer() throws IOException {
         TestPluginBuilder.storage().install(directory, "acme");
         URI spiLocation =
                 StorageProvider.class
@@ -205,10 +203,9 @@ class PluginRegistryTest {
                         .orElseThrow();
         TestPluginBuilder.copyModuleAsJar(
                 Path.of(spiLocation), directory.resolve("acme/spi-storage.jar"));
-        assertLoadFails(
-                "the plugin in " + directory.resolve("acme") + " bundles a copy of the SPI",
-                "spi-storage.jar",
-                "scope provided");
+        PluginRegistry plugins = PluginRegistry.load(Optional.of(directory));
+        assertEquals("acme", plugins.findStoragePlugin("acme", Part.LOG).name());
+        assertEquals(List.of("spi-storage.jar"), plugins.shadowedJars());
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.quorate.spi.storage.tck;
 
+import io.quorate.spi.loader.ContextProxy;
 import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.LogPosition;
@@ -70,7 +71,8 @@ final class WriterProcess {
                         "-XX:TieredStopAtLevel=1",
                         "--enable-native-access=ALL-UNNAMED"));
         command.addAll(List.of("-cp", classPath(), WriterProcess.class.getName()));
-        command.addAll(List.of(provider.getClass().getName(), part, directory.toString()));
+        command.addAll(
+                List.of(ContextProxy.targetClass(provider).getName(), part, directory.toString()));
         settings.forEach((key, value) -> command.add(key + "=" + value));
         Process process =
                 new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();

@@ -39,6 +39,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /**
  * Serves service plugins on one Helidon WebServer per URL. Service discovery is off, and all
@@ -67,10 +68,14 @@ public final class HelidonServiceHost implements ServiceHost {
     private final List<CompletableFuture<Void>> shutdowns = new ArrayList<>();
 
     /** Called by {@link java.util.ServiceLoader}. */
-    public HelidonServiceHost() {}
+    public HelidonServiceHost() {
+        SharedLibraries.pinJersey();
+    }
 
     @Override
-    public void add(String plugin, ServiceSet services, Duration timeout) {
+    public void add(String plugin, Supplier<ServiceSet> opener, Duration timeout) {
+        SharedLibraries.registerGrpcProviders();
+        ServiceSet services = opener.get();
         PluginRunner runner = new PluginRunner(plugin, timeout);
         dependencies.put(runner, services.dependencies());
         PluginApplication application = new PluginApplication(runner, services);

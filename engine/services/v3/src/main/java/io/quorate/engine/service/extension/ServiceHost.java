@@ -3,6 +3,7 @@ package io.quorate.engine.service.extension;
 import io.quorate.spi.service.ServiceSet;
 
 import java.time.Duration;
+import java.util.function.Supplier;
 
 /**
  * Serves the service plugins of one member. The implementation is in a separate module layer, so
@@ -10,12 +11,15 @@ import java.time.Duration;
  */
 public interface ServiceHost extends AutoCloseable {
     /**
-     * Prepares and validates a plugin's services. Called before storage is opened. The host owns
-     * the dependencies from now on, even if this method fails.
+     * Opens and validates a plugin's services. Called before storage is opened. The host owns the
+     * dependencies from now on, even if this method fails.
+     *
+     * <p>The caller's context class loader must be the plugin's. All threads that call the plugin
+     * get it.
      *
      * @param timeout the limit for each invocation of the plugin
      */
-    void add(String plugin, ServiceSet services, Duration timeout);
+    void add(String plugin, Supplier<ServiceSet> opener, Duration timeout);
 
     /** Binds the listeners. Called at most once. */
     void start(ServiceHostEnv env);

@@ -38,8 +38,7 @@ public final class PluginRunner implements AutoCloseable {
         this.invoker = new PluginInvoker("service", name, timeout, MAX_CONCURRENT_INVOCATIONS);
         this.deadlines =
                 new ScheduledThreadPoolExecutor(
-                        1,
-                        Thread.ofPlatform().daemon().name("service-deadlines-" + name).factory());
+                        1, PluginInvoker.threads("service-deadlines-" + name + "-"));
         deadlines.setRemoveOnCancelPolicy(true);
     }
 

@@ -1,0 +1,124 @@
+package io.quorate.spi.loader;
+
+import static java.util.Map.entry;
+
+import java.lang.module.ModuleFinder;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Explains why the classes of a plugin cannot be loaded or linked. Thread-safe. */
+public final class LinkageErrors {
+    /** Causes can form a cycle. */
+    private static final int MAX_CAUSES = 32;
+
+    /**
+     * The JDK modules that a bundled runtime may lack, by the prefix of their exported packages. A
+     * runtime has no record of the modules that it was linked without.
+     */
+    private static final Map<String, String> JDK_MODULES =
+            Map.ofEntries(
+                    entry("com.sun.java.accessibility.", "jdk.accessibility"),
+                    entry("com.sun.jdi.", "jdk.jdi"),
+                    entry("com.sun.nio.sctp.", "jdk.sctp"),
+                    entry("com.sun.source.", "jdk.compiler"),
+                    entry("com.sun.tools.attach.", "jdk.attach"),
+                    entry("com.sun.tools.javac.", "jdk.compiler"),
+                    entry("com.sun.tools.jconsole.", "jdk.jconsole"),
+                    entry("javax.smartcardio.", "java.smartcardio"),
+                    entry("jdk.dynalink.", "jdk.dynalink"),
+                    entry("jdk.incubator.vector.", "jdk.incubator.vector"),
+                    entry("jdk.javadoc.", "jdk.javadoc"),
+                    entry("jdk.jshell.", "jdk.jshell"),
+                    entry("jdk.management.jfr.", "jdk.management.jfr"),
+                    entry("jdk.nio.mapmode.", "jdk.nio.mapmode"),
+                    entry("jdk.security.jarsigner.", "jdk.jartool"),
+                    entry("jdk.swing.interop.", "jdk.unsupported.desktop"),
+                    entry("netscape.javascript.", "jdk.jsobject"),
+                    entry("org.w3c.dom.css.", "jdk.xml.dom"),
+                    entry("org.w3c.dom.html.", "jdk.xml.dom"),
+                    entry("org.w3c.dom.stylesheets.", "jdk.xml.dom"),
+                    entry("org.w3c.dom.xpath.", "jdk.xml.dom"));
+
+    private LinkageErrors() {}
+
+    /** Describes an exception and its root cause on one line. */
+    public static String describe(Throwable thrown) {
+        Throwable root = causes(thrown).getLast();
+        String text = root == thrown ? thrown.toString() : thrown + ", caused by " + root;
+        return text.strip().replaceAll("\\s*\\R\\s*", " ");
+    }
+
+    /**
+     * Describes an exception on one line, followed by the next step.
+     *
+     * @param otherwise the next step if the cause is not a linkage error
+     */
+    public static String describeWithRemedy(Throwable thrown, String otherwise) {
+        List<Throwable> causes = causes(thrown).reversed();
+        if (causes.getFirst() instanceof MissingJdkModuleException e)
+            return String.valueOf(e.getMessage());
+        return describe(thrown)
+                + "; "
+                + causes.stream()
+                        .flatMap(cause -> remedy(cause).stream())
+                        .findFirst()
+                        .orElse(otherwise);
+    }
+
+    private static List<Throwable> causes(Throwable thrown) {
+        return Stream.iterate(thrown, Objects::nonNull, Throwable::getCause)
+                .limit(MAX_CAUSES)
+                .toList();
+    }
+
+    private static Optional<String> remedy(Throwable cause) {
+        return Optional.ofNullable(
+                switch (cause) {
+                    case ClassNotFoundException _, NoClassDefFoundError _ ->
+                            "add the jar with that class to the plugin, which must bundle all its runtime dependencies";
+                    case UnsupportedClassVersionError _ ->
+                            "compile the plugin for Java %d, or set JAVA_HOME to a newer JDK"
+                                    .formatted(Runtime.version().feature());
+                    case UnsatisfiedLinkError _ ->
+                            "provide the native library for %s on %s, and check that java.io.tmpdir is not mounted noexec"
+                                    .formatted(
+                                            System.getProperty("os.name"),
+                                            System.getProperty("os.arch"));
+                    case IncompatibleClassChangeError _, VerifyError _ ->
+                            "bundle the library versions that the plugin was compiled against, and compile it against this server's SPI";
+                    default -> null;
+                });
+    }
+
+    /** Names the JDK module of a missing class, because libraries often only log the exception. */
+    static ClassNotFoundException explain(String className, ClassNotFoundException e) {
+        for (Map.Entry<String, String> entry : JDK_MODULES.entrySet()) {
+            String module = entry.getValue();
+            if (className.startsWith(entry.getKey())
+                    && ModuleLayer.boot().findModule(module).isEmpty()) {
+                return new MissingJdkModuleException(
+                        className + " needs " + missingJdkModule(module));
+            }
+        }
+        return e;
+    }
+
+    static String missingJdkModule(String module) {
+        String problem =
+                ModuleFinder.ofSystem().find(module).isPresent()
+                        ? "is not enabled; add --add-modules=%s to QUORATE_JAVA_OPTS"
+                        : "this Java runtime lacks; add \"jdk-modules: [%s]\" to the recipe of quorate-pack, or run the tarball with JAVA_HOME set to a full JDK";
+        return "the JDK module " + module + ", which " + problem.formatted(module);
+    }
+
+    private static final class MissingJdkModuleException extends ClassNotFoundException {
+        private static final long serialVersionUID = 1;
+
+        MissingJdkModuleException(String message) {
+            super(message);
+        }
+    }
+}
