@@ -6,6 +6,7 @@ updates:
     directories:
       - /
       - /distribution/examples/plugin-templates
+      - /distribution/examples/postgres-witness
       - /distribution/examples/rocksdb-backend
     schedule:
       interval: weekly

@@ -27,7 +27,7 @@ record Release(Path directory, String version) {
             sources=$1 version=$2
             ln -s "$3" .
             tar -czf "quorate-$version-examples.tar.gz" --transform "s,^,quorate-$version-examples/," \
-              -C "$sources/distribution/examples" plugin-templates rocksdb-backend
+              -C "$sources/distribution/examples" plugin-templates postgres-witness rocksdb-backend
             for module in backends/encryption distribution/plugins/ldap distribution/plugins/schema \
                 distribution/examples/service-registry; do
               plugin=$sources/$module/target/plugin
