@@ -8,6 +8,7 @@ import io.quorate.api.http.hpack.ReceivedHeaders;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -18,10 +19,13 @@ public final class GrpcHeaders {
     public static final String ENCODING = "grpc-encoding";
     public static final String ACCEPT_ENCODING = "grpc-accept-encoding";
 
+    private static final String CONTENT_TYPE = "application/grpc";
     private static final byte[] RESPONSE_HEADERS =
-            new HeaderBlockBuilder().addStatus(200).add("content-type", "application/grpc").build();
+            new HeaderBlockBuilder().addStatus(200).add("content-type", CONTENT_TYPE).build();
+
+    /** As in grpc-go, the message is sent even if it is empty. Erlang's eetcd relies on that. */
     private static final byte[] OK_TRAILERS =
-            new HeaderBlockBuilder().add("grpc-status", "0").build();
+            new HeaderBlockBuilder().add("grpc-status", "0").add("grpc-message", "").build();
 
     /** Bounds the key cache, because clients choose the header names. */
     private static final int MAX_CACHED_KEYS = 512;
@@ -76,13 +80,15 @@ public final class GrpcHeaders {
     /**
      * Encodes response headers.
      *
+     * @param requestType the content type of the request
      * @param encoding the message encoding, or {@code identity}
      */
-    public static byte[] responseHeaders(Metadata metadata, String encoding) {
+    public static byte[] responseHeaders(String requestType, Metadata metadata, String encoding) {
+        byte[] start = statusAndContentType(requestType);
         if (metadata.keys().isEmpty() && encoding.equals("identity")) {
-            return RESPONSE_HEADERS;
+            return start;
         }
-        HeaderBlockBuilder block = new HeaderBlockBuilder().add(RESPONSE_HEADERS);
+        HeaderBlockBuilder block = new HeaderBlockBuilder().add(start);
         if (!encoding.equals("identity")) {
             block.add(ENCODING, encoding);
         }
@@ -91,22 +97,33 @@ public final class GrpcHeaders {
     }
 
     /**
+     * Repeats the subtype of the request, as grpc-go does, if it names the only supported codec.
+     */
+    private static byte[] statusAndContentType(String requestType) {
+        return requestType.equals(CONTENT_TYPE + "+proto")
+                ? new HeaderBlockBuilder().addStatus(200).add("content-type", requestType).build()
+                : RESPONSE_HEADERS;
+    }
+
+    /**
      * Encodes trailers.
      *
+     * @param requestType the content type of the request
      * @param headersSent false for a Trailers-Only response, which includes the response headers
      */
-    public static byte[] trailers(Status status, Metadata metadata, boolean headersSent) {
+    public static byte[] trailers(
+            String requestType, Status status, Metadata metadata, boolean headersSent) {
         if (headersSent && status.isOk() && metadata.keys().isEmpty()) {
             return OK_TRAILERS;
         }
         HeaderBlockBuilder block = new HeaderBlockBuilder();
         if (!headersSent) {
-            block.add(RESPONSE_HEADERS);
+            block.add(statusAndContentType(requestType));
         }
         block.add("grpc-status", Integer.toString(status.getCode().value()));
-        if (status.getDescription() != null) {
-            block.add("grpc-message", percentEncode(status.getDescription()));
-        }
+        block.add(
+                "grpc-message",
+                percentEncode(Objects.requireNonNullElse(status.getDescription(), "")));
         addMetadata(block, metadata);
         return block.build();
     }

@@ -127,7 +127,10 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     // this, so their later calls to sendMessage() and close() are ignored instead of throwing.
     private boolean aborted;
     private boolean responseSent;
-    private boolean cancelled;
+
+    /** Also read without the lock, by threads that must not wait for a write. */
+    private volatile boolean cancelled;
+
     private boolean finalEventDelivered;
     private Status failure = Status.OK;
 
@@ -292,8 +295,16 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
                         .writer()
                         .replaceWithTrailers(
                                 outboundStream,
-                                GrpcHeaders.trailers(status, emptyMetadata, false),
-                                GrpcHeaders.trailers(status, emptyMetadata, true));
+                                GrpcHeaders.trailers(
+                                        headers.firstValue("content-type"),
+                                        status,
+                                        emptyMetadata,
+                                        false),
+                                GrpcHeaders.trailers(
+                                        headers.firstValue("content-type"),
+                                        status,
+                                        emptyMetadata,
+                                        true));
         synchronized (this) {
             cancelled = true;
             startable = true;
@@ -568,7 +579,11 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         if (responseHeaders != null || responseHeadersSent) {
             throw new IllegalStateException("headers already sent");
         }
-        responseHeaders = GrpcHeaders.responseHeaders(metadata, compressor.getMessageEncoding());
+        responseHeaders =
+                GrpcHeaders.responseHeaders(
+                        headers.firstValue("content-type"),
+                        metadata,
+                        compressor.getMessageEncoding());
         if (!method.getType().serverSendsOneMessage()) {
             sendResponseHeaders();
         }
@@ -721,7 +736,8 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
                 outboundStream,
                 headerBlock,
                 message,
-                GrpcHeaders.trailers(status, trailers, withHeaders));
+                GrpcHeaders.trailers(
+                        headers.firstValue("content-type"), status, trailers, withHeaders));
         memory.setOutputBytes(0);
     }
 
@@ -731,7 +747,7 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     }
 
     @Override
-    public synchronized boolean isCancelled() {
+    public boolean isCancelled() {
         return cancelled;
     }
 

@@ -168,6 +168,7 @@ final class StreamOpener {
                     streamId,
                     endStream,
                     GrpcHeaders.trailers(
+                            headers.firstValue("content-type"),
                             server.methods().unimplementedStatus(truncate(headers.path())),
                             new Metadata(),
                             false));
@@ -191,7 +192,11 @@ final class StreamOpener {
             sendImmediateResponse(
                     streamId,
                     endStream,
-                    GrpcHeaders.trailers(GrpcServerConnection.OVERLOADED, new Metadata(), false));
+                    GrpcHeaders.trailers(
+                            headers.firstValue("content-type"),
+                            GrpcServerConnection.OVERLOADED,
+                            new Metadata(),
+                            false));
             return;
         }
         startGrpcCall(streamId, endStream, method.get(), headers, timeout, memory);

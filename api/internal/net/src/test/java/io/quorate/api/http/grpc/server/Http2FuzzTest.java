@@ -220,9 +220,14 @@ class Http2FuzzTest {
 
     static List<byte[]> clientSeeds() {
         byte[] settings = Http2Frames.settings(3, 100, 4, 1000, 5, 20_000);
-        byte[] okTrailers = GrpcHeaders.trailers(Status.OK, new Metadata(), true);
+        byte[] okTrailers =
+                GrpcHeaders.trailers("application/grpc", Status.OK, new Metadata(), true);
         byte[] abortedTrailers =
-                GrpcHeaders.trailers(Status.ABORTED.withDescription("é%"), new Metadata(), false);
+                GrpcHeaders.trailers(
+                        "application/grpc",
+                        Status.ABORTED.withDescription("é%"),
+                        new Metadata(),
+                        false);
         return List.of(
                 concat(
                         settings,
@@ -230,7 +235,8 @@ class Http2FuzzTest {
                                 Http2Frames.HEADERS,
                                 4,
                                 1,
-                                GrpcHeaders.responseHeaders(new Metadata(), "identity")),
+                                GrpcHeaders.responseHeaders(
+                                        "application/grpc", new Metadata(), "identity")),
                         frame(Http2Frames.DATA, 0, 1, RawHttp2Client.lengthPrefixed(new byte[9])),
                         frame(Http2Frames.HEADERS, END_FLAGS, 1, okTrailers),
                         frame(Http2Frames.HEADERS, END_FLAGS, 3, abortedTrailers)),
@@ -240,7 +246,8 @@ class Http2FuzzTest {
                                 Http2Frames.HEADERS,
                                 0,
                                 3,
-                                GrpcHeaders.responseHeaders(new Metadata(), "gzip")),
+                                GrpcHeaders.responseHeaders(
+                                        "application/grpc", new Metadata(), "gzip")),
                         frame(Http2Frames.CONTINUATION, 4, 3, new byte[0]),
                         frame(Http2Frames.DATA, 0, 3, compressedMessage()),
                         Http2Frames.windowUpdate(3, 5),
