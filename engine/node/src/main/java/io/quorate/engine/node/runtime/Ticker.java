@@ -16,14 +16,18 @@ public interface Ticker {
         void close();
     }
 
-    /** Returns a ticker that follows the system's monotonic clock. */
+    /**
+     * Returns a ticker that follows the system's monotonic clock. It does not make up for missed
+     * ticks: after a pause of this process, a burst would count as the silence of peers whose
+     * messages are still unread.
+     */
     static Ticker system() {
         return (period, tick) -> {
             ScheduledExecutorService timer =
                     Executors.newSingleThreadScheduledExecutor(
                             Thread.ofPlatform().daemon().name("ticker").factory());
             long nanos = period.toNanos();
-            timer.scheduleAtFixedRate(tick, nanos, nanos, TimeUnit.NANOSECONDS);
+            timer.scheduleWithFixedDelay(tick, nanos, nanos, TimeUnit.NANOSECONDS);
             return timer::shutdown;
         };
     }
