@@ -159,8 +159,9 @@ final class ShutdownCoordinator implements FailureHandler {
                 LogFields.of(
                         "hint",
                         "to rejoin, run \"etcdctl member remove\" for any member that has this"
-                                + " member's peer URL, then \"etcdctl member add\", and start this"
-                                + " member with an empty data directory and the printed settings"));
+                                + " member's peer URL, then \"etcdctl member add --learner\", and start"
+                                + " this member with an empty data directory and the printed settings;"
+                                + " if it is to vote, then run \"etcdctl member promote\""));
     }
 
     /** Advances the removal delay by one tick. */

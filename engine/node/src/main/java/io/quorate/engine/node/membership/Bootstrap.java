@@ -2,6 +2,7 @@ package io.quorate.engine.node.membership;
 
 import static io.quorate.engine.node.settings.FeatureSettings.FORCE_NEW_CLUSTER;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
+import static io.quorate.engine.node.settings.SiteSettings.REPLICA;
 
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
@@ -101,8 +102,9 @@ public record Bootstrap(
                                 new IllegalArgumentException(
                                         "no member of the existing cluster has the peer URLs "
                                                 + ownUrls
-                                                + "; run \"etcdctl member add\" before starting"
-                                                + " this member"));
+                                                + "; run \"etcdctl member add"
+                                                + (config.get(REPLICA) ? " --learner" : "")
+                                                + "\" before starting this member"));
         LogIdentity identity = new LogIdentity(existingCluster.clusterId(), self.id());
         persistIdentity(log, identity);
         LOG.log(INFO, "joining existing cluster", logFields(identity));

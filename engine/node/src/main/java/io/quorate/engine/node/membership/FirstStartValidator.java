@@ -69,7 +69,9 @@ public final class FirstStartValidator {
     /** Rejects a member that has published its client URLs. The message begins like etcd's. */
     private static void requireNeverStarted(Member self) {
         if (self.clientUrls().isEmpty()) return;
-        String advice = IdentityGate.replacementAdvice(self.id(), self.name(), self.peerUrls());
+        String advice =
+                IdentityGate.replacementAdvice(
+                        self.id(), self.name(), self.peerUrls(), self.learner());
         throw new IllegalArgumentException(
                 "member %x has already been bootstrapped; %s".formatted(self.id(), advice));
     }

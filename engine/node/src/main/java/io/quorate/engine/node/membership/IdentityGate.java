@@ -1,6 +1,7 @@
 package io.quorate.engine.node.membership;
 
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
+import static io.quorate.engine.node.settings.SiteSettings.REPLICA;
 
 import static java.lang.System.Logger.Level.WARNING;
 import static java.util.Objects.requireNonNull;
@@ -74,6 +75,7 @@ public final class IdentityGate {
 
     private final long memberId;
     private final boolean automatic;
+    private final boolean joinedAsLearner;
     private final NodeConfig config;
     private final IdentityStore store;
     private final StateReader state;
@@ -109,6 +111,10 @@ public final class IdentityGate {
             NodeRuntime runtime) {
         this.memberId = requireNonNull(log.identity()).memberId();
         this.automatic = cluster.automatic();
+        this.joinedAsLearner =
+                cluster.clusterToJoin().stream()
+                        .flatMap(existing -> existing.members().stream())
+                        .anyMatch(member -> member.id() == memberId && member.learner());
         this.config = config;
         this.store = cluster.identityStore();
         this.state = state;
@@ -291,7 +297,12 @@ public final class IdentityGate {
                                     .formatted(memberId, refusedBy),
                             null));
         } else if (refusedBy != 0) {
-            String advice = replacementAdvice(memberId, config.get(NAME), config.peerUrls());
+            String advice =
+                    replacementAdvice(
+                            memberId,
+                            config.get(NAME),
+                            config.peerUrls(),
+                            config.get(REPLICA) || joinedAsLearner);
             onFailure.accept(
                     new IllegalStateException(
                             "member %x has run with another data directory, which member %x knows; %s. If the cluster was restored or created anew on purpose, stop and replace member %x instead"
@@ -304,13 +315,22 @@ public final class IdentityGate {
     }
 
     /** Returns the next steps for a member that was started without its data. */
-    static String replacementAdvice(long memberId, String name, List<String> peerUrls) {
-        return ("check --data-dir and that its volume is mounted. If the data is lost, run"
-                        + " \"etcdctl member remove %x\" and \"etcdctl member add %s"
-                        + " --peer-urls=%s\", and start this member with an empty data directory"
-                        + " and the printed settings (with a witness, add it with --learner, and"
-                        + " then promote it). If a majority has lost its data, replace the"
-                        + " removal by one start of an intact member with --force-new-cluster")
-                .formatted(memberId, name, String.join(",", peerUrls));
+    static String replacementAdvice(
+            long memberId, String name, List<String> peerUrls, boolean learner) {
+        String steps =
+                ("check --data-dir and that its volume is mounted. If the data is lost, run"
+                                + " \"etcdctl member remove %x\" and \"etcdctl member add %s"
+                                + " --peer-urls=%s%s\", and start this member with an empty data directory"
+                                + " and the printed settings")
+                        .formatted(
+                                memberId,
+                                name,
+                                String.join(",", peerUrls),
+                                learner ? " --learner" : "");
+        if (learner) return steps;
+        return steps
+                + " (with a witness, add it with --learner, and then promote it). If a majority has"
+                + " lost its data, replace the removal by one start of an intact member with"
+                + " --force-new-cluster";
     }
 }

@@ -1,5 +1,7 @@
 package io.quorate.engine.node.membership;
 
+import static io.quorate.engine.node.settings.SiteSettings.REPLICA;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -32,6 +34,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.time.Instant;
 import java.time.InstantSource;
@@ -59,6 +62,23 @@ final class IdentityGateTest {
     @AfterEach
     void closeStates() {
         directories.forEach(directory -> directory.state.close());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void adviceForLostDataKeepsRoleOfMember(boolean replica) {
+        var newB = new Directory(2, Origin.JOINED);
+        newB.replica = replica;
+        newB.restart();
+        assertFalse(newB.send(c));
+        assertEquals(List.of(newB), exitsAmong(c, newB));
+        List<Throwable> failures = new ArrayList<>();
+        newB.gate.tick(_ -> {}, failures::add);
+        String advice = failures.getFirst().getMessage();
+        String command =
+                "etcdctl member add m --peer-urls=http://m:2380" + (replica ? " --learner" : "");
+        assertTrue(advice.contains('"' + command + '"'), advice);
+        assertEquals(!replica, advice.contains("--force-new-cluster"), advice);
     }
 
     @ParameterizedTest
@@ -231,6 +251,7 @@ final class IdentityGateTest {
                 StateWriter.open(TestCluster.openState(new MemoryStorageProvider(), null));
         final ClusterEnvironment settings;
         IdentityGate gate;
+        boolean replica;
 
         Directory(long id, Origin origin) {
             this.id = id;
@@ -249,7 +270,7 @@ final class IdentityGateTest {
             var runtime =
                     new NodeRuntime(() -> 0, clock, Ticker.system(), random, Workers.threads());
             var config = TestMember.memberConfig("m", Map.of("m", List.of("http://m:2380")), "t");
-            gate = new IdentityGate(config, settings, log, state, runtime);
+            gate = new IdentityGate(config.with(REPLICA, replica), settings, log, state, runtime);
         }
 
         void appendAndRestart() {
