@@ -61,9 +61,4 @@ enum Fault {
             default -> Duration.ZERO;
         };
     }
-
-    /** Returns whether a follower keeps running, but cannot reach the leader. */
-    boolean partitionsFollower() {
-        return this == ISOLATE_FOLLOWER || this == CUT_LEADER_LINK;
-    }
 }

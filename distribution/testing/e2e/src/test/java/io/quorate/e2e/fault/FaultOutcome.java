@@ -41,12 +41,6 @@ final class FaultOutcome {
     /** The requests that a member gets in 300 ms. Timing decides how many fail when it exits. */
     private static final int REQUESTS_IN_FLIGHT = 5;
 
-    /**
-     * A partitioned follower closes its keep-alive streams at about the time that these leases
-     * expire. With either server, most trials lose all of them, and timing decides the others.
-     */
-    private static final int LEASES_PER_MEMBER = 4;
-
     private final Optional<Duration> recovery;
     private final long terms;
     private final Map<String, List<Operation<Input, Output>>> histories = new TreeMap<>();
@@ -153,8 +147,7 @@ final class FaultOutcome {
                 measures.add("watches ended by " + cause);
             }
         }
-        int toleratedLosses = fault.partitionsFollower() ? LEASES_PER_MEMBER : 0;
-        if (lostLeases.size() > Math.max(etcd.lostLeases.size(), toleratedLosses)) {
+        if (lostLeases.size() > etcd.lostLeases.size()) {
             measures.add("lost leases");
         }
         if (failedRequests.size() > etcd.failedRequests.size() * 3 / 2 + REQUESTS_IN_FLIGHT) {

@@ -5,12 +5,12 @@ import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
+import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.state.model.EtcdError;
 
 import org.jspecify.annotations.Nullable;
 
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -22,15 +22,20 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
- * Closes the streams of clients that require a leader once this member has had no leader for three
- * election timeouts, so that the clients can reconnect to a member that is not partitioned. Polls
- * for the leader only while such streams are open.
+ * Closes the streams of clients that require a leader while this member expects none, so that the
+ * clients can reconnect to a member that is not partitioned. Keep-alive streams are closed at once,
+ * because their leases expire meanwhile. Others are closed after two and a half election timeouts;
+ * etcd takes two to three. Polls for the leader only while such streams are open.
  */
 public final class LeaderMonitor {
-    private static final int MAX_LEADERLESS_TIMEOUTS = 3;
+    static final int MAX_LEADERLESS_CHECKS = 25;
+
+    private static final int CHECKS_PER_ELECTION_TIMEOUT = 10;
+    private static final String KEEP_ALIVE =
+            LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName();
 
     private final BooleanSupplier hasLeader;
-    private final long electionTimeoutNanos;
+    private final long checkIntervalNanos;
     private final ScheduledExecutorService timer;
 
     /** Guarded by this, as are the following fields. */
@@ -47,7 +52,7 @@ public final class LeaderMonitor {
     public LeaderMonitor(
             BooleanSupplier hasLeader, long electionTimeoutNanos, ScheduledExecutorService timer) {
         this.hasLeader = hasLeader;
-        this.electionTimeoutNanos = electionTimeoutNanos;
+        this.checkIntervalNanos = Math.ceilDiv(electionTimeoutNanos, CHECKS_PER_ELECTION_TIMEOUT);
         this.timer = timer;
     }
 
@@ -79,10 +84,10 @@ public final class LeaderMonitor {
         if (periodicCheck == null) {
             consecutiveLeaderlessChecks = 0;
             periodicCheck =
-                    timer.scheduleAtFixedRate(
+                    timer.scheduleWithFixedDelay(
                             this::checkLeader,
-                            electionTimeoutNanos,
-                            electionTimeoutNanos,
+                            checkIntervalNanos,
+                            checkIntervalNanos,
                             TimeUnit.NANOSECONDS);
         }
     }
@@ -94,18 +99,16 @@ public final class LeaderMonitor {
         }
     }
 
-    /**
-     * Closes the registered streams if this member has had no leader for too long. Runs once per
-     * election timeout.
-     */
+    /** Closes the registered streams if this member has had no leader for too long. */
     void checkLeader() {
-        List<CloseableCall<?, ?>> callsToClose = List.of();
+        List<CloseableCall<?, ?>> callsToClose;
         synchronized (this) {
             consecutiveLeaderlessChecks =
                     hasLeader.getAsBoolean() ? 0 : consecutiveLeaderlessChecks + 1;
-            if (consecutiveLeaderlessChecks >= MAX_LEADERLESS_TIMEOUTS) {
-                callsToClose = new ArrayList<>(calls);
-            }
+            if (consecutiveLeaderlessChecks == 0) return;
+            boolean closesAll = consecutiveLeaderlessChecks >= MAX_LEADERLESS_CHECKS;
+            callsToClose = calls.stream().filter(call -> closesAll || call.isKeepAlive()).toList();
+            callsToClose.forEach(this::unregisterCall);
         }
         // Use one thread per call, because closing may block on a client that does not read.
         callsToClose.forEach(
@@ -119,6 +122,10 @@ public final class LeaderMonitor {
 
         CloseableCall(ServerCall<ReqT, RespT> call) {
             super(call);
+        }
+
+        boolean isKeepAlive() {
+            return getMethodDescriptor().getFullMethodName().equals(KEEP_ALIVE);
         }
 
         /** Closes the call. The handler is notified through its listener's {@code onComplete}. */

@@ -5,9 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.api.proto.LeaseGrpc;
+import io.quorate.api.proto.LeaseKeepAliveRequest;
+import io.quorate.api.proto.LeaseKeepAliveResponse;
 import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.NativeGrpcServer;
 import io.quorate.engine.service.v3.TestRequests;
@@ -23,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -73,9 +79,48 @@ class LeaderMonitorTest {
     }
 
     @Test
+    void keepAliveStreamClosesAtFirstLeaderlessCheck() {
+        var call = new KeepAliveCall();
+        monitor.start(call, _ -> new ServerCall.Listener<>() {});
+        hasLeader = false;
+        monitor.checkLeader();
+        assertEquals("etcdserver: no leader", call.closed.join().getDescription());
+    }
+
+    private static final class KeepAliveCall
+            extends ServerCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> {
+        final CompletableFuture<Status> closed = new CompletableFuture<>();
+
+        @Override
+        public void request(int count) {}
+
+        @Override
+        public void sendHeaders(Metadata headers) {}
+
+        @Override
+        public void sendMessage(LeaseKeepAliveResponse message) {}
+
+        @Override
+        public void close(Status status, Metadata trailers) {
+            closed.complete(status);
+        }
+
+        @Override
+        public boolean isCancelled() {
+            return false;
+        }
+
+        @Override
+        public MethodDescriptor<LeaseKeepAliveRequest, LeaseKeepAliveResponse>
+                getMethodDescriptor() {
+            return LeaseGrpc.getLeaseKeepAliveMethod();
+        }
+    }
+
+    @Test
     @Tag("GS-09")
     @Tag("WA-31")
-    void requireLeaderStreamsCloseAfterThreeLeaderlessTimeouts() {
+    void requireLeaderStreamsCloseAfterConsecutiveLeaderlessChecks() {
         Metadata requireLeaderMetadata = new Metadata();
         requireLeaderMetadata.put(
                 Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
@@ -87,13 +132,11 @@ class LeaderMonitorTest {
             requireLeaderClient.expect("0 created @1");
             plainClient.expect("0 created @1");
             hasLeader = false;
-            monitor.checkLeader();
-            monitor.checkLeader();
+            for (int i = 1; i < LeaderMonitor.MAX_LEADERLESS_CHECKS; i++) monitor.checkLeader();
             hasLeader = true;
             monitor.checkLeader();
             hasLeader = false;
-            monitor.checkLeader();
-            monitor.checkLeader();
+            for (int i = 1; i < LeaderMonitor.MAX_LEADERLESS_CHECKS; i++) monitor.checkLeader();
             server.kv.put(TestRequests.put("a", "1"));
             requireLeaderClient.expect("0 @2: PUT a=1 2");
             plainClient.expect("0 @2: PUT a=1 2");
