@@ -97,7 +97,10 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     // Set if the gateway closed the call because the handler threw an exception. The handler's
     // other threads cannot know this, so a later close() is ignored instead of throwing.
     private boolean aborted;
-    private boolean cancelled;
+
+    /** Also read without the lock, by threads that must not wait for a write. */
+    private volatile boolean cancelled;
+
     private boolean finalEventDelivered;
 
     StreamingGatewayCall(
@@ -492,7 +495,7 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     }
 
     @Override
-    public synchronized boolean isCancelled() {
+    public boolean isCancelled() {
         return cancelled;
     }
 

@@ -39,7 +39,9 @@ final class UnaryGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> implem
     private @Nullable Status status;
     private boolean streaming;
     private boolean ended;
-    private boolean cancelled;
+
+    /** Also read without the lock, by threads that must not wait for a write. */
+    private volatile boolean cancelled;
 
     /**
      * Creates a call.
@@ -251,7 +253,7 @@ final class UnaryGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> implem
     }
 
     @Override
-    public synchronized boolean isCancelled() {
+    public boolean isCancelled() {
         return cancelled;
     }
 

@@ -4,15 +4,13 @@ import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
 
 import io.quorate.engine.node.proposal.ProposalValidator;
 import io.quorate.engine.node.proposal.Validated;
-import io.quorate.engine.node.raft.ProposalTimeline;
+import io.quorate.engine.node.raft.Requester;
 import io.quorate.engine.state.KvReader;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.v2store.V2StoreReader;
-
-import org.jspecify.annotations.Nullable;
 
 import java.util.concurrent.CompletableFuture;
 
@@ -33,6 +31,7 @@ public final class Kv {
      *   <li>NO_SPACE, after the alarm has been raised;
      *   <li>ADMISSION_DENIED, ADMISSION_FAILED, OVERLOADED, TOO_MANY_REQUESTS or REQUEST_TOO_LARGE,
      *       in which case nothing was proposed;
+     *   <li>CANCELED if the requester has given up, in which case the command is never applied;
      *   <li>TIMEOUT or STOPPED, in which case the command may still be applied, at most once.
      * </ul>
      *
@@ -42,17 +41,17 @@ public final class Kv {
      * @param caller the issuer, whose permissions are checked when the command is applied
      * @param user the user to report to admission plugins. It differs from the caller's if an API
      *     has authorized its own user and proposes as root
-     * @param timeline records the stages of the proposal; null if it is not traced
+     * @param requester the request that waits for the result
      */
     public CompletableFuture<Result> propose(
-            Validated<?> command, Caller caller, String user, @Nullable ProposalTimeline timeline) {
-        return node.admission.propose(command, caller, user, timeline);
+            Validated<?> command, Caller caller, String user, Requester requester) {
+        return node.admission.propose(command, caller, user, requester);
     }
 
     /** Validates a command and proposes it. The future also fails if the command is invalid. */
     public CompletableFuture<Result> propose(Command command, Caller caller) {
         return ProposalValidator.ifValid(
-                command, valid -> propose(valid, caller, caller.user(), null));
+                command, valid -> propose(valid, caller, caller.user(), Requester.INTERNAL));
     }
 
     /** Proposes a command without credentials, which suffices while authentication is disabled. */

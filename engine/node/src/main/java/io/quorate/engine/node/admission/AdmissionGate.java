@@ -1,7 +1,7 @@
 package io.quorate.engine.node.admission;
 
 import io.quorate.engine.node.proposal.Validated;
-import io.quorate.engine.node.raft.ProposalTimeline;
+import io.quorate.engine.node.raft.Requester;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.auth.CommandAuthorizer;
@@ -32,8 +32,7 @@ import java.util.function.Supplier;
 public final class AdmissionGate {
     /** Receives the commands that are admitted. */
     public interface Sink {
-        CompletableFuture<Result> propose(
-                Validated<?> command, Caller caller, @Nullable ProposalTimeline timeline);
+        CompletableFuture<Result> propose(Validated<?> command, Caller caller, Requester requester);
     }
 
     private final StateReader state;
@@ -70,18 +69,18 @@ public final class AdmissionGate {
      * parameters and the other errors.
      */
     public CompletableFuture<Result> propose(
-            Validated<?> valid, Caller caller, String user, @Nullable ProposalTimeline timeline) {
+            Validated<?> valid, Caller caller, String user, Requester requester) {
         AdmissionChain plugins = chain;
-        if (plugins == null) return proposer.propose(valid, caller, timeline);
+        if (plugins == null) return proposer.propose(valid, caller, requester);
         Command command = valid.command();
         List<Write> writes = Writes.of(command);
-        if (writes.isEmpty()) return proposer.propose(valid, caller, timeline);
+        if (writes.isEmpty()) return proposer.propose(valid, caller, requester);
         return authorize(command, caller)
                 .thenRun(this::requireNoEtcdMember)
                 .thenCompose(_ ->
                         plugins.review(request(command, caller, user, writes))
                                 .exceptionallyCompose(refusal -> refuse(command, caller, refusal)))
-                .thenCompose(_ -> proposer.propose(valid, caller, timeline));
+                .thenCompose(_ -> proposer.propose(valid, caller, requester));
     }
 
     private AdmissionRequest request(

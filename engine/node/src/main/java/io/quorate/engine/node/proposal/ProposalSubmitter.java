@@ -10,9 +10,10 @@ import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.metrics.NodeMetrics;
 import io.quorate.engine.node.raft.PendingProposal;
 import io.quorate.engine.node.raft.PendingProposals;
-import io.quorate.engine.node.raft.ProposalTimeline;
+import io.quorate.engine.node.raft.ProposalAttempt;
 import io.quorate.engine.node.raft.RaftEvent;
 import io.quorate.engine.node.raft.RaftInbox;
+import io.quorate.engine.node.raft.Requester;
 import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.raft.confchange.ConfChangeCodec;
 import io.quorate.engine.state.command.Command;
@@ -21,8 +22,6 @@ import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.v2store.V2Command;
-
-import org.jspecify.annotations.Nullable;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -87,7 +86,7 @@ public final class ProposalSubmitter {
             Caller caller,
             long term,
             boolean idempotent,
-            @Nullable ProposalTimeline timeline,
+            Requester requester,
             boolean nativeOnly) {
         long id = requestIds.next();
         byte[] data = encode(id, command, caller, nativeOnly);
@@ -95,7 +94,7 @@ public final class ProposalSubmitter {
             return CompletableFuture.failedFuture(EtcdError.REQUEST_TOO_LARGE.exception());
         }
         Function<byte[], CompletableFuture<Result>> post =
-                encoded -> post(id, command, caller, encoded, term, idempotent, timeline);
+                encoded -> post(id, command, caller, encoded, term, idempotent, requester);
         // A physical compaction stays pending for minutes, and would block the window.
         if (term != ANY_TERM || idempotent || command instanceof Command.Compact) {
             return post.apply(data);
@@ -147,7 +146,7 @@ public final class ProposalSubmitter {
             byte[] data,
             long term,
             boolean idempotent,
-            @Nullable ProposalTimeline timeline) {
+            Requester requester) {
         long deadline = nanoTime.getAsLong() + timeoutNanos;
         var proposal =
                 new PendingProposal(
@@ -158,8 +157,9 @@ public final class ProposalSubmitter {
                         deadline,
                         term,
                         idempotent,
-                        new CompletableFuture<>());
-        if (timeline != null) proposal = proposal.withTimeline(timeline);
+                        new CompletableFuture<>(),
+                        new ProposalAttempt(),
+                        requester);
         recordLatencyOnCompletion(proposal);
         if (pendingProposals.add(proposal)) {
             inbox.post(new RaftEvent.Propose(proposal));

@@ -7,9 +7,9 @@ import io.quorate.engine.node.maintenance.BackendQuota;
 import io.quorate.engine.node.maintenance.SpaceAlarm;
 import io.quorate.engine.node.maintenance.StateMemoryLimit;
 import io.quorate.engine.node.raft.ProposalRetries;
-import io.quorate.engine.node.raft.ProposalTimeline;
 import io.quorate.engine.node.raft.RaftInbox;
 import io.quorate.engine.node.raft.ReplicaState;
+import io.quorate.engine.node.raft.Requester;
 import io.quorate.engine.node.storage.DiskSpaceMonitor;
 import io.quorate.engine.state.EtcdCompatibility;
 import io.quorate.engine.state.StateReader;
@@ -20,8 +20,6 @@ import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
-
-import org.jspecify.annotations.Nullable;
 
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -87,17 +85,18 @@ public final class Proposer {
 
     /** Validates a command, and proposes it on behalf of a caller. */
     public CompletableFuture<Result> propose(Command command, Caller caller) {
-        return ProposalValidator.ifValid(command, valid -> propose(valid, caller, null));
+        return ProposalValidator.ifValid(
+                command, valid -> propose(valid, caller, Requester.INTERNAL));
     }
 
     /**
      * Proposes a command on behalf of a caller; see {@code Kv.propose} for the possible errors.
      *
-     * @param timeline records the stages of the proposal; null if it is not traced
+     * @param requester the request that waits for the result
      */
     public CompletableFuture<Result> propose(
-            Validated<?> command, Caller caller, @Nullable ProposalTimeline timeline) {
-        return propose(command, caller, ANY_TERM, false, timeline);
+            Validated<?> command, Caller caller, Requester requester) {
+        return propose(command, caller, ANY_TERM, false, requester);
     }
 
     /**
@@ -106,7 +105,8 @@ public final class Proposer {
      */
     public CompletableFuture<Result> propose(Command command, long term) {
         return ProposalValidator.ifValid(
-                command, valid -> propose(valid, state.auth().root(), term, false, null));
+                command,
+                valid -> propose(valid, state.auth().root(), term, false, Requester.INTERNAL));
     }
 
     /**
@@ -115,15 +115,12 @@ public final class Proposer {
      */
     public CompletableFuture<Result> proposeIdempotent(Command command) {
         return ProposalValidator.ifValid(
-                command, valid -> propose(valid, Caller.ANONYMOUS, ANY_TERM, true, null));
+                command,
+                valid -> propose(valid, Caller.ANONYMOUS, ANY_TERM, true, Requester.INTERNAL));
     }
 
     private CompletableFuture<Result> propose(
-            Validated<?> valid,
-            Caller caller,
-            long term,
-            boolean idempotent,
-            @Nullable ProposalTimeline timeline) {
+            Validated<?> valid, Caller caller, long term, boolean idempotent, Requester requester) {
         if (inbox.isStopping()) {
             return CompletableFuture.failedFuture(EtcdError.STOPPED.exception());
         }
@@ -141,7 +138,7 @@ public final class Proposer {
         // This can block on a snapshot installation, and a retry runs on the Raft loop.
         long cost = state.kv().quotaCost(command);
         return admitAndPost(
-                command, cost, caller, term, idempotent, timeline, /* caughtUp= */ false);
+                command, cost, caller, term, idempotent, requester, /* caughtUp= */ false);
     }
 
     /**
@@ -154,7 +151,7 @@ public final class Proposer {
             Caller caller,
             long term,
             boolean idempotent,
-            @Nullable ProposalTimeline timeline,
+            Requester requester,
             boolean caughtUp) {
         boolean compacting = state.kv().hasCompactedHistory();
         boolean fitsQuota = quota.admits(quotaCost, 0);
@@ -169,7 +166,7 @@ public final class Proposer {
             return inbox.readBarrier()
                     .thenCompose(_ ->
                             admitAndPost(
-                                    command, quotaCost, caller, term, idempotent, timeline, true));
+                                    command, quotaCost, caller, term, idempotent, requester, true));
         }
         if (isExcessAlarm(command)) {
             return CompletableFuture.failedFuture(EtcdError.OVERLOADED.exception());
@@ -178,13 +175,13 @@ public final class Proposer {
             return CompletableFuture.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
         }
         return state.protocol().isEtcdCompatible()
-                ? postInMixedCluster(command, caller, term, idempotent, timeline)
+                ? postInMixedCluster(command, caller, term, idempotent, requester)
                 : submitter.submit(
                         command,
                         caller,
                         term,
                         idempotent,
-                        timeline,
+                        requester,
                         EtcdCompatibility.needsNativeMode(command));
     }
 
@@ -213,11 +210,7 @@ public final class Proposer {
 
     /** Posts a command, unless etcd members would apply it differently or not at all. */
     private CompletableFuture<Result> postInMixedCluster(
-            Command command,
-            Caller caller,
-            long term,
-            boolean idempotent,
-            @Nullable ProposalTimeline timeline) {
+            Command command, Caller caller, long term, boolean idempotent, Requester requester) {
         var compatibility = new EtcdCompatibility(state);
         Optional<String> incompatibility = compatibility.findIncompatibility(command, caller);
         if (incompatibility.isPresent()) {
@@ -235,7 +228,7 @@ public final class Proposer {
                     compatibility.checkBeforeProposal(command, caller),
                     term,
                     idempotent,
-                    timeline,
+                    requester,
                     /* nativeOnly= */ false);
         } catch (EtcdException e) {
             return CompletableFuture.failedFuture(e);

@@ -20,7 +20,7 @@ import java.util.concurrent.CompletableFuture;
  * @param idempotent whether it may be applied more than once; see {@link ProposalRetries}
  * @param future completed exactly once
  * @param attempt the state of its last submission to Raft
- * @param timeline null unless the proposal is traced
+ * @param requester the request that waits for it
  */
 public record PendingProposal(
         long id,
@@ -32,42 +32,9 @@ public record PendingProposal(
         boolean idempotent,
         CompletableFuture<Result> future,
         ProposalAttempt attempt,
-        @Nullable ProposalTimeline timeline) {
-    /** Creates a proposal that has not been submitted. */
-    public PendingProposal(
-            long id,
-            Command command,
-            Caller caller,
-            byte[] data,
-            long deadline,
-            long term,
-            boolean idempotent,
-            CompletableFuture<Result> future) {
-        this(
-                id,
-                command,
-                caller,
-                data,
-                deadline,
-                term,
-                idempotent,
-                future,
-                new ProposalAttempt(),
-                null);
-    }
-
-    /** Returns this proposal with a timeline. Must be called before it is registered. */
-    public PendingProposal withTimeline(ProposalTimeline newTimeline) {
-        return new PendingProposal(
-                id,
-                command,
-                caller,
-                data,
-                deadline,
-                term,
-                idempotent,
-                future,
-                attempt,
-                newTimeline);
+        Requester requester) {
+    /** Returns the timeline, or null unless the proposal is traced. */
+    @Nullable ProposalTimeline timeline() {
+        return requester.timeline();
     }
 }

@@ -21,8 +21,8 @@ import java.util.function.Predicate;
 
 /**
  * Holds proposals, local and forwarded, until Raft can take them, and submits them in batches.
- * Resubmits those that are known to be lost, and fails those that time out. Confined to the Raft
- * thread.
+ * Resubmits those that are known to be lost, and fails those that time out or are cancelled.
+ * Confined to the Raft thread.
  */
 public final class ProposalQueue {
     /** Maximum payload of one batch. A batch always takes at least one entry. */
@@ -137,7 +137,10 @@ public final class ProposalQueue {
             if (!proposals.isPending(proposal)) {
                 continue;
             }
-            if (proposal.term() != 0 && !raft.isLeaderOf(proposal.term())) {
+            if (proposal.requester().isCancelled().getAsBoolean()) {
+                // It could overwrite what its client has since written through another member.
+                proposals.fail(proposal, EtcdError.CANCELED);
+            } else if (proposal.term() != 0 && !raft.isLeaderOf(proposal.term())) {
                 proposals.fail(proposal, EtcdError.NOT_LEADER);
             } else if (proposal.command() instanceof Command.LeaseRevoke
                     && !mayRevokeLeases(raft)) {

@@ -16,6 +16,7 @@ import io.quorate.api.proto.PutRequest;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.TestCluster;
 import io.quorate.engine.node.proposal.ProposalValidator;
+import io.quorate.engine.node.raft.Requester;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Alarm;
@@ -211,7 +212,7 @@ class AdmissionGateTest {
                                 ProposalValidator.validate(putCommand("own", "1")),
                                 alice,
                                 "alice",
-                                null)));
+                                Requester.INTERNAL)));
     }
 
     @Test
@@ -226,7 +227,7 @@ class AdmissionGateTest {
                                 ProposalValidator.validate(putCommand("other", "1")),
                                 alice,
                                 "alice",
-                                null)));
+                                Requester.INTERNAL)));
     }
 
     private AdmissionGate gateThatCatchesUpWith(Command change) {

@@ -9,6 +9,7 @@ import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.node.TestStorage;
 import io.quorate.engine.node.proposal.ProposalValidator;
+import io.quorate.engine.node.raft.Requester;
 import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.compat.ClusterProtocol;
@@ -87,7 +88,7 @@ class EtcdMemberDetectorTest {
                                 ProposalValidator.validate(new Command.LeaseRevoke(7)),
                                 Caller.ANONYMOUS,
                                 "",
-                                null)));
+                                Requester.INTERNAL)));
         runsEtcd.clear();
         assertEquals(EtcdError.ADMISSION_FAILED, writeAfterProbe());
         runsEtcd.put(3L, false);
@@ -123,7 +124,7 @@ class EtcdMemberDetectorTest {
                         ProposalValidator.validate(putCommand("a", "1")),
                         Caller.ANONYMOUS,
                         "",
-                        null));
+                        Requester.INTERNAL));
     }
 
     private void apply(Command command) {

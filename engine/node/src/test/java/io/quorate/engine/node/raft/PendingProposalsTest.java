@@ -55,7 +55,9 @@ class PendingProposalsTest {
                         Long.MAX_VALUE,
                         4,
                         false,
-                        new CompletableFuture<>());
+                        new CompletableFuture<>(),
+                        new ProposalAttempt(),
+                        Requester.INTERNAL);
         PendingProposal proposalWithoutTerm = compactionProposal(2, Long.MAX_VALUE);
         pendingProposals.add(revokeProposal);
         pendingProposals.add(proposalWithoutTerm);
@@ -110,6 +112,8 @@ class PendingProposalsTest {
                 deadline,
                 0,
                 false,
-                new CompletableFuture<>());
+                new CompletableFuture<>(),
+                new ProposalAttempt(),
+                Requester.INTERNAL);
     }
 }

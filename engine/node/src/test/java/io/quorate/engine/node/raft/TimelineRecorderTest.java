@@ -32,7 +32,7 @@ class TimelineRecorderTest {
     private final PendingProposals proposals =
             new PendingProposals(new NodeMetrics(new MetricRegistry()));
     private final ProposalTimeline timeline = new ProposalTimeline(() -> now);
-    private final PendingProposal traced = proposal(7).withTimeline(timeline);
+    private final PendingProposal traced = proposal(7, new Requester(() -> false, timeline));
 
     @Test
     void followerFsyncStartsWhenTheEntryReturnsFromTheLeader() {
@@ -124,6 +124,10 @@ class TimelineRecorderTest {
     }
 
     private static PendingProposal proposal(long id) {
+        return proposal(id, Requester.INTERNAL);
+    }
+
+    private static PendingProposal proposal(long id, Requester requester) {
         Command command = new Command.LeaseRevoke(id);
         byte[] data = CommandCodec.encode(id, command, Caller.ANONYMOUS);
         return new PendingProposal(
@@ -134,7 +138,9 @@ class TimelineRecorderTest {
                 Long.MAX_VALUE,
                 0,
                 false,
-                new CompletableFuture<>());
+                new CompletableFuture<>(),
+                new ProposalAttempt(),
+                requester);
     }
 
     private static Entry entry(long term, long index, PendingProposal proposal) {

@@ -8,6 +8,7 @@ import io.quorate.engine.node.Kv;
 import io.quorate.engine.node.proposal.ProposalValidator;
 import io.quorate.engine.node.proposal.Validated;
 import io.quorate.engine.node.raft.ProposalTimeline;
+import io.quorate.engine.node.raft.Requester;
 import io.quorate.engine.service.policy.AuditTargets;
 import io.quorate.engine.service.policy.AuditTrail;
 import io.quorate.engine.service.policy.ClientInfo;
@@ -276,10 +277,24 @@ public final class RequestContext implements AutoCloseable {
      * The apply loop checks the caller's permission. See {@link Kv#propose} for the errors.
      */
     public Result propose(Validated<?> command, Caller caller) {
-        if (trace == null) return await(pipeline.kv.propose(command, caller, user(), null));
+        return propose(command, caller, isCancelled);
+    }
+
+    /** Like {@link #propose(Validated, Caller)}, but also after the request has been cancelled. */
+    public Result proposeCleanup(Validated<?> command, Caller caller) {
+        return propose(command, caller, () -> false);
+    }
+
+    private Result propose(Validated<?> command, Caller caller, BooleanSupplier cancelled) {
+        if (trace == null) {
+            return await(
+                    pipeline.kv.propose(command, caller, user(), new Requester(cancelled, null)));
+        }
         var timeline = new ProposalTimeline(System::nanoTime);
         try {
-            return await(pipeline.kv.propose(command, caller, user(), timeline));
+            return await(
+                    pipeline.kv.propose(
+                            command, caller, user(), new Requester(cancelled, timeline)));
         } finally {
             trace.addProposal(command.command(), timeline);
         }

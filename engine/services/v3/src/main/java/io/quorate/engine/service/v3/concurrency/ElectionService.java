@@ -99,9 +99,6 @@ public final class ElectionService {
         byte[] value = ZeroCopyBytes.of(request.getValue());
         LockQueue.Entry entry =
                 lockQueue.join(ZeroCopyBytes.of(request.getName()), request.getLease(), value);
-        if (!entry.hasRequestedValue()) {
-            updateCandidateValue(lockQueue, entry, value);
-        }
         entry = awaitElected(lockQueue, entry, value);
         return CampaignResponse.newBuilder()
                 .setHeader(responses.header(entry.revision()))
@@ -112,20 +109,6 @@ public final class ElectionService {
                                 .setRev(entry.createRevision())
                                 .setLease(entry.lease()))
                 .build();
-    }
-
-    /**
-     * Updates the value of an entry that an earlier campaign with the same lease created. Removes
-     * the entry if the update fails.
-     */
-    private static void updateCandidateValue(
-            LockQueue lockQueue, LockQueue.Entry entry, byte[] value) {
-        try {
-            updateValue(lockQueue, entry.entryKey(), entry.createRevision(), entry.lease(), value);
-        } catch (RuntimeException failure) {
-            lockQueue.leave(entry, failure);
-            throw failure;
-        }
     }
 
     /**
@@ -146,23 +129,14 @@ public final class ElectionService {
     private ProclaimResponse proclaim(ProclaimRequest request, RequestContext context) {
         LockQueue lockQueue = queues.apply(context);
         LeaderKey leader = leader(request.hasLeader(), request.getLeader());
-        long revision =
-                updateValue(
-                        lockQueue,
+        Result.Txn result =
+                lockQueue.updateValue(
                         ZeroCopyBytes.of(leader.getKey()),
                         leader.getRev(),
                         leader.getLease(),
                         ZeroCopyBytes.of(request.getValue()));
-        return ProclaimResponse.newBuilder().setHeader(responses.header(revision)).build();
-    }
-
-    private static long updateValue(
-            LockQueue lockQueue, byte[] key, long createRevision, long lease, byte[] value) {
-        Result.Txn txnResult = lockQueue.updateValue(key, createRevision, lease, value);
-        if (!txnResult.succeeded()) {
-            throw LockQueue.unknownError(NOT_LEADER);
-        }
-        return txnResult.revision();
+        if (!result.succeeded()) throw LockQueue.unknownError(NOT_LEADER);
+        return ProclaimResponse.newBuilder().setHeader(responses.header(result.revision())).build();
     }
 
     /** Gives up the leadership. */

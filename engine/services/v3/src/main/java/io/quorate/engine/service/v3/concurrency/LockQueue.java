@@ -47,6 +47,11 @@ import java.util.function.Function;
  * <p>A waiter watches only its predecessor, which avoids a thundering herd, and its own key, so
  * that it fails immediately if that key is deleted. A waiter reaches the head only if, at a single
  * revision, it has no predecessor and its key still has the original create revision.
+ *
+ * <p>A call and its retries share one key, and the cleanup of a failed call can be applied at any
+ * later time. Two rules keep it from deleting a key that another call holds. A cleanup deletes the
+ * key only if its call was the last to write it. A call succeeds only if it was the last to write
+ * the key, or if the key has always been at the head, so that no call has waited and can clean up.
  */
 public final class LockQueue {
     private static final byte[] EMPTY = {};
@@ -74,8 +79,9 @@ public final class LockQueue {
      *
      * @param entryKey {@code <prefix>/<hexadecimal lease ID>}
      * @param createRevision distinguishes the key from a later one with the same name
+     * @param writeRevision the revision at which this call last wrote the key, or 0
      * @param revision the store revision at which the caller joined
-     * @param isFirst whether the entry was at the head at that revision
+     * @param isFirst whether the entry was at the head at the later of those two revisions
      * @param isNew false if an earlier request with the same lease created the entry
      * @param hasRequestedValue false if an earlier request with the same lease wrote another value
      */
@@ -84,6 +90,7 @@ public final class LockQueue {
             byte[] entryKey,
             long lease,
             long createRevision,
+            long writeRevision,
             long revision,
             boolean isFirst,
             boolean isNew,
@@ -125,13 +132,13 @@ public final class LockQueue {
                 result.succeeded()
                         ? new KeyValue(key, result.revision(), 0, 1, value, leaseId)
                         : rangeResult(result, 0).kvs().getFirst();
-        boolean isFirst =
-                rangeResult(result, 1).kvs().getFirst().createRevision() == ownKey.createRevision();
+        boolean isFirst = isHead(result, 1, ownKey.createRevision());
         return new Entry(
                 prefix,
                 key,
                 leaseId,
                 ownKey.createRevision(),
+                result.succeeded() ? result.revision() : 0,
                 result.revision(),
                 isFirst,
                 result.succeeded(),
@@ -152,17 +159,18 @@ public final class LockQueue {
      * etcd, the wait continues during the grace period of a shutdown.
      *
      * <p>A client that retries, as after a member has stopped, finds the entry of its first call,
-     * which that call may yet remove. The retry then joins the queue again with {@code value}.
+     * and takes it over. If that call has just removed it, the retry joins the queue again with
+     * {@code value}.
      *
      * @throws EntryLostException if the entry no longer exists
      * @throws io.grpc.StatusRuntimeException {@code CANCELLED} if the call is cancelled
      */
     Head awaitHead(Entry entry, byte[] value) {
         try {
-            return awaitHeadOrLeave(entry);
+            return awaitHeadOrLeave(entry, value);
         } catch (EntryLostException lost) {
             if (entry.isNew) throw lost;
-            return awaitHeadOrLeave(rejoin(entry, value));
+            return awaitHeadOrLeave(rejoin(entry, value), value);
         }
     }
 
@@ -175,10 +183,19 @@ public final class LockQueue {
         }
     }
 
-    private Head awaitHeadOrLeave(Entry entry) {
-        if (entry.isFirst) return new Head(entry, entry.revision);
+    private Head awaitHeadOrLeave(Entry joined, byte[] value) {
+        Entry entry =
+                joined.isNew || (joined.hasRequestedValue && hasAlwaysBeenFirst(joined))
+                        ? joined
+                        : takeOver(joined, value);
+        if (entry.isFirst) return new Head(entry, Math.max(entry.revision, entry.writeRevision));
         try (CancellableWait wakeup = new CancellableWait()) {
-            return new Head(entry, awaitNoPredecessor(entry, wakeup));
+            Position position = awaitNoPredecessor(entry, wakeup);
+            return new Head(
+                    entry,
+                    position.modRevision == entry.writeRevision
+                            ? position.revision
+                            : takeOver(entry, value).writeRevision);
         } catch (EntryLostException lost) {
             throw lost;
         } catch (RuntimeException failure) {
@@ -187,12 +204,56 @@ public final class LockQueue {
         }
     }
 
-    private long awaitNoPredecessor(Entry entry, CancellableWait wakeup) {
+    /** Lets an uncontended holder repeat its call without creating a revision, as in etcd. */
+    private boolean hasAlwaysBeenFirst(Entry entry) {
+        if (!entry.isFirst) return false;
+        RangeQuery query =
+                headQuery(entry.keyPrefix)
+                        .withKeysOnly()
+                        .with(request -> request.setRevision(entry.createRevision));
+        try {
+            var txn = new Command.Txn(List.of(), List.of(new Command.RangeOp(query)), List.of());
+            return isHead(context.read(txn, () -> kv.reader().txn(txn)), 0, entry.createRevision);
+        } catch (EtcdException e) {
+            if (e.error() == EtcdError.COMPACTED) return false;
+            throw e;
+        }
+    }
+
+    /** Writes the key, which disables the cleanup of all calls that have written it before. */
+    Entry takeOver(Entry entry, byte[] value) {
+        Result.Txn result =
+                proposeTxn(
+                        new Command.Txn(
+                                List.of(createRevisionEquals(entry.entryKey, entry.createRevision)),
+                                List.of(
+                                        new Command.Put(entry.entryKey, value, entry.lease),
+                                        new Command.RangeOp(
+                                                headQuery(entry.keyPrefix).withKeysOnly())),
+                                List.of()));
+        if (!result.succeeded()) throw new EntryLostException();
+        return new Entry(
+                entry.keyPrefix,
+                entry.entryKey,
+                entry.lease,
+                entry.createRevision,
+                result.revision(),
+                entry.revision,
+                isHead(result, 1, entry.createRevision),
+                entry.isNew,
+                true);
+    }
+
+    private static boolean isHead(Result.Txn result, int opIndex, long createRevision) {
+        return rangeResult(result, opIndex).kvs().getFirst().createRevision() == createRevision;
+    }
+
+    private Position awaitNoPredecessor(Entry entry, CancellableWait wakeup) {
         context.onShutdown(ShutdownPhase.GRACE_PERIOD_OVER, wakeup::stop);
         while (true) {
             Position position = readPosition(entry);
             if (position.predecessorKey() == null) {
-                return position.revision();
+                return position;
             }
             awaitAnyDeletion(
                     List.of(position.predecessorKey(), entry.entryKey),
@@ -202,7 +263,7 @@ public final class LockQueue {
     }
 
     /** An entry's place in the queue. It has no values, because waiters keep it for long. */
-    private record Position(long revision, byte @Nullable [] predecessorKey) {}
+    private record Position(long revision, long modRevision, byte @Nullable [] predecessorKey) {}
 
     private Position readPosition(Entry entry) {
         context.awaitReadIndex();
@@ -214,7 +275,9 @@ public final class LockQueue {
         }
         List<KeyValue> predecessors = rangeResult(result, 1).kvs();
         return new Position(
-                result.revision(), predecessors.isEmpty() ? null : predecessors.getFirst().key());
+                result.revision(),
+                ownKeys.getFirst().modRevision(),
+                predecessors.isEmpty() ? null : predecessors.getFirst().key());
     }
 
     private static Command.Txn positionQuery(Entry entry) {
@@ -282,11 +345,25 @@ public final class LockQueue {
     }
 
     /**
-     * Removes an entry after a failure. Errors are added to {@code cause} as suppressed exceptions.
+     * Removes an entry after a failure, unless another call has taken it over. Errors are added to
+     * {@code cause} as suppressed exceptions.
      */
     void leave(Entry entry, RuntimeException cause) {
+        Compare isUnchanged =
+                Compare.newBuilder()
+                        .setKey(ZeroCopyBytes.of(entry.entryKey))
+                        .setTarget(CompareTarget.MOD)
+                        .setResult(CompareResult.EQUAL)
+                        .setModRevision(entry.writeRevision)
+                        .build();
+        var delete =
+                new Command.Txn(
+                        List.of(isUnchanged),
+                        List.of(new Command.DeleteRange(entry.entryKey, EMPTY)),
+                        List.of());
         try {
-            leave(entry.entryKey, entry.createRevision);
+            context.proposeCleanup(
+                    ProposalValidator.validate(delete, maxTxnOps), context.authenticate());
         } catch (RuntimeException e) {
             // The key is deleted anyway when its lease expires.
             cause.addSuppressed(e);

@@ -172,13 +172,11 @@ class ElectionServiceTest {
         LockServiceTest.awaitWaiters(server, 2);
 
         first.cancel(true);
-        awaitCondition(() ->
-                retry.isDone()
-                        || server.kv.range(get("e/2")).getKvsList().stream()
-                                .anyMatch(kv -> kv.getCreateRevision() > created));
+        LockServiceTest.awaitWaiters(server, 1);
         resign(leader);
 
         getResult(proclaim(getResult(retry).getLeader(), "elected"));
+        assertEquals(created, getResult(retry).getLeader().getRev());
     }
 
     @Test

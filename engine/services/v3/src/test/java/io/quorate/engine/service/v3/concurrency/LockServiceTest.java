@@ -17,6 +17,7 @@ import com.google.protobuf.ByteString;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.quorate.api.proto.CompactionRequest;
 import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.LeaseGrantRequest;
 import io.quorate.api.proto.LeaseGrpc;
@@ -35,6 +36,8 @@ import io.quorate.engine.service.v3.TestServer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -150,13 +153,64 @@ class LockServiceTest {
         ListenableFuture<LockResponse> retry = retryWait();
 
         first.cancel(true);
-        awaitCondition(() ->
-                retry.isDone()
-                        || server.kv.range(get("n/2")).getKvsList().stream()
-                                .anyMatch(kv -> kv.getCreateRevision() > created));
+        awaitWaiters(server, 1);
         unlock("n/1");
 
         assertEquals("n/2", getResult(retry).getKey().toStringUtf8());
+        assertEquals(created, server.kv.range(get("n/2")).getKvs(0).getCreateRevision());
+    }
+
+    /** The first call's member was cut off, and gets its cleanup through only after the retry. */
+    @ParameterizedTest
+    @CsvSource({"true, false", "false, false", "false, true"})
+    void lateCleanupKeepsLockOfRetry(boolean retryWaits, boolean compacted) {
+        grantLease(1);
+        grantLease(2);
+        getResult(lock("n", 1));
+        LockQueue firstCall = newCall();
+        LockQueue.Entry entry = firstCall.join(bytes("n").toByteArray(), 2, new byte[0]);
+        if (!retryWaits) unlock("n/1");
+        if (compacted) server.kv.compact(CompactionRequest.newBuilder().setRevision(4).build());
+        ListenableFuture<LockResponse> retry = lock("n", 2);
+        if (retryWaits) {
+            awaitWaiters(server, 1);
+            unlock("n/1");
+        }
+        getResult(retry);
+
+        firstCall.leave(entry, new RuntimeException());
+
+        assertEquals(1, server.kv.range(get("n/2")).getCount());
+    }
+
+    @Test
+    void lateCleanupKeepsLockOfCallThatJoinedEarlier() {
+        ListenableFuture<LockResponse> waiter = waitForHeldLock();
+        LockQueue delayedCall = newCall();
+        LockQueue.Entry entry =
+                delayedCall.takeOver(
+                        delayedCall.join(bytes("n").toByteArray(), 2, new byte[0]), new byte[0]);
+        unlock("n/1");
+        getResult(waiter);
+
+        delayedCall.leave(entry, new RuntimeException());
+
+        assertEquals(1, server.kv.range(get("n/2")).getCount());
+    }
+
+    @Test
+    void keyIsDeletedWhenCallAndItsRetryAreCancelled() {
+        ListenableFuture<LockResponse> first = waitForHeldLock();
+        ListenableFuture<LockResponse> retry = retryWait();
+        first.cancel(true);
+        retry.cancel(true);
+        awaitKeyCount(1);
+    }
+
+    private LockQueue newCall() {
+        var node = server.node.api();
+        return new LockQueue(
+                node.kv(), node.leases(), node.watches(), 128, server.pipeline.beginInternal());
     }
 
     @Test
@@ -309,8 +363,7 @@ class LockServiceTest {
         ListenableFuture<LockResponse> pendingLock = lock("n", 2);
         awaitKeyCount(2);
         server.kv.put(put("other", "1"));
-        server.kv.compact(
-                io.quorate.api.proto.CompactionRequest.newBuilder().setRevision(4).build());
+        server.kv.compact(CompactionRequest.newBuilder().setRevision(4).build());
         unlock("n/1");
         assertEquals("n/2", getResult(pendingLock).getKey().toStringUtf8());
     }
