@@ -131,8 +131,9 @@ record JavaRuntime(String architecture, String version) {
                         .sorted()
                         .toList();
         for (String name : modules) {
-            if (!known.contains(name))
+            if (!known.contains(name)) {
                 throw PackagingException.unknownName("JDK module", name, known);
+            }
         }
     }
 

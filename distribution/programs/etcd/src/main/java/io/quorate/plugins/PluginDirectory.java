@@ -77,10 +77,11 @@ final class PluginDirectory {
                             .filter(plugin ->
                                     Path.of(plugin.location()).startsWith(stagingDirectory))
                             .toList();
-            if (plugins.isEmpty())
+            if (plugins.isEmpty()) {
                 throw new IOException(
                         source.location()
                                 + " contains no jar; give the plugin's jar, or the directory or ZIP file with its jars");
+            }
             String name = nameOrEmpty.isEmpty() ? plugins.getFirst().name() : nameOrEmpty;
             Path target = resolve(name);
             if (Files.exists(target)) {

@@ -191,8 +191,9 @@ record PluginSource(
     /** Artifacts of different groups can have the same file name. */
     private static Path unusedPath(Path directory, String name) {
         Path path = directory.resolve(name);
-        for (int i = 2; Files.exists(path); i++)
+        for (int i = 2; Files.exists(path); i++) {
             path = directory.resolve(name.replaceFirst("\\.jar$", "_" + i + ".jar"));
+        }
         return path;
     }
 

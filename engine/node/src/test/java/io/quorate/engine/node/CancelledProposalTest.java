@@ -40,8 +40,9 @@ class CancelledProposalTest {
         try (TestCluster cluster = TestCluster.unstarted(3)) {
             // The proposal must not time out, however long the election takes.
             cluster.nanoTime = () -> 0;
-            for (String name : List.of("a", "b", "c"))
+            for (String name : List.of("a", "b", "c")) {
                 cluster.start(name, new SimulatedLog(), new SimulatedStore());
+            }
             cluster.awaitReady();
             Replica oldLeader = cluster.leader();
             cluster.network.isolate(oldLeader.id());

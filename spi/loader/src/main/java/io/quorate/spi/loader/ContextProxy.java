@@ -100,8 +100,9 @@ public final class ContextProxy implements InvocationHandler {
         if (signature == null) signature = SIGNATURES.computeIfAbsent(method, Signature::of);
         for (int i = 0; arguments != null && i < arguments.length; i++) {
             Object argument = arguments[i];
-            if (argument != null)
+            if (argument != null) {
                 arguments[i] = signature.parameters.get(i).wrap(argument, caller, owner);
+            }
         }
         try (var _ = ContextScope.enter(owner)) {
             Object result = method.invoke(target, arguments);
@@ -130,12 +131,15 @@ public final class ContextProxy implements InvocationHandler {
     private static Wrapper wrapperForClass(Class<?> type) {
         // The parameter of equals.
         if (type == Object.class) return (value, _, _) -> unwrap(value);
-        if (type == CompletableFuture.class)
+        if (type == CompletableFuture.class) {
             return (value, _, receiver) -> relay((CompletableFuture<?>) value, receiver);
-        if (type == InputStream.class)
+        }
+        if (type == InputStream.class) {
             return (value, owner, _) -> new ContextAdapters.Input((InputStream) value, owner);
-        if (type == OutputStream.class)
+        }
+        if (type == OutputStream.class) {
             return (value, owner, _) -> new ContextAdapters.Output((OutputStream) value, owner);
+        }
         if (type == RaftLogDecorator.class) {
             return (value, owner, receiver) ->
                     new ContextAdapters.Log(proxy(RaftLog.class, value, owner, receiver));

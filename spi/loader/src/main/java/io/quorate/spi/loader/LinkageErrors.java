@@ -58,8 +58,9 @@ public final class LinkageErrors {
      */
     public static String describeWithRemedy(Throwable thrown, String otherwise) {
         List<Throwable> causes = causes(thrown).reversed();
-        if (causes.getFirst() instanceof MissingJdkModuleException e)
+        if (causes.getFirst() instanceof MissingJdkModuleException e) {
             return String.valueOf(e.getMessage());
+        }
         return describe(thrown)
                 + "; "
                 + causes.stream()

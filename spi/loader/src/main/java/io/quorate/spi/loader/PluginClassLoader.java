@@ -71,8 +71,9 @@ final class PluginClassLoader extends URLClassLoader {
             throws IOException {
         if (moduleName == null) return findResource(name);
         for (PluginJar jar : jars) {
-            if (jar.descriptor().filter(module -> module.name().equals(moduleName)).isEmpty())
+            if (jar.descriptor().filter(module -> module.name().equals(moduleName)).isEmpty()) {
                 continue;
+            }
             String prefix = "jar:" + url(jar) + "!/";
             for (URL resource : Collections.list(super.findResources(name))) {
                 if (resource.toString().startsWith(prefix)) return resource;
@@ -98,8 +99,9 @@ final class PluginClassLoader extends URLClassLoader {
                         .flatMap(jar -> jar.providersOf(service))
                         .collect(Collectors.joining("\n"));
         List<URL> files = Collections.list(super.findResources(name));
-        if (!providers.isEmpty())
+        if (!providers.isEmpty()) {
             files.add(URL.of(URI.create("provides:" + service), new TextHandler(providers)));
+        }
         return Collections.enumeration(files);
     }
 

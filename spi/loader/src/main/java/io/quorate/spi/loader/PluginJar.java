@@ -41,9 +41,10 @@ record PluginJar(
             jar.stream()
                     .map(JarEntry::getName)
                     .forEach(name -> {
-                        if (name.startsWith(SERVICES))
+                        if (name.startsWith(SERVICES)) {
                             services.add(name.substring(SERVICES.length()));
-                        else if (name.endsWith(".class")) packages.add(packageOfResource(name));
+                        }
+                        if (name.endsWith(".class")) packages.add(packageOfResource(name));
                     });
             Optional<String> version =
                     Optional.ofNullable(jar.getManifest())

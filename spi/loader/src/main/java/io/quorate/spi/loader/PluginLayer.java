@@ -97,8 +97,9 @@ final class PluginLayer implements ModuleFinder {
         for (ModuleReference module : modules.values()) {
             for (Requires requires : module.descriptor().requires()) {
                 String name = requires.name();
-                if (requires.modifiers().contains(Requires.Modifier.STATIC) || isVisible(name))
+                if (requires.modifiers().contains(Requires.Modifier.STATIC) || isVisible(name)) {
                     continue;
+                }
                 String problem =
                         name.startsWith("java.") || name.startsWith("jdk.")
                                 ? LinkageErrors.missingJdkModule(name)

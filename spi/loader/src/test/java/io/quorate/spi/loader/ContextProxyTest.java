@@ -134,14 +134,17 @@ class ContextProxyTest {
     /** Returns an object of one side that records its calls, or a default value for plain data. */
     private Object create(Type type, ClassLoader side) {
         Class<?> raw = rawType(type);
-        if (raw == void.class || raw.isArray() || raw.isSealed() || WITHOUT_CONTEXT.contains(raw))
+        if (raw == void.class || raw.isArray() || raw.isSealed() || WITHOUT_CONTEXT.contains(raw)) {
             return null;
+        }
         if (raw.isPrimitive()) return Array.get(Array.newInstance(raw, 1), 0);
         if (raw == Optional.class) return Optional.ofNullable(create(elementType(type), side));
-        if (raw == RaftLogDecorator.class)
+        if (raw == RaftLogDecorator.class) {
             return new ContextAdapters.Log((RaftLog) create(RaftLog.class, side));
-        if (raw == StateStoreDecorator.class)
+        }
+        if (raw == StateStoreDecorator.class) {
             return new ContextAdapters.State((StateStore) create(StateStore.class, side));
+        }
         if (raw == CompletableFuture.class) {
             var future = new CompletableFuture<>();
             completions.add(() -> {
@@ -174,8 +177,9 @@ class ContextProxyTest {
                 SERVER,
                 new Class<?>[] {raw},
                 (_, method, arguments) -> {
-                    for (int i = 0; i < method.getParameterCount(); i++)
+                    for (int i = 0; i < method.getParameterCount(); i++) {
                         callAll(method.getGenericParameterTypes()[i], arguments[i], side);
+                    }
                     record(side, raw.getSimpleName() + "." + method.getName());
                     return create(method.getGenericReturnType(), side);
                 });

@@ -133,8 +133,9 @@ final class PluginMetricRegistry {
             Series series = series("gauge", name, labels);
             synchronized (lock) {
                 if (!admit(series, 1)) return NONE.gauge(name, help, value);
-                if (invoker == null)
+                if (invoker == null) {
                     invoker = new PluginInvoker("metrics", plugin, GAUGE_TIMEOUT, 1);
+                }
                 var gauge = new SuppliedGauge(series, value, invoker);
                 gauges.put(series, gauge);
                 registry.gauge(series.family.name, truncate(help), gauge::scrape, series.pairs());
@@ -148,8 +149,9 @@ final class PluginMetricRegistry {
                         "the labels of metric " + name + " must be pairs of a name and a value");
             }
             Map<String, String> values = new HashMap<>();
-            for (int i = 0; i < labels.length; i += 2)
+            for (int i = 0; i < labels.length; i += 2) {
                 values.put(requireName(labels[i]), truncate(labels[i + 1]));
+            }
             return new Series(new Family(plugin, type, prefix + requireName(name)), values);
         }
 

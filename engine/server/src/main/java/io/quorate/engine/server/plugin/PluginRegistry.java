@@ -144,9 +144,10 @@ public final class PluginRegistry {
             PluginBundle bundle = PluginBundle.load(directory);
             int count = 0;
             for (PluginCatalog<?> catalog : catalogs) count += catalog.addFrom(bundle);
-            if (count == 0)
+            if (count == 0) {
                 throw bundle.missingProvider(
                         catalogs.stream().map(PluginCatalog::service).toList());
+            }
             bundles.add(bundle);
         } catch (PluginLoadException e) {
             throw new ConfigException(String.valueOf(e.getMessage()), e);

@@ -189,8 +189,9 @@ class PluginLibrariesTest {
             new Jar(name, "grpc").source("package io.grpc; public class Status {}").write();
             Jar plugin =
                     provider(name, "return io.grpc.Status.class.getModule().getName();").declared();
-            if (name.equals("service"))
+            if (name.equals("service")) {
                 plugin.file("META-INF/services/io.quorate.spi.service.ServiceProvider", "");
+            }
             plugin.write();
         }
         assertEquals("null", load("audit").description());
