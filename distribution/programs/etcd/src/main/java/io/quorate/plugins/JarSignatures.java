@@ -7,7 +7,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.CodeSigner;
 import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.jar.JarEntry;
@@ -25,16 +28,29 @@ final class JarSignatures {
     /**
      * Reads every entry of every jar in a directory, which verifies the signed ones.
      *
-     * @return the subject names of the signers
+     * @return the subject names of the signers, each followed by its jars unless it has signed all
      * @throws IOException if an entry does not match its signature, or if a signed jar has an
      *     unsigned entry
      */
     static Set<String> verify(Path directory) throws IOException {
-        Set<String> signers = new TreeSet<>();
+        List<Path> jars;
         try (Stream<Path> files = Files.list(directory)) {
-            List<Path> jars = files.filter(file -> file.toString().endsWith(".jar")).toList();
-            for (Path jar : jars) signers.addAll(verifyJar(jar));
+            jars = files.filter(file -> file.toString().endsWith(".jar")).sorted().toList();
         }
+        Map<String, List<String>> jarsBySigner = new HashMap<>();
+        for (Path jar : jars) {
+            for (String signer : verifyJar(jar)) {
+                jarsBySigner
+                        .computeIfAbsent(signer, _ -> new ArrayList<>())
+                        .add(jar.getFileName().toString());
+            }
+        }
+        Set<String> signers = new TreeSet<>();
+        jarsBySigner.forEach((signer, signed) ->
+                signers.add(
+                        signed.size() == jars.size()
+                                ? signer
+                                : "%s (only %s)".formatted(signer, String.join(", ", signed))));
         return signers;
     }
 
@@ -54,10 +70,19 @@ final class JarSignatures {
                 else for (CodeSigner signer : entrySigners) signers.add(subjectName(signer));
             }
         } catch (ZipException e) {
-            throw new IOException(path.getFileName() + " is not a valid jar: " + e.getMessage(), e);
+            throw new IOException(
+                    path.getFileName()
+                            + " is not a valid jar: "
+                            + e.getMessage()
+                            + "; replace it with a complete copy",
+                    e);
         } catch (SecurityException e) {
             throw new IOException(
-                    path.getFileName() + " failed signature verification: " + e.getMessage(), e);
+                    path.getFileName()
+                            + " failed signature verification: "
+                            + e.getMessage()
+                            + "; obtain an unmodified copy or, if you have shaded it, omit the signature files of its libraries (META-INF/*.SF, *.DSA, *.EC, *.RSA)",
+                    e);
         }
         if (signers.isEmpty() || unsignedEntry.isEmpty()) return signers;
         throw new IOException(

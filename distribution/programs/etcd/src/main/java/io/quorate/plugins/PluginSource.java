@@ -53,6 +53,7 @@ record PluginSource(
         Path file = Path.of(location.replaceFirst("^file:(//)?", ""));
         if (Files.isDirectory(file)) {
             copyJars(file, directory);
+            if (Files.isDirectory(file.resolve("lib"))) copyJars(file.resolve("lib"), directory);
         } else if (Files.exists(file)) {
             verifyFileChecksum(file);
             unpack(file, file.getFileName().toString(), directory);
@@ -77,7 +78,7 @@ record PluginSource(
         if (!checksum.isEmpty()) throw new IOException("--sha256 cannot be used with a directory");
         try (Stream<Path> files = Files.list(from)) {
             for (Path jar : files.filter(file -> file.toString().endsWith(".jar")).toList()) {
-                Files.copy(jar, to.resolve(jar.getFileName()));
+                Files.copy(jar, unusedPath(to, jar.getFileName().toString()));
             }
         }
     }

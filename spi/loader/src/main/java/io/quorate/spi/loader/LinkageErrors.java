@@ -94,17 +94,13 @@ public final class LinkageErrors {
                 });
     }
 
-    /** Names the JDK module of a missing class, because libraries often only log the exception. */
-    static ClassNotFoundException explain(String className, ClassNotFoundException e) {
-        for (Map.Entry<String, String> entry : JDK_MODULES.entrySet()) {
-            String module = entry.getValue();
-            if (className.startsWith(entry.getKey())
-                    && ModuleLayer.boot().findModule(module).isEmpty()) {
-                return new MissingJdkModuleException(
-                        className + " needs " + missingJdkModule(module));
-            }
-        }
-        return e;
+    /** Returns the JDK module of a class if this JVM does not have that module. */
+    static Optional<String> absentJdkModuleOf(String className) {
+        return JDK_MODULES.entrySet().stream()
+                .filter(entry -> className.startsWith(entry.getKey()))
+                .map(Map.Entry::getValue)
+                .filter(module -> ModuleLayer.boot().findModule(module).isEmpty())
+                .findAny();
     }
 
     static String missingJdkModule(String module) {
@@ -115,11 +111,11 @@ public final class LinkageErrors {
         return "the JDK module " + module + ", which " + problem.formatted(module);
     }
 
-    private static final class MissingJdkModuleException extends ClassNotFoundException {
+    static final class MissingJdkModuleException extends ClassNotFoundException {
         private static final long serialVersionUID = 1;
 
-        MissingJdkModuleException(String message) {
-            super(message);
+        MissingJdkModuleException(String className, String module) {
+            super(className + " needs " + missingJdkModule(module));
         }
     }
 }

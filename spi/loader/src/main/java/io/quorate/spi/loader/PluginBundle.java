@@ -111,13 +111,16 @@ public final class PluginBundle {
         PluginBundle.class.getModule().addUses(service);
         try (var _ = ContextScope.enter(loader)) {
             return ServiceLoader.load(service, loader).stream()
-                    .map(provider -> ContextProxy.wrap(service, provider.get(), loader))
+                    .map(provider -> {
+                        loader.requireUnique(provider.type());
+                        return ContextProxy.wrap(service, provider.get(), loader);
+                    })
                     .toList();
-        } catch (ServiceConfigurationError | LinkageError | RuntimeException e) {
+        } catch (ServiceConfigurationError | LinkageError | SecurityException e) {
             String remedy =
                     e instanceof SecurityException
                             ? "if the jar is shaded, leave out the signature files META-INF/*.SF of its libraries"
-                            : "the declared class must exist and be public, with a public constructor that has no parameters and does not fail";
+                            : "the declared class must exist, implement that interface and be public, with a public constructor that has no parameters and does not fail";
             throw new PluginLoadException(
                     "the %s in %s cannot be instantiated: %s"
                             .formatted(

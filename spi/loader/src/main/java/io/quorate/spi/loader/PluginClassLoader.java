@@ -16,6 +16,8 @@ import java.util.Collections;
 import java.util.Enumeration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /**
@@ -23,11 +25,14 @@ import java.util.stream.Collectors;
  * has defined modules to this loader. Thread-safe.
  */
 final class PluginClassLoader extends URLClassLoader {
+    private static final System.Logger LOG = System.getLogger(PluginClassLoader.class.getName());
+
     static {
         registerAsParallelCapable();
     }
 
     private final List<PluginJar> jars;
+    private final Set<String> reportedModules = ConcurrentHashMap.newKeySet();
 
     PluginClassLoader(String name, List<PluginJar> jars, ApiClassLoader parent) {
         super(name, jars.stream().map(PluginClassLoader::url).toArray(URL[]::new), parent);
@@ -42,6 +47,19 @@ final class PluginClassLoader extends URLClassLoader {
         }
     }
 
+    /** Rejects a second copy of a provider, such as an old version that would take precedence. */
+    void requireUnique(Class<?> provider) {
+        List<String> copies =
+                resources(provider.getName().replace('.', '/') + ".class")
+                        .map(url -> url.getPath().replaceFirst(".*/([^/]*)!/.*", "$1"))
+                        .toList();
+        if (copies.size() < 2) return;
+        throw new PluginLoadException(
+                "%s each contain the provider %s; keep only one of these jars"
+                        .formatted(String.join(" and ", copies), provider.getName()),
+                null);
+    }
+
     /** Returns the jar from which this loader has defined a class. */
     Optional<PluginJar> jarOf(Class<?> type) {
         String location = String.valueOf(type.getProtectionDomain().getCodeSource().getLocation());
@@ -53,7 +71,16 @@ final class PluginClassLoader extends URLClassLoader {
         try {
             return super.findClass(name);
         } catch (ClassNotFoundException e) {
-            throw LinkageErrors.explain(name, e);
+            String module = LinkageErrors.absentJdkModuleOf(name).orElseThrow(() -> e);
+            var missing = new LinkageErrors.MissingJdkModuleException(name, module);
+            // The caller may discard the exception, or log only the error that it causes.
+            if (reportedModules.add(module)) {
+                LOG.log(
+                        System.Logger.Level.WARNING,
+                        "plugin looked up a class of a missing JDK module",
+                        missing);
+            }
+            throw missing;
         }
     }
 

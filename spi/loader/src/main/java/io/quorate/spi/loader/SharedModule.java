@@ -33,6 +33,8 @@ record SharedModule(String name, List<String> members) {
                             "io.quorate.transport.common.framed"),
                     of(
                             "io.quorate.api.common",
+                            "io.quorate.api.common.HostLookup",
+                            "io.quorate.api.common.IpLiteral",
                             "io.quorate.api.common.MemberUrl",
                             "io.quorate.api.common.InvalidValueException"),
                     of("org.jspecify", "org.jspecify.annotations"),

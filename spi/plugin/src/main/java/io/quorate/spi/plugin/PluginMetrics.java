@@ -16,8 +16,8 @@ import java.util.function.DoubleSupplier;
  * to {@value #MAX_TEXT_LENGTH} characters.
  *
  * <p>On a member, each method throws {@link IllegalArgumentException} if the name of the metric or
- * of a label does not match {@code [a-zA-Z][a-zA-Z0-9_]*}, if a label has no value or is named
- * {@code le}, or if the name is in use for another type of metric.
+ * of a label does not match {@code [a-zA-Z][a-zA-Z0-9_]*}, if a label has no value, is repeated or
+ * is named {@code le}, or if the name is in use for another type of metric.
  */
 @Stable(since = "1.0")
 public interface PluginMetrics {

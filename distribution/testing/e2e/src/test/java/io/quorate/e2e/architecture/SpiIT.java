@@ -6,10 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.e2e.framework.Binaries;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.annotation.Annotation;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.constantpool.ClassEntry;
+import java.lang.classfile.constantpool.PoolEntry;
 import java.lang.module.Configuration;
 import java.lang.module.ModuleFinder;
 import java.lang.module.ModuleReader;
@@ -39,8 +44,9 @@ class SpiIT {
     private static final String STORAGE_PROVIDER_CLASS = SPI_PREFIX + "storage.StorageProvider";
     private static final String TRANSPORT_COMMON = "io.quorate.transport.common";
 
-    /** The only type of an internal module that appears in the signatures of an SPI. */
-    private static final String MEMBER_URL = "io.quorate.api.common.MemberUrl";
+    /** The types of an internal module that transport plugins use. */
+    private static final List<String> COMMON_TYPES =
+            List.of("HostLookup", "InvalidValueException", "IpLiteral", "MemberUrl");
 
     private static final Path BASELINE = Path.of("src/test/resources/spi.txt");
 
@@ -86,6 +92,35 @@ class SpiIT {
                                     + deadlineVersion
                                     + "; the SPI version is "
                                     + currentVersion);
+                }
+            }
+        }
+    }
+
+    /** The compiler accepts more, because it sees the whole of each required module. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "backends/backup-s3",
+                "backends/encryption",
+                "distribution/examples/service-registry",
+                "distribution/plugins/ldap",
+                "distribution/plugins/oidc",
+                "distribution/plugins/schema",
+                "transports/hazelcast"
+            })
+    void optionalPluginUsesNoOtherClassOfServer(String module) throws IOException {
+        Path classes = Path.of(System.getProperty("quorate.base", ""), module, "target/classes");
+        try (Stream<Path> files = Files.walk(classes)) {
+            for (Path file : files.filter(path -> path.toString().endsWith(".class")).toList()) {
+                for (PoolEntry entry : ClassFile.of().parse(file).constantPool()) {
+                    if (!(entry instanceof ClassEntry type)) continue;
+                    String name = type.asInternalName();
+                    assertTrue(
+                            !name.startsWith("io/quorate/")
+                                    || types.containsKey(name.replace('/', '.'))
+                                    || Files.exists(classes.resolve(name + ".class")),
+                            file + " uses " + name);
                 }
             }
         }
@@ -149,7 +184,10 @@ class SpiIT {
             }
         }
         Module common = layer.findModule("io.quorate.api.common").orElseThrow();
-        types.put(MEMBER_URL, Class.forName(common, MEMBER_URL));
+        for (String name : COMMON_TYPES) {
+            Class<?> type = Class.forName(common, common.getName() + "." + name);
+            types.put(type.getName(), type);
+        }
         return types;
     }
 

@@ -165,6 +165,17 @@ class PluginLibrariesIT {
         assertEquals("Error: the probe has run\n", runInEtcdutl(Binaries.home(), JDK, USE_JDK));
     }
 
+    /** No JVM enables an incubator module by default, so this needs no bundled runtime. */
+    @Test
+    void missingJdkModuleIsLoggedEvenIfPluginDiscardsException() throws IOException {
+        String output =
+                runInEtcdutl(
+                        Binaries.home(),
+                        JDK,
+                        "try { Class.forName(\"jdk.incubator.vector.IntVector\"); } catch (ClassNotFoundException e) {}");
+        assertTrue(output.contains("--add-modules=jdk.incubator.vector"), output);
+    }
+
     @Test
     @Tag("nightly")
     @Timeout(1800)

@@ -151,6 +151,18 @@ class PluginsIT {
         runJdkTool("jarsigner -storepass secret", "-keystore", keyStore, jar, "acme");
         Exec.Result installResult = runPluginsCommand(directory, "install", jar);
         assertTrue(installResult.stdout().endsWith("signed by CN=Acme\n"), installResult::toString);
+        // An unsigned library with the same file name.
+        Path libraries = Files.createDirectory(buildDirectory.resolve("acme/lib"));
+        Files.copy(jarWithoutClasses(), libraries.resolve("acme.jar"));
+        Path other = members.newDirectory("plugins");
+        Exec.Result partlySigned =
+                runPluginsCommand(other, "install", libraries.getParent().toString());
+        assertTrue(
+                partlySigned.stdout().endsWith("signed by CN=Acme (only acme.jar)\n"),
+                partlySigned::toString);
+        assertEquals(
+                List.of("SHA256SUMS", "acme.jar", "acme_2.jar"),
+                installedEntries(other.resolve("acme")));
         Path unsignedFile =
                 Files.writeString(buildDirectory.resolve("added.txt"), "added after signing");
         String buildDirectoryPath = buildDirectory.toString();

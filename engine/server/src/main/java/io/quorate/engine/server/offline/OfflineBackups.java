@@ -222,11 +222,11 @@ public final class OfflineBackups implements AutoCloseable {
         if (configured.size() == 1) return configured.getFirst();
         if (configured.isEmpty() && !plugins.hasStorageDecorator("encryption")) {
             throw new ConfigException(
-                    "history %s is encrypted, but the plugin \"encryption\" is not installed; install it (see docs/operations/encryption.md) or pass the members' --plugins-dir, and specify the key file with --storage-setting=encryption.key-file=FILE"
+                    "history %s is encrypted, but the plugin \"encryption\" is not installed; install it (see docs/operations/encryption.md) or pass the members' --plugins-dir, and specify the key file with --storage-setting=encryption.key-file=FILE. If another decorator wrote it, pass --storage-decorator=NAME"
                             .formatted(history.id()));
         }
         throw new ConfigException(
-                "history %s is encrypted; specify the key file with --storage-setting=encryption.key-file=FILE"
+                "history %s is encrypted; specify the key file with --storage-setting=encryption.key-file=FILE. If another decorator wrote it, pass --storage-decorator=NAME"
                         .formatted(history.id()));
     }
 

@@ -152,6 +152,9 @@ final class PluginMetricRegistry {
             for (int i = 0; i < labels.length; i += 2) {
                 values.put(requireName(labels[i]), truncate(labels[i + 1]));
             }
+            if (2 * values.size() != labels.length) {
+                throw new IllegalArgumentException("metric " + name + " has the same label twice");
+            }
             return new Series(new Family(plugin, type, prefix + requireName(name)), values);
         }
 

@@ -178,6 +178,8 @@ class PluginLibrariesTest {
                         "(io\\.quorate\\.spi\\.(?!loader)\\w+|io\\.quorate\\.transport\\.common(\\.framed)?|org\\.(slf4j|jspecify)[.a-z]*)\\.[^.]+"));
         assertEquals(
                 Set.of(
+                        "io.quorate.api.common.HostLookup",
+                        "io.quorate.api.common.IpLiteral",
                         "io.quorate.api.common.InvalidValueException",
                         "io.quorate.api.common.MemberUrl"),
                 visible);
@@ -241,6 +243,13 @@ class PluginLibrariesTest {
                 .write();
         provider("acme", "return 1;").module("").write();
         assertLoadFails("acme/plugin-1.2.jar", "acme", "lib", "META-INF/services");
+    }
+
+    @Test
+    void twoVersionsOfPluginInOneDirectoryAreRejected() throws IOException {
+        provider("acme", "return 1;").declared().write();
+        Files.copy(plugins.resolve("acme/plugin-1.2.jar"), plugins.resolve("acme/plugin-2.jar"));
+        assertLoadFails("plugin-1.2.jar", "plugin-2.jar", "keep only one");
     }
 
     /** Returns the classes of the module path that the plugin can load, or read as resources. */

@@ -45,6 +45,7 @@ class PluginMetricRegistryTest {
                 List.<Executable>of(
                         () -> metrics.counter("a.b", ""),
                         () -> metrics.counter("c", "", "odd"),
+                        () -> metrics.counter("c", "", "x", "1", "x", "2"),
                         () -> metrics.counter("c", "", "__name__", "x"),
                         () -> metrics.counter("h", ""),
                         () -> metrics.counter("h_count", ""),
