@@ -32,6 +32,8 @@ final class NetworkApiIT {
                         // The URL of a store, which names no member and is passed to a plugin as a
                         // URI.
                         "engine/server/plugin/StoreKind",
+                        // A resource URL without a host, as ClassLoader requires.
+                        "spi/loader/PluginClassLoader",
                         // Loopback addresses.
                         "etcd/aot/WarmupWorkload");
         Set<String> classNames =
