@@ -7,6 +7,7 @@ import io.grpc.Status;
 import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.Compare.CompareResult;
 import io.quorate.api.proto.Compare.CompareTarget;
+import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest.SortOrder;
 import io.quorate.api.proto.RangeRequest.SortTarget;
 import io.quorate.engine.node.Kv;
@@ -195,7 +196,7 @@ public final class LockQueue {
                     entry,
                     position.modRevision == entry.writeRevision
                             ? position.revision
-                            : takeOver(entry, value).writeRevision);
+                            : takeOver(entry, null).writeRevision);
         } catch (EntryLostException lost) {
             throw lost;
         } catch (RuntimeException failure) {
@@ -220,14 +221,24 @@ public final class LockQueue {
         }
     }
 
-    /** Writes the key, which disables the cleanup of all calls that have written it before. */
-    Entry takeOver(Entry entry, byte[] value) {
+    /**
+     * Writes the key, which disables the cleanup of all calls that have written it before.
+     *
+     * @param value null to keep the value, which another call's client may have proclaimed
+     */
+    Entry takeOver(Entry entry, byte @Nullable [] value) {
+        var put =
+                PutRequest.newBuilder()
+                        .setKey(ZeroCopyBytes.of(entry.entryKey))
+                        .setLease(entry.lease);
+        if (value == null) put.setIgnoreValue(true);
+        else put.setValue(ZeroCopyBytes.of(value));
         Result.Txn result =
                 proposeTxn(
                         new Command.Txn(
                                 List.of(createRevisionEquals(entry.entryKey, entry.createRevision)),
                                 List.of(
-                                        new Command.Put(entry.entryKey, value, entry.lease),
+                                        new Command.Put(put.build()),
                                         new Command.RangeOp(
                                                 headQuery(entry.keyPrefix).withKeysOnly())),
                                 List.of()));

@@ -161,6 +161,21 @@ class ElectionServiceTest {
     }
 
     @Test
+    void earlierCampaignDoesNotRestoreItsValue() {
+        grantLease(1);
+        grantLease(2);
+        LeaderKey leader = getResult(campaign("e", 1, "one")).getLeader();
+        ListenableFuture<CampaignResponse> first = campaign("e", 2, "old");
+        awaitKeyCount(2);
+        server.kv.put(put("e/2", "new").toBuilder().setLease(2).build());
+
+        resign(leader);
+        getResult(first);
+
+        assertEquals("new", getResult(getLeader("e")).getKv().getValue().toStringUtf8());
+    }
+
+    @Test
     void retrySurvivesTheCleanupOfItsFirstCampaign() {
         grantLease(1);
         grantLease(2);
