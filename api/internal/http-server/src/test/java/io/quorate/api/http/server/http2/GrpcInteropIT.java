@@ -1,7 +1,16 @@
 package io.quorate.api.http.server.http2;
 
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
 import io.grpc.ManagedChannelBuilder;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerInterceptors;
+import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.testing.integration.AbstractInteropTest;
 import io.grpc.testing.integration.TestServiceImpl;
@@ -133,11 +142,38 @@ final class GrpcInteropIT {
         }
     }
 
+    /**
+     * Maps OK with an empty message, which etcd and this server send, to {@link Status#OK}. One
+     * test case compares with that constant by identity.
+     */
+    private static final class CanonicalOk implements ClientInterceptor {
+        @Override
+        public <ReqT, RespT> ClientCall<ReqT, RespT> interceptCall(
+                MethodDescriptor<ReqT, RespT> method, CallOptions options, Channel next) {
+            return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
+                @Override
+                public void start(Listener<RespT> listener, Metadata headers) {
+                    super.start(
+                            new SimpleForwardingClientCallListener<>(listener) {
+                                @Override
+                                public void onClose(Status status, Metadata trailers) {
+                                    boolean isPlainOk =
+                                            status.isOk() && "".equals(status.getDescription());
+                                    super.onClose(isPlainOk ? Status.OK : status, trailers);
+                                }
+                            },
+                            headers);
+                }
+            };
+        }
+    }
+
     /** The test client, configured not to expect in-process server metrics. */
     private static final class Client extends AbstractInteropTest {
         @Override
         protected ManagedChannelBuilder<?> createChannelBuilder() {
             return NettyChannelBuilder.forAddress("127.0.0.1", server.port())
+                    .intercept(new CanonicalOk())
                     .usePlaintext()
                     .flowControlWindow(TEST_FLOW_CONTROL_WINDOW)
                     .maxInboundMessageSize(MAX_MESSAGE_SIZE);
