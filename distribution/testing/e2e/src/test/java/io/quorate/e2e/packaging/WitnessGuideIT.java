@@ -37,7 +37,7 @@ import java.util.stream.Collectors;
  * outside the reactor, runs its tests, packs a tarball, and prepares a database. Two members from
  * that tarball, with the guide's flags, must then survive a database crash and a failover.
  */
-@Tag("ci")
+@Tag("nightly")
 class WitnessGuideIT {
     private static final Path POSTGRES_SCRIPT =
             Path.of(
