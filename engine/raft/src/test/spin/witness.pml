@@ -59,7 +59,8 @@ bool claiming[MEMBERS], confirmed[MEMBERS];
 #endif
 
 #define FOLLOWS_PEER(n) (term[n] > 0 && sent[term[n]].leader != n)
-#define MAY_FREE(n) (record == HELD(n) || record == ENROLLED)
+/* A free record is rewritten to update its log position, which timeline.pml models. */
+#define MAY_FREE(n) (record == HELD(n) || record == ENROLLED || record == FREE)
 
 inline forgetClaim(n) {
     claiming[n] = false;
@@ -113,6 +114,8 @@ inline write(n, value) {
     } \
     :: d_step { USES_WITNESS(n) && HAS_RIGHT(n) && MAY_ACT_ALONE(n) -> alone[n] = true; barrier[n] = 0 } \
     :: d_step { alone[n] -> alone[n] = false } \
+    /* So is a claim, which stays in force meanwhile. */ \
+    :: d_step { confirmed[n] && record == HELD(n) -> inFlight = inFlight | (1 << HELD(n)) } \
     :: d_step { \
         USES_WITNESS(n) && MAY_FREE(n) && leads[n] && LENGTH(log[n]) + NEW_ENTRIES <= ENTRIES -> \
         alone[n] = STAYS_ALONE(n); \
