@@ -273,6 +273,15 @@ groups:
           summary: "{{ $labels.job }} has no leader, and its witness does not let a member continue alone."
           runbook_url: docs/operations/monitoring.md#quoratewitnessmemberwaiting
 
+      - alert: QuorateWitnessMembersDiverged
+        expr: max by (cluster, namespace, job) (quorate_witness_state{job=~".*etcd.*", state="diverged"}) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The two voters of {{ $labels.job }} have different histories."
+          runbook_url: docs/operations/monitoring.md#quoratewitnessmembersdiverged
+
       - alert: QuorateWitnessUnreachable
         expr: quorate_witness_up{job=~".*etcd.*"} == 0
         for: 5m

@@ -439,6 +439,20 @@ tests:
               summary: etcd-bad has no leader, and its witness does not let a member continue alone.
               runbook_url: docs/operations/monitoring.md#quoratewitnessmemberwaiting
 
+  - name: QuorateWitnessMembersDiverged
+    interval: 1m
+    input_series:
+      - {series: 'quorate_witness_state{job="etcd-good", instance="m1", state="diverged"}', values: 0x40}
+      - {series: 'quorate_witness_state{job="etcd-bad", instance="m1", state="diverged"}', values: 1x40}
+    alert_rule_test:
+      - alertname: QuorateWitnessMembersDiverged
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {job: etcd-bad, severity: critical}
+            exp_annotations:
+              summary: The two voters of etcd-bad have different histories.
+              runbook_url: docs/operations/monitoring.md#quoratewitnessmembersdiverged
+
   - name: QuorateWitnessUnreachable
     interval: 1m
     input_series:

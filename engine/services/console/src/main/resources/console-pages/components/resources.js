@@ -47,7 +47,7 @@ export function Automation({ activity, desiredSize, members }) {
   return html`<${Card} title="Automatic membership" aside=${badge}><${Table} rows=${rows} /><//>`;
 }
 
-const WITNESS_TONES = { protected: 'good', unprotected: 'warn', alone: 'warn', waiting: 'bad' };
+const WITNESS_TONES = { protected: 'good', unprotected: 'warn', alone: 'warn', waiting: 'bad', diverged: 'bad' };
 
 export function Witness({ state, description, error }) {
   const badge = html`<${Badge} tone=${WITNESS_TONES[state] ?? ''}>${state}<//>`;

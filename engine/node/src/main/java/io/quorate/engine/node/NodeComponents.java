@@ -84,7 +84,7 @@ import io.quorate.engine.node.snapshot.VersionedSnapshotFormat;
 import io.quorate.engine.node.storage.DiskSpaceMonitor;
 import io.quorate.engine.node.storage.InstrumentedStateStore;
 import io.quorate.engine.node.storage.RaftLogStorage;
-import io.quorate.engine.node.witness.VoterPair;
+import io.quorate.engine.node.witness.TimelineGate;
 import io.quorate.engine.node.witness.WitnessClient;
 import io.quorate.engine.node.witness.WitnessController;
 import io.quorate.engine.raft.RaftConfig;
@@ -183,6 +183,7 @@ final class NodeComponents {
     final PeerClient peerClient;
 
     private final StateWriter writer;
+    private final TimelineGate timelines;
 
     private final NodeRuntime runtime;
     private final LogSubscriber subscriber;
@@ -248,6 +249,8 @@ final class NodeComponents {
         this.roles =
                 new PeerRoles(new MemberRole(config.get(REPLICA), 0), () -> replica.view().conf());
         this.inbox = new RaftInbox(config, nanoTime, shutdown::isStopping);
+        this.timelines =
+                new TimelineGate(cluster, identityGate, state, runtime, this::requestWitnessUpdate);
         var requestIds = new RequestIdGenerator(memberId, runtime.wallClock().millis());
         this.quota =
                 new BackendQuota(
@@ -522,6 +525,7 @@ final class NodeComponents {
                 shutdown,
                 new ProtocolGate(state, negotiator),
                 identityGate,
+                timelines,
                 roles,
                 snapshots,
                 appendStatistics,
@@ -599,15 +603,14 @@ final class NodeComponents {
                 writer, applier, checkpointer, compaction, spaceAlarm, inbox, shutdown, runtime);
     }
 
+    private void requestWitnessUpdate() {
+        inbox.post(RaftEvent.Signal.WITNESS_UPDATE);
+    }
+
     private WitnessController createWitness(
             WitnessClient client, LogWriter logWriter, MetricRegistry registry) {
         var host =
                 new WitnessController.Host() {
-                    @Override
-                    public Optional<VoterPair> voterPair() {
-                        return VoterPair.find(
-                                state, identity.memberId(), identityGate::directoryOf);
-                    }
 
                     @Override
                     public Optional<CompletableFuture<Void>> saveCommit() {
@@ -616,13 +619,14 @@ final class NodeComponents {
 
                     @Override
                     public void requestUpdate() {
-                        inbox.post(RaftEvent.Signal.WITNESS_UPDATE);
+                        requestWitnessUpdate();
                     }
                 };
         return new WitnessController(
                 identity.memberId(),
                 config.electionTicks(),
                 client,
+                timelines,
                 host,
                 runtime.random(),
                 registry);
@@ -656,6 +660,7 @@ final class NodeComponents {
                 reads,
                 outbox,
                 stallDetector,
+                timelines,
                 witness,
                 new RaftCallbacks());
     }

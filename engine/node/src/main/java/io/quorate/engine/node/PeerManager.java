@@ -17,6 +17,7 @@ import io.quorate.engine.node.proposal.ProposalValidator;
 import io.quorate.engine.node.protocol.ProtocolGate;
 import io.quorate.engine.node.raft.PeerSender;
 import io.quorate.engine.node.raft.RaftEvent;
+import io.quorate.engine.node.witness.TimelineGate;
 import io.quorate.engine.raft.PeerMessageValidator;
 import io.quorate.engine.raft.protocol.Entry;
 import io.quorate.engine.raft.protocol.Message;
@@ -95,6 +96,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
     private final ShutdownCoordinator shutdown;
     private final ProtocolGate gate;
     private final IdentityGate identityGate;
+    private final TimelineGate timelines;
     private final SnapshotTransfers snapshots;
     private final AppendStatistics appendStatistics;
 
@@ -137,6 +139,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
             ShutdownCoordinator shutdown,
             ProtocolGate gate,
             IdentityGate identityGate,
+            TimelineGate timelines,
             PeerRoles roles,
             SnapshotTransfers snapshots,
             AppendStatistics appendStatistics,
@@ -147,6 +150,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
         this.shutdown = shutdown;
         this.gate = gate;
         this.identityGate = identityGate;
+        this.timelines = timelines;
         this.roles = roles;
         this.snapshots = snapshots;
         this.appendStatistics = appendStatistics;
@@ -210,6 +214,11 @@ final class PeerManager implements PeerSender, AutoCloseable {
     void tick() {
         identityGate.tick(
                 refusal -> transport.send(refusal.message().to(), encode(refusal)), shutdown::fail);
+        timelines
+                .pollNotice()
+                .filter(notice -> isConnected(notice.to()))
+                .ifPresent(
+                        notice -> transport.send(notice.to(), encode(Envelope.of(notice, false))));
         voterConnections.tick(
                 state.membership().members().stream()
                         .filter(member -> !member.learner())
@@ -297,9 +306,11 @@ final class PeerManager implements PeerSender, AutoCloseable {
         unsentMessages.computeIfAbsent(message.to(), to -> new ArrayList<>()).add(bytes);
     }
 
-    /** Encodes an outgoing message, with this member's cluster identity. */
+    /** Encodes an outgoing message, with this member's cluster identity and timeline. */
     private byte[] encode(Envelope envelope) {
-        return RaftMessageCodec.encode(envelope.withIdentity(identityGate.identity()));
+        return RaftMessageCodec.encode(
+                envelope.withIdentity(identityGate.identity())
+                        .withTimelineId(timelines.idFor(envelope.message().to())));
     }
 
     private boolean isDeliverable(Envelope envelope) {
@@ -443,7 +454,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
         private void decodeInto(long from, byte[] bytes, List<Message> target) {
             try {
                 Envelope envelope = RaftMessageCodec.decodeEnvelope(bytes);
-                if (!hasSameIdentity(from, envelope)) return;
+                if (!hasSameIdentity(from, envelope) || !timelines.admit(from, envelope)) return;
                 Message message = envelope.message();
                 PeerMessageValidator.validate(message, false);
                 if (message.to() != localId) return;
@@ -501,6 +512,9 @@ final class PeerManager implements PeerSender, AutoCloseable {
                 Envelope envelope = RaftMessageCodec.decodeEnvelope(header);
                 if (!hasSameIdentity(from, envelope)) {
                     throw new IOException("the snapshot is from a cluster with another identity");
+                }
+                if (!timelines.admit(from, envelope)) {
+                    throw new IOException("the snapshot is from another timeline");
                 }
                 Message message = envelope.message();
                 PeerMessageValidator.validate(message, true);

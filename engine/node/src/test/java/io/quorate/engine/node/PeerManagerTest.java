@@ -21,6 +21,7 @@ import io.quorate.engine.node.raft.RaftEvent;
 import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.node.snapshot.SnapshotFormat;
 import io.quorate.engine.node.storage.DiskSpaceMonitor;
+import io.quorate.engine.node.witness.TimelineGate;
 import io.quorate.engine.raft.protocol.ConfState;
 import io.quorate.engine.raft.protocol.Message;
 import io.quorate.engine.raft.protocol.MessageType;
@@ -205,12 +206,19 @@ final class PeerManagerTest {
                         new NodeMetrics(new MetricRegistry()).snapshots,
                         () -> 0);
         var gate = new ProtocolGate(state, new ProtocolNegotiator(1, 3, 10, state));
+        IdentityGate identities = identityGate(state, restored);
         return new PeerManager(
                 state,
                 events::add,
                 shutdown,
                 gate,
-                identityGate(state, restored),
+                identities,
+                new TimelineGate(
+                        ClusterEnvironment.STANDALONE,
+                        identities,
+                        state,
+                        NodeRuntime.system(),
+                        () -> {}),
                 new PeerRoles(MemberRole.DEFAULT, () -> ConfState.EMPTY),
                 snapshots,
                 new AppendStatistics(() -> 0),

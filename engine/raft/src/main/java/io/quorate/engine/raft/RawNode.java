@@ -523,6 +523,22 @@ public final class RawNode {
         return raft.log.lastIndex();
     }
 
+    /** Returns the last log entry, whether or not it is durable. */
+    public EntryId lastEntry() {
+        return raft.log.lastEntryId();
+    }
+
+    /** Returns the entry at the {@link #commitIndex}. */
+    public EntryId committedEntry() {
+        return new EntryId(raft.log.termOrZero(commitIndex()), commitIndex());
+    }
+
+    /** Returns whether the log has an entry, or has been compacted beyond its index. */
+    public boolean hasEntry(EntryId entry) {
+        long term = raft.log.termOrZero(entry.index());
+        return term == 0 ? entry.index() <= commitIndex() : term == entry.term();
+    }
+
     /** Returns the current status. */
     public RaftStatus status() {
         boolean isLeader = raft.roleHandler instanceof Leader;

@@ -77,6 +77,7 @@ import io.quorate.spi.storage.StorageProvider.Part;
 import io.quorate.spi.transport.TransportException;
 import io.quorate.spi.witness.WitnessStore;
 
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -351,13 +352,13 @@ final class Startup {
                                     mode.discover(plugins, true),
                                     Optional.ofNullable(stores.log().identity()))
                             : found;
+            Path memberDir = MemberLayout.of(config).memberDir();
             var environment =
                     new ClusterEnvironment(
                             Optional.of(network),
                             cluster.existing,
-                            isDurable()
-                                    ? new IdentityFile(MemberLayout.of(config).memberDir())
-                                    : IdentityStore.NONE,
+                            isDurable() ? new IdentityFile(memberDir) : IdentityStore.NONE,
+                            isDurable() ? IdentityFile.timeline(memberDir) : IdentityStore.NONE,
                             mode.isAutomatic(),
                             witness.map(store ->
                                     new CheckedWitnessClient(

@@ -37,14 +37,14 @@ public final class SocketDeadlines implements AutoCloseable {
 
     /**
      * Runs a task periodically, each time on a new virtual thread, until the returned handle is
-     * closed.
+     * closed. Runs that a pause of this process has missed are skipped.
      */
     public Handle scheduleAtFixedRate(Duration period, Runnable task) {
         long nanos = period.toNanos();
         Runnable asyncTask = () -> Thread.ofVirtual().start(task);
         try {
             Future<?> periodicTask =
-                    timer.scheduleAtFixedRate(asyncTask, nanos, nanos, TimeUnit.NANOSECONDS);
+                    timer.scheduleWithFixedDelay(asyncTask, nanos, nanos, TimeUnit.NANOSECONDS);
             return () -> periodicTask.cancel(false);
         } catch (RejectedExecutionException e) {
             return () -> {};

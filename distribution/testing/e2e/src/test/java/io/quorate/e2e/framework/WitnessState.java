@@ -9,7 +9,8 @@ public enum WitnessState {
     UNPROTECTED,
     PROTECTED,
     ALONE,
-    WAITING;
+    WAITING,
+    DIVERGED;
 
     /** Returns whether the member at {@code HOST:PORT} listens, and reports this state. */
     public boolean isReportedBy(String endpoint) {

@@ -14,6 +14,8 @@ import io.quorate.engine.raft.protocol.Message;
  * @param connectedVoters the IDs of the voters that the sender is connected to, as big-endian
  *     64-bit integers, or no bytes
  * @param role the role of the sender
+ * @param timelineId the timeline that the sender shares with the receiver (ADR 50), or {@link
+ *     #NO_TIMELINE}
  */
 public record Envelope(
         Message message,
@@ -21,7 +23,11 @@ public record Envelope(
         int requestedVersion,
         ByteString identity,
         ByteString connectedVoters,
-        MemberRole role) {
+        MemberRole role,
+        long timelineId) {
+    /** Denotes a sender that keeps no timeline. */
+    public static final long NO_TIMELINE = 0;
+
     /** Denotes an absent version field. */
     public static final int NO_VERSION = -1;
 
@@ -33,7 +39,8 @@ public record Envelope(
                 requestedVersion,
                 ByteString.EMPTY,
                 ByteString.EMPTY,
-                MemberRole.DEFAULT);
+                MemberRole.DEFAULT,
+                NO_TIMELINE);
     }
 
     /** Returns an envelope without a requested version. */
@@ -44,17 +51,36 @@ public record Envelope(
     /** Returns a copy with another {@link #identity}. */
     public Envelope withIdentity(ByteString newIdentity) {
         return new Envelope(
-                message, restricted, requestedVersion, newIdentity, connectedVoters, role);
+                message,
+                restricted,
+                requestedVersion,
+                newIdentity,
+                connectedVoters,
+                role,
+                timelineId);
     }
 
     /** Returns a copy with other {@link #connectedVoters}. */
     public Envelope withConnectedVoters(ByteString voters) {
-        return new Envelope(message, restricted, requestedVersion, identity, voters, role);
+        return new Envelope(
+                message, restricted, requestedVersion, identity, voters, role, timelineId);
     }
 
     /** Returns a copy with another {@link #role}. */
     public Envelope withRole(MemberRole newRole) {
         return new Envelope(
-                message, restricted, requestedVersion, identity, connectedVoters, newRole);
+                message,
+                restricted,
+                requestedVersion,
+                identity,
+                connectedVoters,
+                newRole,
+                timelineId);
+    }
+
+    /** Returns a copy with another {@link #timelineId}. */
+    public Envelope withTimelineId(long id) {
+        return new Envelope(
+                message, restricted, requestedVersion, identity, connectedVoters, role, id);
     }
 }

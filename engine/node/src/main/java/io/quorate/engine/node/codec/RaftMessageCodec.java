@@ -55,6 +55,7 @@ public final class RaftMessageCodec {
     private static final int IDENTITY = 1002 << 3 | BYTES;
     private static final int CONNECTED_VOTERS = 1003 << 3 | BYTES;
     private static final int ROLE = 1004 << 3 | VARINT;
+    private static final int TIMELINE = 1005 << 3 | VARINT;
 
     /** Added to the type of a restricted message. */
     private static final int RESTRICTED_TYPE_OFFSET = 64;
@@ -96,10 +97,12 @@ public final class RaftMessageCodec {
                         : SnapshotMetadataCodec.toProto(message.snapshot());
         int snapshotBytes = snapshot == null ? 0 : 1 + computeMessageSizeNoTag(snapshot);
         int role = envelope.role().encode();
+        long timeline = envelope.timelineId();
         long size =
                 encodedSize(message)
                         + snapshotBytes
                         + (role == 0 ? 0 : 2 + CodedOutputStream.computeUInt32SizeNoTag(role))
+                        + (timeline == 0 ? 0 : 2 + computeUInt64SizeNoTag(timeline))
                         + extensionSize(envelope.identity())
                         + extensionSize(envelope.connectedVoters())
                         + versionSize(envelope.requestedVersion());
@@ -133,6 +136,7 @@ public final class RaftMessageCodec {
             writeExtension(out, IDENTITY, envelope.identity());
             writeExtension(out, CONNECTED_VOTERS, envelope.connectedVoters());
             if (role != 0) out.writeUInt32(WireFormat.getTagFieldNumber(ROLE), role);
+            if (timeline != 0) out.writeUInt64(WireFormat.getTagFieldNumber(TIMELINE), timeline);
         } catch (IOException e) {
             throw new AssertionError("computed message size is too small", e);
         }
@@ -257,6 +261,7 @@ public final class RaftMessageCodec {
         ByteString identity = ByteString.EMPTY;
         ByteString connectedVoters = ByteString.EMPTY;
         MemberRole role = MemberRole.DEFAULT;
+        long timeline = Envelope.NO_TIMELINE;
         long to = 0;
         long from = 0;
         long term = 0;
@@ -303,6 +308,7 @@ public final class RaftMessageCodec {
                 case IDENTITY -> identity = in.readBytes();
                 case CONNECTED_VOTERS -> connectedVoters = in.readBytes();
                 case ROLE -> role = MemberRole.decode(in.readUInt32());
+                case TIMELINE -> timeline = in.readUInt64();
                 default -> in.skipField(tag);
             }
         }
@@ -323,7 +329,8 @@ public final class RaftMessageCodec {
                         rejectHint,
                         context,
                         List.of());
-        return new Envelope(message, restricted, requestedVersion, identity, connectedVoters, role);
+        return new Envelope(
+                message, restricted, requestedVersion, identity, connectedVoters, role, timeline);
     }
 
     private static Entry readEntry(CodedInputStream in) throws IOException {

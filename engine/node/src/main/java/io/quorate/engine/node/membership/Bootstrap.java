@@ -72,6 +72,7 @@ public record Bootstrap(
         }
         // A new log must not inherit the identity of the data that it replaces.
         if (log.identity() == null && !cluster.identityStore().read().isEmpty()) {
+            cluster.timelineStore().write(ByteString.EMPTY);
             cluster.identityStore().write(ByteString.EMPTY);
         }
         return cluster.clusterToJoin()

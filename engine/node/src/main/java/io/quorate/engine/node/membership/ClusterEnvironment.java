@@ -13,6 +13,8 @@ import java.util.Optional;
  * @param clusterToJoin for a new data directory, the existing cluster to which this member was
  *     added; empty to bootstrap a new cluster
  * @param identityStore keeps the IDs of the members' data directories
+ * @param timelineStore keeps the history that the member shares with the other of two voters (ADR
+ *     50)
  * @param automatic whether the membership is automatic (ADR 45). The member then takes no part in
  *     Raft until {@link io.quorate.engine.node.Cluster#participate} is called
  * @param witness breaks ties while the cluster has two voters (ADR 48)
@@ -21,6 +23,7 @@ public record ClusterEnvironment(
         Optional<TransportFactory> transportFactory,
         Optional<ExistingCluster> clusterToJoin,
         IdentityStore identityStore,
+        IdentityStore timelineStore,
         boolean automatic,
         Optional<WitnessClient> witness) {
 
@@ -29,7 +32,13 @@ public record ClusterEnvironment(
             Optional<TransportFactory> transportFactory,
             Optional<ExistingCluster> clusterToJoin,
             IdentityStore identityStore) {
-        this(transportFactory, clusterToJoin, identityStore, false, Optional.empty());
+        this(
+                transportFactory,
+                clusterToJoin,
+                identityStore,
+                IdentityStore.NONE,
+                false,
+                Optional.empty());
     }
 
     /** A single-member cluster without a peer transport. */

@@ -2,7 +2,10 @@ package io.quorate.engine.node.membership;
 
 import com.google.protobuf.ByteString;
 
-/** Keeps the encoded {@link ClusterIdentity} with a member's data. Calls are never concurrent. */
+/**
+ * Keeps a value that identifies a member's data with that data: the encoded {@link
+ * ClusterIdentity}, or the timeline (ADR 50). Calls are never concurrent.
+ */
 public interface IdentityStore {
     /** The store of a member whose data does not survive a restart. */
     IdentityStore NONE =

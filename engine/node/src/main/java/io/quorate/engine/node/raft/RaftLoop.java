@@ -7,6 +7,7 @@ import io.quorate.engine.node.runtime.EventLoop;
 import io.quorate.engine.node.runtime.Mailbox;
 import io.quorate.engine.node.snapshot.ReceivedSnapshot;
 import io.quorate.engine.node.storage.LogWriteQueue;
+import io.quorate.engine.node.witness.TimelineGate;
 import io.quorate.engine.node.witness.WitnessController;
 import io.quorate.engine.raft.ProposalDroppedException;
 import io.quorate.engine.raft.RaftRole;
@@ -69,6 +70,7 @@ public final class RaftLoop implements EventLoop {
     private final ReadIndexQueue reads;
     private final PeerOutbox peers;
     private final StallDetector stallDetector;
+    private final TimelineGate timelines;
     private final @Nullable WitnessController witness;
     private final Callbacks callbacks;
     private final List<PendingLeaderTransfer> transfers = new ArrayList<>();
@@ -99,6 +101,7 @@ public final class RaftLoop implements EventLoop {
             ReadIndexQueue reads,
             PeerOutbox peers,
             StallDetector stallDetector,
+            TimelineGate timelines,
             Optional<WitnessController> witness,
             Callbacks callbacks) {
         this.mailbox = inbox.mailbox;
@@ -114,6 +117,7 @@ public final class RaftLoop implements EventLoop {
         this.reads = reads;
         this.peers = peers;
         this.stallDetector = stallDetector;
+        this.timelines = timelines;
         this.witness = witness.orElse(null);
         this.callbacks = callbacks;
         HardState initialHardState = raft.status().hardState();
@@ -314,16 +318,20 @@ public final class RaftLoop implements EventLoop {
     }
 
     private void withWitness(Consumer<WitnessController> action) {
+        timelines.update(raft);
         if (witness != null && !isWaiting()) action.accept(witness);
     }
 
     private void handleTick() {
         tickPosted.set(false);
-        withWitness(controller -> controller.tick(raft));
+        long now = nanoTime.getAsLong();
+        // Ticks in quick succession follow a pause of this member, and are no sign of a peer's
+        // silence.
+        boolean measuresTime = stallDetector.isTickDue(now);
+        if (measuresTime) withWitness(controller -> controller.tick(raft));
         if (!isWaiting()) raft.tick();
         if (replica.isReadReplica()) raft.forgetSilentLeader();
         campaignIfSoleVoter();
-        long now = nanoTime.getAsLong();
         proposals.tick(now, applied.term(), this::step);
         peers.tick(raft);
         reads.tick(raft);

@@ -142,6 +142,11 @@ public final class StallDetector {
         return successor;
     }
 
+    /** Returns whether at least half an interval has passed since the last tick that counted. */
+    boolean isTickDue(long now) {
+        return now - lastTickNanos >= tickNanos / 2;
+    }
+
     /** Records that a log write has completed, or that none is pending. */
     void onLogProgress() {
         logIdleTicks = 0;
@@ -164,8 +169,7 @@ public final class StallDetector {
      * @param installingSnapshot whether the apply loop is busy with a snapshot
      */
     void tick(RawNode raft, long now, boolean installingSnapshot) {
-        // After a pause of the process, the missed ticks arrive at once and measure no time.
-        if (now - lastTickNanos < tickNanos / 2) return;
+        if (!isTickDue(now)) return;
         RaftStatus status = raft.status();
         boolean applyProgress =
                 pollApplyProgress.getAsBoolean()

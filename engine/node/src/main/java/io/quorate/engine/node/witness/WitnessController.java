@@ -20,6 +20,7 @@ public final class WitnessController {
     private final long memberId;
     private final int electionTicks;
     private final WitnessClient client;
+    private final TimelineGate timelines;
     private final Host host;
     private final RandomGenerator random;
     private final WitnessReporter reporter;
@@ -29,8 +30,6 @@ public final class WitnessController {
 
     /** The operations that the controller needs from its member. */
     public interface Host {
-        /** Returns the applied configuration, if a witness applies to it. */
-        Optional<VoterPair> voterPair();
 
         /**
          * Returns a future that completes when a restart cannot undo what Raft has applied, or
@@ -51,12 +50,14 @@ public final class WitnessController {
             long memberId,
             int electionTicks,
             WitnessClient client,
+            TimelineGate timelines,
             Host host,
             RandomGenerator random,
             MetricRegistry metrics) {
         this.memberId = memberId;
         this.electionTicks = electionTicks;
         this.client = client;
+        this.timelines = timelines;
         this.host = host;
         this.random = random;
         this.reporter = new WitnessReporter(memberId, electionTicks, metrics);
@@ -87,16 +88,20 @@ public final class WitnessController {
 
     /** Takes the next step. */
     public void update(RawNode raft) {
-        VoterPair pair = host.voterPair().orElse(null);
+        boolean diverged = timelines.hasDiverged();
+        VoterPair pair = diverged ? null : timelines.voterPair().orElse(null);
         if (session != null && !session.pair.equals(pair)) {
             raft.setAlone(false);
             session = null;
         }
         if (session == null && pair != null) {
-            session = new WitnessSession(memberId, pair, electionTicks, client, host, random);
+            session =
+                    new WitnessSession(
+                            memberId, pair, electionTicks, client, timelines, host, random);
             reporter.publish(WitnessReporter.STARTING);
         }
-        if (session == null) reporter.publish(WitnessReporter.INACTIVE);
+        if (diverged) reporter.publish(WitnessReporter.DIVERGED);
+        else if (session == null) reporter.publish(WitnessReporter.INACTIVE);
         else session.update(raft).ifPresent(reporter::publish);
         CompletableFuture<Void> waiter = releaseWaiter;
         if (waiter != null && (session == null || !session.isReleasing())) waiter.complete(null);

@@ -1,5 +1,6 @@
 package io.quorate.engine.node.witness;
 
+import io.quorate.engine.raft.protocol.EntryId;
 import io.quorate.spi.witness.WitnessStore.Versioned;
 
 import org.jspecify.annotations.Nullable;
@@ -10,17 +11,23 @@ import java.util.regex.Pattern;
 
 /**
  * The record of one configuration, as it was last read or written. Its value is the format version,
- * the state, the writer and a nonce, such as {@code 1 held 8e9e05c52164694d 3fa1}. The nonce keeps
- * values, and versions that are derived from them, from recurring.
+ * the state, the writer, a nonce, and the term and index of a committed entry, in hexadecimal, such
+ * as {@code 2 held 8e9e05c52164694d 3fa1 7 1c2}. The nonce keeps values, and versions that are
+ * derived from them, from recurring. Format 1 has no entry, and is written for a peer that reads no
+ * other.
  *
  * @param writerId the member that wrote it, or 0 if it is absent
+ * @param position an entry that a member must have to claim the record, or {@link #NO_POSITION}
  * @param version null if it is absent
  */
-record WitnessRecord(State state, long writerId, @Nullable String version) {
-    static final WitnessRecord ABSENT = new WitnessRecord(State.ABSENT, 0, null);
+record WitnessRecord(State state, long writerId, EntryId position, @Nullable String version) {
+    static final EntryId NO_POSITION = new EntryId(0, 0);
+    static final WitnessRecord ABSENT = new WitnessRecord(State.ABSENT, 0, NO_POSITION, null);
 
     private static final Pattern VALUE =
-            Pattern.compile("1 (enrolling|enrolled|free|held) (\\p{XDigit}{1,16}) \\p{XDigit}+");
+            Pattern.compile(
+                    "([12]) (enrolling|enrolled|free|held) (N) N(?: (N) (N))?"
+                            .replace("N", "\\p{XDigit}{1,16}"));
 
     enum State {
         ABSENT,
@@ -41,19 +48,30 @@ record WitnessRecord(State state, long writerId, @Nullable String version) {
      */
     static WitnessRecord parse(Versioned stored) {
         Matcher value = VALUE.matcher(stored.value());
-        if (!value.matches()) {
+        if (!value.matches() || value.group(1).equals("1") != (value.group(4) == null)) {
             throw new IllegalArgumentException(
                     "the record is corrupt or has a later format; upgrade this member, or set"
                             + " --witness-url to a new location on both members");
         }
         return new WitnessRecord(
-                State.valueOf(value.group(1).toUpperCase(Locale.ROOT)),
-                Long.parseUnsignedLong(value.group(2), 16),
+                State.valueOf(value.group(2).toUpperCase(Locale.ROOT)),
+                number(value, 3),
+                value.group(4) == null
+                        ? NO_POSITION
+                        : new EntryId(number(value, 4), number(value, 5)),
                 stored.version());
     }
 
-    static String format(State state, long writerId, long nonce) {
-        return "1 %s %x %x".formatted(state.name().toLowerCase(Locale.ROOT), writerId, nonce);
+    private static long number(Matcher value, int group) {
+        return Long.parseUnsignedLong(value.group(group), 16);
+    }
+
+    static String format(State state, long writerId, EntryId position, long nonce) {
+        String fields =
+                "%s %x %x".formatted(state.name().toLowerCase(Locale.ROOT), writerId, nonce);
+        return position.equals(NO_POSITION)
+                ? "1 " + fields
+                : "2 %s %x %x".formatted(fields, position.term(), position.index());
     }
 
     boolean is(State expectedState, long expectedWriterId) {

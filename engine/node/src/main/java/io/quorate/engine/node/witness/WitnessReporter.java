@@ -7,6 +7,7 @@ import io.quorate.api.common.LogFields;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.node.witness.WitnessStatus.State;
 
+import java.util.EnumSet;
 import java.util.Map;
 
 /** Publishes the {@link WitnessStatus} in the log and the metrics. One thread writes; any reads. */
@@ -20,6 +21,13 @@ final class WitnessReporter {
 
     static final WitnessStatus STARTING =
             new WitnessStatus(State.UNPROTECTED, "reading the record of this configuration", "");
+
+    static final WitnessStatus DIVERGED =
+            new WitnessStatus(
+                    State.DIVERGED,
+                    "a disk or the witness has gone back in time, or the witness is not atomic. Each member keeps its data;"
+                            + " choose one, start it once with --force-new-cluster, and replace the other. See \"The members have diverged\" in docs/operations/two-hosts.md",
+                    "");
 
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
@@ -62,7 +70,8 @@ final class WitnessReporter {
             return;
         }
         ticksInStatus = 0;
-        boolean degraded = next.state() == State.ALONE || next.state() == State.WAITING;
+        boolean degraded =
+                EnumSet.of(State.ALONE, State.WAITING, State.DIVERGED).contains(next.state());
         log(degraded || !next.error().isEmpty() ? WARNING : INFO, "witness state changed");
     }
 

@@ -11,10 +11,12 @@ import static java.util.Objects.requireNonNullElse;
 import io.quorate.engine.node.witness.WitnessStatus.State;
 import io.quorate.engine.raft.ProposalDroppedException;
 import io.quorate.engine.raft.RawNode;
+import io.quorate.engine.raft.protocol.EntryId;
 
 import org.jspecify.annotations.Nullable;
 
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.random.RandomGenerator;
 
@@ -31,16 +33,27 @@ import java.util.random.RandomGenerator;
  * enrolled, or held  this member leads, and an entry that it appended after  free
  * by this member     reading the record is durable on both
  * held by this one   this member follows its peer                            free
- * free, or held      the peer does not keep up, and no change of the         held
- * by this member     configuration is pending
+ * free, or held      the peer does not keep up, no change of the             held
+ * by this member     configuration is pending, and the log has the position
+ * free, outdated     as for enrolled                                         free
+ * held, outdated     this member acts alone                                  held
  * </pre>
  *
- * <p>A process acts alone only if its latest write is a confirmed claim. A read is not enough,
- * because an earlier release that timed out may still take effect.
+ * <p>A process acts alone only if it has sent no release since a confirmed claim, and on a timeline
+ * that it has forked since (ADR 50). A read is not enough, because an earlier release that timed
+ * out may still take effect. It enrolls and frees only while the peer is on its timeline.
  */
 final class WitnessSession {
     /** A call that takes longer than this many election timeouts is reported as a failure. */
     private static final int OVERDUE_TIMEOUTS = 2;
+
+    /**
+     * The election timeouts between updates of the position within a term. A store may keep each.
+     */
+    private static final int REFRESH_TIMEOUTS = 900;
+
+    private static final String CLAIM_OVERWRITTEN =
+            "the store has overwritten a confirmed claim, so it is not atomic or has gone back in time; set --witness-url to a new location, on a store that passes the TCK";
 
     final VoterPair pair;
     final PeerMonitor peer;
@@ -48,14 +61,22 @@ final class WitnessSession {
     private final long memberId;
     private final int electionTicks;
     private final WitnessClient client;
+    private final TimelineGate timelines;
     private final WitnessController.Host host;
     private final RandomGenerator random;
 
     /** Null if it must be read before the next write. */
     private @Nullable WitnessRecord record;
 
-    /** Whether the last write of this process was a claim, and has succeeded. */
+    /** Whether a claim of this process has succeeded, and it has sent no release since. */
     private boolean claimed;
+
+    /** The timeline that this process has forked for its claim, if it has yet. */
+    private OptionalLong claimedTimeline = OptionalLong.empty();
+
+    private boolean claimOverwritten;
+    private long ticks;
+    private long lastWriteTick;
 
     private @Nullable Barrier barrier;
     private @Nullable Call call;
@@ -74,6 +95,7 @@ final class WitnessSession {
             VoterPair pair,
             int electionTicks,
             WitnessClient client,
+            TimelineGate timelines,
             WitnessController.Host host,
             RandomGenerator random) {
         this.memberId = memberId;
@@ -81,12 +103,17 @@ final class WitnessSession {
         this.peer = new PeerMonitor(pair.peerId(), electionTicks);
         this.electionTicks = electionTicks;
         this.client = client;
+        this.timelines = timelines;
         this.host = host;
         this.random = random;
     }
 
     void tick(RawNode raft) {
         peer.tick(raft.status());
+        // After a restart, the commit index shows whether the peer has forked from an older copy.
+        if (++ticks % electionTicks == 0) {
+            var _ = host.saveCommit();
+        }
         ticksSinceCall = Math.min(ticksSinceCall + 1, OVERDUE_TIMEOUTS * electionTicks);
     }
 
@@ -99,7 +126,9 @@ final class WitnessSession {
             error = "the store does not respond";
         }
         boolean undecided =
-                error.isEmpty() && (record == null || (call != null && !peer.keepsUp()));
+                error.isEmpty()
+                        && (record == null
+                                || ((call != null || timelines.isSaving()) && !peer.keepsUp()));
         return undecided && !raft.isAlone() ? Optional.empty() : Optional.of(status(raft));
     }
 
@@ -120,14 +149,27 @@ final class WitnessSession {
         error = "";
         record = finished.result.resultNow().orElse(null);
         if (record == null) return;
-        if (finished.isClaim) claimed = true;
         // Only a faulty store undoes a claim. An unmounted share has no record, and is harmless.
-        else if (record.state() == FREE || record.is(HELD, pair.peerId())) claimed = false;
+        if (claimed && (record.state() == FREE || record.is(HELD, pair.peerId()))) {
+            claimOverwritten = true;
+            giveUpClaim();
+        }
+        if (finished.isClaim) claimed = true;
+    }
+
+    private void giveUpClaim() {
+        claimed = false;
+        claimedTimeline = OptionalLong.empty();
     }
 
     /** Acts alone only while that is needed, so that writes reach both disks whenever they can. */
     private void updateQuorum(RawNode raft) {
-        raft.setAlone(claimed && !peer.keepsUp());
+        if (claimedTimeline.orElse(timelines.id()) != timelines.id()) giveUpClaim();
+        if (claimed && claimedTimeline.isEmpty() && !peer.keepsUp() && raft.canActAlone()) {
+            timelines.fork(raft);
+            claimedTimeline = OptionalLong.of(timelines.id());
+        }
+        raft.setAlone(claimedTimeline.isPresent() && timelines.isSaved() && !peer.keepsUp());
         if (raft.isAlone()) barrier = null;
     }
 
@@ -150,22 +192,49 @@ final class WitnessSession {
     /** Implements the table of this class. */
     private Optional<WitnessRecord.State> nextState(RawNode raft, WitnessRecord known) {
         boolean isHolder = known.is(HELD, memberId);
+        if (raft.isAlone()) {
+            return Optional.of(HELD).filter(_ -> isHolder && isOutdated(raft, known));
+        }
         if (!peer.keepsUp()) {
             boolean mayClaim = !claimed && (isHolder || known.state() == FREE);
-            return Optional.of(HELD).filter(_ -> mayClaim && raft.canActAlone());
+            return Optional.of(HELD)
+                    .filter(_ -> mayClaim && raft.hasEntry(known.position()) && raft.canActAlone());
         }
+        if (!timelines.isShared()) return Optional.empty();
         if (known.state() == ABSENT || known.is(ENROLLING, pair.peerId())) {
             // Raft must have applied the configuration too, or its commit index would not be saved.
             return Optional.of(known.state() == ABSENT ? ENROLLING : ENROLLED)
                     .filter(_ -> raft.canActAlone());
         }
-        if (!isHolder && known.state() != ENROLLED) return Optional.empty();
+        // Once both members have been rolled back, the position is beyond their logs.
+        boolean needsRefresh =
+                known.state() == FREE
+                        && (isOutdated(raft, known) || !raft.hasEntry(known.position()));
+        if (!isHolder && known.state() != ENROLLED && !needsRefresh) return Optional.empty();
         long leader = raft.status().softState().leader();
         boolean mayFree =
                 leader == memberId
                         ? hasPassedBarrier(raft, known)
                         : isHolder && leader == pair.peerId();
         return Optional.of(FREE).filter(_ -> mayFree);
+    }
+
+    private boolean isOutdated(RawNode raft, WitnessRecord known) {
+        EntryId position = nextPosition(raft, known);
+        boolean isDue = ticks - lastWriteTick >= (long) REFRESH_TIMEOUTS * electionTicks;
+        return position.term() != known.position().term()
+                || (isDue && !position.equals(known.position()));
+    }
+
+    /** Returns the latest entry of this member that is known to be committed. */
+    private EntryId nextPosition(RawNode raft, WitnessRecord known) {
+        if (!timelines.isTracked()) return WitnessRecord.NO_POSITION;
+        // The commit index may be lower after a restart. A follower that lacks the entry may yet
+        // get it.
+        boolean isVoid = raft.isLeaderOf(raft.term()) && !raft.hasEntry(known.position());
+        return isVoid || raft.commitIndex() > known.position().index()
+                ? raft.committedEntry()
+                : known.position();
     }
 
     /**
@@ -201,17 +270,20 @@ final class WitnessSession {
                         ? host.saveCommit()
                         : Optional.of(CompletableFuture.completedFuture(null));
         if (precondition.isEmpty()) return;
-        claimed = false;
-        raft.setAlone(false);
-        String value = WitnessRecord.format(next, memberId, random.nextLong());
+        boolean isClaim = next == HELD && !claimed;
+        if (next != HELD) giveUpClaim();
+        lastWriteTick = ticks;
+        EntryId position = nextPosition(raft, known);
+        String value = WitnessRecord.format(next, memberId, position, random.nextLong());
         start(
                 precondition
                         .get()
                         .thenCompose(_ ->
                                 client.compareAndSet(pair.recordName(), known.version(), value))
                         .thenApply(written ->
-                                written.map(version -> new WitnessRecord(next, memberId, version))),
-                next == HELD);
+                                written.map(version ->
+                                        new WitnessRecord(next, memberId, position, version))),
+                isClaim);
     }
 
     private void start(CompletableFuture<Optional<WitnessRecord>> result, boolean isClaim) {
@@ -227,25 +299,34 @@ final class WitnessSession {
                     "member %x is down, cut off or behind, so new writes are on one disk; start or replace it");
         }
         State degraded = peer.keepsUp() ? State.UNPROTECTED : State.WAITING;
-        if (record == null || !error.isEmpty()) {
+        if (record == null || !fault().isEmpty()) {
             return status(
                     degraded,
                     "the witness cannot be used, so this member cannot continue without member %x");
         }
+        boolean hasPosition = raft.hasEntry(record.position());
         if (peer.keepsUp()) {
+            if (record.state() == FREE && hasPosition && timelines.isShared()) {
+                return status(State.PROTECTED, "this member and member %x have all writes");
+            }
             return switch (record.state()) {
-                case FREE -> status(State.PROTECTED, "this member and member %x have all writes");
                 case ABSENT, ENROLLING ->
                         status(
                                 degraded,
                                 "member %x has not enrolled yet; if this lasts, check that both members have the same --witness-url, and that its location is shared");
-                case ENROLLED, HELD ->
+                case ENROLLED, FREE, HELD ->
                         status(degraded, "this member and member %x are not in sync yet");
             };
         }
+        boolean isClaimable = record.state() == FREE || record.is(HELD, memberId);
+        if (isClaimable && !hasPosition) {
+            return status(
+                    degraded,
+                    "the data directory is an older copy, which lacks committed writes; start member %x. Only if it can never run again, see \"A member is waiting\" in docs/operations/two-hosts.md");
+        }
         return status(
                 degraded,
-                record.state() == FREE || record.is(HELD, memberId)
+                isClaimable
                         ? "this member is stalled, or a membership change or a snapshot is pending; start member %x"
                         : "member %x may have writes that this member lacks; start it, or restore the link. Only if it can never run again, see \"A member is waiting\" in docs/operations/two-hosts.md");
     }
@@ -253,6 +334,10 @@ final class WitnessSession {
     /** Returns a status whose description has the peer's ID in place of {@code %x}. */
     private WitnessStatus status(State state, String description) {
         return new WitnessStatus(
-                state, description.replace("%x", Long.toHexString(pair.peerId())), error);
+                state, description.replace("%x", Long.toHexString(pair.peerId())), fault());
+    }
+
+    private String fault() {
+        return claimOverwritten ? CLAIM_OVERWRITTEN : error;
     }
 }

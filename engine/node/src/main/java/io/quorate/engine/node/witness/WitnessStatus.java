@@ -20,7 +20,9 @@ public record WitnessStatus(State state, String description, String error) {
         /** This member continues without its peer. New writes are on one disk. */
         ALONE,
         /** This member lacks its peer, and must not continue without it. */
-        WAITING;
+        WAITING,
+        /** The members have different histories, and serve neither until the operator chooses. */
+        DIVERGED;
 
         @Override
         public String toString() {

@@ -19,6 +19,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Phaser;
 
 class CheckedWitnessClientTest {
     private enum Defect {
@@ -28,7 +29,9 @@ class CheckedWitnessClientTest {
         REFUSES_WRITES,
         IGNORES_ABSENCE,
         IGNORES_VERSION,
-        IGNORES_BOTH
+        IGNORES_BOTH,
+        RACY_CREATION,
+        RACY_REPLACEMENT
     }
 
     private final Store store = new Store();
@@ -57,6 +60,23 @@ class CheckedWitnessClientTest {
         store.defect = Defect.NONE;
         assertFails("set --witness-url to another one", client.compareAndSet("record", null, "a"));
         assertFalse(store.records.containsKey("record"));
+    }
+
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.MATCH_ALL, names = "RACY_.*")
+    void storeThatIsNotAtomicStaysRefusedAfterARestart(Defect defect) {
+        store.defect = defect;
+        assertFails("two concurrent writes", client.read("record"));
+        store.defect = Defect.NONE;
+        assertFails("two concurrent writes", new CheckedWitnessClient(store, "a").read("record"));
+    }
+
+    @Test
+    void racesAreRunOncePerLocation() {
+        client.read("record").join();
+        int records = store.records.size();
+        for (int i = 0; i < 2; i++) new CheckedWitnessClient(store, "a").read("record").join();
+        assertEquals(records, store.records.size());
     }
 
     @Test
@@ -88,7 +108,9 @@ class CheckedWitnessClientTest {
         client.read("record").join();
         store.records.clear();
         readTimes(CheckedWitnessClient.READS_PER_WRITE_TEST);
-        assertEquals(1, store.records.size());
+        assertEquals(
+                1,
+                store.records.keySet().stream().filter(name -> name.startsWith("test-")).count());
     }
 
     private void readTimes(int count) {
@@ -100,14 +122,14 @@ class CheckedWitnessClientTest {
         assertTrue(failure.toString().contains(message), failure::toString);
     }
 
-    /** Used by one thread at a time. */
     private static final class Store implements WitnessStore {
         final Map<String, Versioned> records = new HashMap<>();
         Defect defect = Defect.NONE;
+        private final Phaser checked = new Phaser(CheckedWitnessClient.RACE_WRITERS);
         int writes;
 
         @Override
-        public Optional<Versioned> read(String name) throws IOException {
+        public synchronized Optional<Versioned> read(String name) throws IOException {
             if (defect == Defect.UNREACHABLE) throw new IOException("unreachable");
             return Optional.ofNullable(records.get(name));
         }
@@ -115,18 +137,32 @@ class CheckedWitnessClientTest {
         @Override
         public Optional<String> compareAndSet(
                 String name, @Nullable String expectedVersion, String value) throws IOException {
+            Defect racy = expectedVersion == null ? Defect.RACY_CREATION : Defect.RACY_REPLACEMENT;
+            if (defect == racy && name.startsWith("race-")) {
+                boolean accepted = accepts(name, expectedVersion);
+                checked.arriveAndAwaitAdvance();
+                return putIf(accepted, name, value);
+            }
+            synchronized (this) {
+                return putIf(accepts(name, expectedVersion), name, value);
+            }
+        }
+
+        private boolean accepts(String name, @Nullable String expectedVersion) throws IOException {
             if (defect == Defect.READ_ONLY) throw new IOException("read-only");
             boolean holds =
                     Objects.equals(
                             expectedVersion, read(name).map(Versioned::version).orElse(null));
-            boolean accepted =
-                    switch (defect) {
-                        case NONE, UNREACHABLE, READ_ONLY -> holds;
-                        case REFUSES_WRITES -> false;
-                        case IGNORES_ABSENCE -> holds || expectedVersion == null;
-                        case IGNORES_VERSION -> holds || expectedVersion != null;
-                        case IGNORES_BOTH -> true;
-                    };
+            return switch (defect) {
+                case NONE, UNREACHABLE, READ_ONLY, RACY_CREATION, RACY_REPLACEMENT -> holds;
+                case REFUSES_WRITES -> false;
+                case IGNORES_ABSENCE -> holds || expectedVersion == null;
+                case IGNORES_VERSION -> holds || expectedVersion != null;
+                case IGNORES_BOTH -> true;
+            };
+        }
+
+        private synchronized Optional<String> putIf(boolean accepted, String name, String value) {
             if (!accepted) return Optional.empty();
             String version = Integer.toString(++writes);
             records.put(name, new Versioned(value, version));

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.engine.node.witness.WitnessRecord.State;
+import io.quorate.engine.raft.protocol.EntryId;
 import io.quorate.spi.witness.WitnessStore.Versioned;
 
 import org.junit.jupiter.params.ParameterizedTest;
@@ -15,15 +16,18 @@ class WitnessRecordTest {
     /** Stores have these values, so they must stay readable. */
     @ParameterizedTest
     @CsvSource({
-        "ENROLLING, 1, 0, 1 enrolling 1 0",
-        "ENROLLED, 255, 16, 1 enrolled ff 10",
-        "FREE, -1, 1, 1 free ffffffffffffffff 1",
-        "HELD, 10, -1, 1 held a ffffffffffffffff"
+        "ENROLLING, 1, 0, 0, 0, 1 enrolling 1 0",
+        "ENROLLED, 255, 16, 0, 0, 1 enrolled ff 10",
+        "FREE, -1, 1, 0, 0, 1 free ffffffffffffffff 1",
+        "HELD, 10, -1, 0, 0, 1 held a ffffffffffffffff",
+        "HELD, 10, 1, 11, 256, 2 held a 1 b 100"
     })
-    void formatIsStable(State state, long writerId, long nonce, String value) {
-        assertEquals(value, WitnessRecord.format(state, writerId, nonce));
+    void formatIsStable(
+            State state, long writerId, long nonce, long term, long index, String value) {
+        var position = new EntryId(term, index);
+        assertEquals(value, WitnessRecord.format(state, writerId, position, nonce));
         assertEquals(
-                new WitnessRecord(state, writerId, "v"),
+                new WitnessRecord(state, writerId, position, "v"),
                 WitnessRecord.parse(new Versioned(value, "v")));
     }
 
@@ -31,6 +35,8 @@ class WitnessRecordTest {
     @ValueSource(
             strings = {
                 "2 free a 1",
+                "3 free a 1 1 1",
+                "1 free a 1 1 1",
                 "1 absent a 1",
                 "1 free a",
                 "1 free a 1 more",

@@ -15,16 +15,27 @@ import java.util.Arrays;
 import java.util.zip.CRC32C;
 
 /**
- * The file {@code member/identity}: a format version of one byte, the cluster identity (ADR 41),
- * and the CRC32C of both. It is outside the stores, so snapshots do not contain it, and conversions
- * in place keep it.
+ * The file {@code member/identity} (ADR 41) or {@code member/timeline} (ADR 50): a format version
+ * of one byte, the value, and the CRC32C of both. It is outside the stores, so snapshots do not
+ * contain it, and conversions in place keep it.
  *
  * @param memberDir the directory that holds the file
+ * @param name the name of the file
  */
-public record IdentityFile(Path memberDir) implements IdentityStore {
+public record IdentityFile(Path memberDir, String name) implements IdentityStore {
     private static final byte FORMAT = 1;
     private static final int OVERHEAD_BYTES = 1 + Integer.BYTES;
     private static final int MAX_BYTES = 64 << 10;
+
+    /** Creates the store of the cluster identity. */
+    public IdentityFile(Path memberDir) {
+        this(memberDir, MemberLayout.IDENTITY_FILE);
+    }
+
+    /** Returns the store of the timeline. */
+    public static IdentityFile timeline(Path memberDir) {
+        return new IdentityFile(memberDir, MemberLayout.TIMELINE_FILE);
+    }
 
     @Override
     public ByteString read() {
@@ -67,6 +78,6 @@ public record IdentityFile(Path memberDir) implements IdentityStore {
     }
 
     private Path path() {
-        return memberDir.resolve(MemberLayout.IDENTITY_FILE);
+        return memberDir.resolve(name);
     }
 }

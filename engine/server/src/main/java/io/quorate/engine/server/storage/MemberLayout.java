@@ -24,6 +24,7 @@ import java.util.regex.Pattern;
  * <pre>
  * member/descriptor           Quorate: {@link MemberDescriptor}
  * member/identity             Quorate: {@link IdentityFile}
+ * member/timeline             Quorate: the same, once a witness has been used
  * member/member.lock          Quorate: {@link MemberLock}
  * member/state/               Quorate: the state store
  * member/index/               Quorate: {@link IndexCheckpoints}
@@ -68,6 +69,7 @@ public record MemberLayout(Path dataDir, Optional<Path> configuredWalDir) {
     // The entries of the member directory that are also created in a staged one.
     static final String DESCRIPTOR_FILE = "descriptor";
     static final String IDENTITY_FILE = "identity";
+    static final String TIMELINE_FILE = "timeline";
     static final String STATE_DIR = "state";
     static final String SNAP_DIR = "snap";
     static final String DEFAULT_WAL_DIR = "wal";

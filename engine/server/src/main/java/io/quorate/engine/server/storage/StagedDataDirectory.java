@@ -11,6 +11,7 @@ import io.quorate.spi.toolkit.NioFileIo;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -198,8 +199,10 @@ public final class StagedDataDirectory implements AutoCloseable {
 
     /** Makes the new directory the successor of a member's directory, in the eyes of its peers. */
     public void inheritIdentity(MemberLayout source) {
-        ByteString identity = new IdentityFile(source.memberDir()).read();
-        if (!identity.isEmpty()) new IdentityFile(stagingDir).write(identity);
+        for (String name : List.of(MemberLayout.IDENTITY_FILE, MemberLayout.TIMELINE_FILE)) {
+            ByteString value = new IdentityFile(source.memberDir(), name).read();
+            if (!value.isEmpty()) new IdentityFile(stagingDir, name).write(value);
+        }
     }
 
     private void createTokenFile(Path directory) throws IOException {

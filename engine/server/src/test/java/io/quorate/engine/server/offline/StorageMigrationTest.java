@@ -100,6 +100,8 @@ class StorageMigrationTest {
         writeMemberData(sourceDir, "file");
         ByteString identity = ByteString.copyFromUtf8("identity");
         new IdentityFile(sourceDir.resolve("member")).write(identity);
+        ByteString timeline = ByteString.copyFromUtf8("timeline");
+        IdentityFile.timeline(sourceDir.resolve("member")).write(timeline);
         var firstResult =
                 StorageMigration.run(
                         new StorageMigration.Request(
@@ -118,6 +120,7 @@ class StorageMigrationTest {
         assertEquals(28, firstResult.entries());
         assertEquals(firstResult, secondResult);
         assertEquals(identity, new IdentityFile(finalDir.resolve("member")).read());
+        assertEquals(timeline, IdentityFile.timeline(finalDir.resolve("member")).read());
         RaftLog log =
                 openStore(
                         MemberLayout.of(finalDir).configuredLogDir(),

@@ -259,7 +259,7 @@ enum InjectedBug {
     CLAIM_OUTLIVES_ITS_RELEASE(
             Scenario.WITNESS,
             "node/src/main/java/io/quorate/engine/node/witness/WitnessSession.java",
-            "        claimed = false;\n        raft.setAlone(false);",
+            "if (next != HELD) giveUpClaim();",
             ""),
 
     ALONE_DESPITE_A_PENDING_CHANGE(
@@ -271,14 +271,38 @@ enum InjectedBug {
     WITNESS_RECORD_STARTS_FREE(
             Scenario.WITNESS,
             "node/src/main/java/io/quorate/engine/node/witness/WitnessRecord.java",
-            "new WitnessRecord(State.ABSENT, 0, null)",
-            "new WitnessRecord(State.FREE, 0, null)"),
+            "new WitnessRecord(State.ABSENT,",
+            "new WitnessRecord(State.FREE,"),
 
     WITNESS_RECORD_SHARED_BY_CONFIGURATIONS(
             Scenario.WITNESS,
             "node/src/main/java/io/quorate/engine/node/witness/VoterPair.java",
             "state.membership().removedCount()",
             "0"),
+
+    CLAIM_FROM_BELOW_THE_RECORD(
+            Scenario.DIVERGENCE,
+            "node/src/main/java/io/quorate/engine/node/witness/WitnessSession.java",
+            "mayClaim && raft.hasEntry(known.position())",
+            "mayClaim"),
+
+    ALONE_WITHOUT_A_FORK(
+            Scenario.DIVERGENCE,
+            "node/src/main/java/io/quorate/engine/node/witness/WitnessSession.java",
+            "timelines.fork(raft);",
+            ""),
+
+    TIMELINE_ADOPTED_WITHOUT_A_CHECK(
+            Scenario.DIVERGENCE,
+            "node/src/main/java/io/quorate/engine/node/witness/TimelineGate.java",
+            "other.forkFrom(own).covers(raft.committedEntry(), raft.lastEntry())",
+            "true"),
+
+    MESSAGES_CROSS_TIMELINES(
+            Scenario.WITNESS,
+            "node/src/main/java/io/quorate/engine/node/witness/TimelineGate.java",
+            "return matches ||",
+            "return true ||"),
 
     UNUSABLE_DATA_CONSENTS(
             Scenario.AUTOMATION,

@@ -62,6 +62,9 @@ sealed class Machine permits ManagedMachine {
     private @Nullable SimulatedPeerClient peerClient;
     private boolean retired;
 
+    /** Checks one incarnation by itself, if the members may have different histories. */
+    private InvariantChecker ownChecker = new InvariantChecker();
+
     /** The last revision that the machine's watch has delivered. Revision 1 has no events. */
     long lastWatchedRevision = 1;
 
@@ -109,6 +112,19 @@ sealed class Machine permits ManagedMachine {
     void remountVolume() {
         disk = requireNonNull(lostDisk);
         lostDisk = null;
+    }
+
+    /** Returns a copy of what a power failure would leave of the disk. */
+    VirtualDisk snapshotDisk() {
+        VirtualDisk copy = newDisk();
+        copy.copyFrom(disk);
+        return copy;
+    }
+
+    /** Reverts the disk to a snapshot. The machine must be down. */
+    void revertDisk(VirtualDisk snapshot) {
+        disk = newDisk();
+        disk.copyFrom(snapshot);
     }
 
     /** Replaces the disk with what a power failure would leave of another machine's. */
@@ -170,7 +186,7 @@ sealed class Machine permits ManagedMachine {
 
     /** Returns the checker of the member's cluster. */
     InvariantChecker checker() {
-        return cluster.checker();
+        return cluster.mayDiverge ? ownChecker : cluster.checker();
     }
 
     /** Returns the cluster that a first start bootstraps, unless it joins one. */
@@ -179,7 +195,7 @@ sealed class Machine permits ManagedMachine {
     }
 
     void openWatch(NodeIncarnation started) {
-        cluster.watchWorkload().open(started);
+        if (!cluster.mayDiverge) cluster.watchWorkload().open(started);
     }
 
     /** Called when the member has learned of its removal. */
@@ -191,6 +207,7 @@ sealed class Machine permits ManagedMachine {
         if (startCount == 0 && cluster.settings().crashPointPercent() > 0) {
             cluster.nemesis().delayFirstWrite(this);
         }
+        if (cluster.mayDiverge) ownChecker = new InvariantChecker();
         incarnation = new NodeIncarnation(cluster, this, ++startCount);
         cluster.network().onStart(incarnation);
         cluster.crashInjector().onStart(incarnation);
@@ -236,6 +253,7 @@ sealed class Machine permits ManagedMachine {
                         Optional.of(new SimulatedTransportFactory()),
                         isFirstStart ? checkFirstStart(log, urls) : Optional.empty(),
                         disk,
+                        disk.timelineStore(),
                         this instanceof ManagedMachine,
                         cluster.witness().map(witness -> witness.clientOf(starting)));
         return Node.start(config, environment, log, store, metrics, starting, runtime);

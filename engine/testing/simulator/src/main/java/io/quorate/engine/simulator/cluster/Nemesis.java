@@ -133,7 +133,7 @@ public final class Nemesis {
             case CRASH_LEADER -> crash(leader);
             case CRASH_IN_WRITE -> victim.disk().onNextWrite(new PowerFailure(this, victim));
             case CRASH_ALL -> runningMachines.forEach(this::crash);
-            case PAUSE -> victim.incarnation().pause(randomDurationNanos());
+            case PAUSE -> victim.incarnation().stutter(randomDurationNanos());
             case PAUSE_LEADER -> leader.incarnation().pause(randomDurationNanos());
             case PAUSE_LEADER_IN_READ_ROUND -> {
                 // The leader should resume and find responses that predate the election of a new

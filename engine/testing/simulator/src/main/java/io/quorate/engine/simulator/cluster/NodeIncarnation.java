@@ -7,6 +7,7 @@ import io.quorate.engine.node.runtime.EventLoop;
 import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.node.runtime.Ticker;
 import io.quorate.engine.node.runtime.Workers;
+import io.quorate.engine.raft.LostEntriesException;
 import io.quorate.engine.raft.protocol.EntryType;
 import io.quorate.engine.simulator.storage.LogImage;
 import io.quorate.engine.simulator.trace.InvariantViolationError;
@@ -27,6 +28,7 @@ import java.util.random.RandomGenerator;
 final class NodeIncarnation implements NodeListener, Workers {
     private static final long MICRO = 1_000;
     private static final int STARVED_TICK_FACTOR = 8;
+    private static final long BURST_INTERVAL_NANOS = 50 * MICRO;
     private static final long EPOCH_SECONDS = 1_700_000_000;
 
     private final SimulatedCluster cluster;
@@ -48,6 +50,7 @@ final class NodeIncarnation implements NodeListener, Workers {
     private boolean crashed;
     private long slowUntil;
     private long starvedUntil;
+    private long burstsUntil;
 
     // The number of snapshots being received. While it is positive, the log may not match the
     // commit index.
@@ -211,6 +214,12 @@ final class NodeIncarnation implements NodeListener, Workers {
         pausedUntil = Math.max(pausedUntil, cluster.scheduler().now() + nanos);
     }
 
+    /** Pauses the member, whose timers then deliver all the ticks that they have missed. */
+    void stutter(long nanos) {
+        pause(nanos);
+        burstsUntil = pausedUntil;
+    }
+
     /**
      * Pauses the member when it next sends ReadIndex heartbeats, so that the responses arrive
      * during the pause.
@@ -276,6 +285,7 @@ final class NodeIncarnation implements NodeListener, Workers {
         private final NodeIncarnation incarnation;
         private final long period;
         private final Runnable tick;
+        private long dueAt;
         private boolean closed;
 
         private SimulatedTicker(NodeIncarnation incarnation, long period, Runnable tick) {
@@ -285,11 +295,13 @@ final class NodeIncarnation implements NodeListener, Workers {
         }
 
         private void scheduleNext() {
-            boolean starved = incarnation.cluster.scheduler().now() < incarnation.starvedUntil;
+            long now = incarnation.cluster.scheduler().now();
+            long delay = now < incarnation.starvedUntil ? STARVED_TICK_FACTOR * period : period;
+            dueAt = (dueAt < incarnation.burstsUntil && dueAt > 0 ? dueAt : now) + delay;
             incarnation
                     .cluster
                     .scheduler()
-                    .schedule(starved ? STARVED_TICK_FACTOR * period : period, incarnation, this);
+                    .schedule(Math.max(dueAt - now, BURST_INTERVAL_NANOS), incarnation, this);
         }
 
         @Override
@@ -467,6 +479,10 @@ final class NodeIncarnation implements NodeListener, Workers {
     public void failed(Throwable cause) {
         if (machine instanceof ManagedMachine managed && managed.mayFindRollback(cause)) {
             executeAfter(0, "exits", () -> managed.host().exitCorrupt(managed));
+            return;
+        }
+        if (cluster.mayDiverge && cause instanceof LostEntriesException) {
+            executeAfter(0, "exits", machine::crash);
             return;
         }
         if (machine.hasLostVolume() && String.valueOf(cause).contains("etcdctl member remove")) {

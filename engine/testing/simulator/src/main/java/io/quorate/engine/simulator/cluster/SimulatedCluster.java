@@ -65,6 +65,9 @@ public final class SimulatedCluster {
     /** Whether the members that join run with {@code --replica}. */
     boolean hasReplicas;
 
+    /** Whether the assumptions of the witness may be broken, and with them those of Raft. */
+    boolean mayDiverge;
+
     private @Nullable InvariantViolationError firstViolation;
 
     public SimulatedCluster(Scenario scenario, long seed) {
@@ -81,7 +84,10 @@ public final class SimulatedCluster {
                 random -> SimulationSettings.generate(scenario, random),
                 seed,
                 storageFactory,
-                scenario == Scenario.WITNESS || scenario == Scenario.AUTOMATION_WITH_WITNESS);
+                scenario == Scenario.WITNESS
+                        || scenario == Scenario.AUTOMATION_WITH_WITNESS
+                        || scenario == Scenario.DIVERGENCE);
+        mayDiverge = scenario == Scenario.DIVERGENCE;
         hasReplicas =
                 scenario == Scenario.REPLICAS || (scenario == Scenario.WITNESS && seed % 5 == 0);
         if (hasReplicas) {
@@ -285,6 +291,7 @@ public final class SimulatedCluster {
         try {
             if (deployment.isPresent()) return deployment.get().run(events);
             machines.forEach(Machine::start);
+            if (mayDiverge) return new DivergenceRun(this).run(seed);
             registerWorkload.start();
             nemesis.start();
             authWorkload.start();
@@ -367,7 +374,7 @@ public final class SimulatedCluster {
         if (firstViolation != null) {
             throw firstViolation;
         }
-        witness.ifPresent(SimulatedWitness::afterEvent);
+        if (!mayDiverge) witness.ifPresent(SimulatedWitness::afterEvent);
         crashInjector.afterEvent();
     }
 

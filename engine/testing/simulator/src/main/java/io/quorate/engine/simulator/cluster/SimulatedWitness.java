@@ -41,6 +41,7 @@ final class SimulatedWitness {
     private final Map<Machine, String> recordInUse = new HashMap<>();
 
     private Consumer<Machine> onRelease = _ -> {};
+    private boolean ignoresConditions;
     private int failurePercent;
     private long unreachableUntil;
     private long writeCount;
@@ -59,6 +60,17 @@ final class SimulatedWitness {
         failurePercent = percent;
     }
 
+    /** Lets every write succeed, which includes what a store can do that is not atomic. */
+    void setIgnoresConditions(boolean value) {
+        ignoresConditions = value;
+    }
+
+    /** Returns an action that restores the current records, as from a backup. */
+    Runnable backUp() {
+        Map<String, Versioned> backup = Map.copyOf(records);
+        return () -> records.putAll(backup);
+    }
+
     /** Sets the action to take when a member starts to free a record. */
     void onRelease(Consumer<Machine> action) {
         onRelease = action;
@@ -67,6 +79,11 @@ final class SimulatedWitness {
     /** Makes all calls time out without an effect for the given time. */
     void cutOff(long nanos) {
         unreachableUntil = cluster.scheduler().now() + nanos;
+    }
+
+    /** Returns how many writes have taken effect. */
+    long writeCount() {
+        return writeCount;
     }
 
     /** Returns how many claims have taken effect. */
@@ -95,6 +112,7 @@ final class SimulatedWitness {
             @Override
             public CompletableFuture<Optional<String>> compareAndSet(
                     String name, @Nullable String expectedVersion, String value) {
+                if (value.contains("held")) checkClaimantHasPosition(caller, name, expectedVersion);
                 if (value.contains("free")) onRelease.accept(caller.machine());
                 return call(caller, name, value, () -> write(name, expectedVersion, value));
             }
@@ -146,13 +164,28 @@ final class SimulatedWitness {
 
     private Optional<String> write(String name, @Nullable String expectedVersion, String value) {
         Optional<String> version = Optional.ofNullable(records.get(name)).map(Versioned::version);
-        if (!version.equals(Optional.ofNullable(expectedVersion))) return Optional.empty();
+        if (!version.equals(Optional.ofNullable(expectedVersion)) && !ignoresConditions) {
+            return Optional.empty();
+        }
         var written = new Versioned(value, Long.toString(++writeCount));
         records.put(name, written);
         cluster.scheduler().note("witness: " + name + " = " + value);
         if (value.contains("held")) claimCount++;
-        if (value.contains("free")) checkPeerHasLoneCommits(name);
+        if (value.contains("free") && !cluster.mayDiverge) checkPeerHasLoneCommits(name);
         return Optional.of(written.version());
+    }
+
+    private void checkClaimantHasPosition(
+            NodeIncarnation caller, String name, @Nullable String expectedVersion) {
+        Versioned record = records.get(name);
+        if (record == null || !record.version().equals(expectedVersion)) return;
+        String value = record.value();
+        long index = Long.parseUnsignedLong(value.substring(value.lastIndexOf(' ') + 1), 16);
+        if (value.startsWith("2 ") && caller.log().lastIndex() < index) {
+            throw cluster.recordViolation(
+                    new InvariantViolationError(
+                            "claim from below: %s lacks entry %d".formatted(caller, index)));
+        }
     }
 
     private void checkPeerHasLoneCommits(String name) {
@@ -171,6 +204,9 @@ final class SimulatedWitness {
         for (Machine machine : cluster.machines()) {
             if (!machine.isUp()) continue;
             Cluster member = machine.incarnation().node().cluster();
+            if (stateOf(machine) == State.DIVERGED) {
+                throw new InvariantViolationError("diverged without a cause: " + machine);
+            }
             if (!member.isAlone()) continue;
             List<Member> peers =
                     member.membership().members().stream()

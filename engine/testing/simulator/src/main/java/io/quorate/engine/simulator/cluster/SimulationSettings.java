@@ -81,7 +81,7 @@ public record SimulationSettings(
                 generalSettings.faultWeights.put(Nemesis.Fault.PROMOTE, 1);
                 yield generalSettings;
             }
-            case WITNESS -> generalSettings.withTwoVoters(random);
+            case WITNESS, DIVERGENCE -> generalSettings.withTwoVoters(random);
             case AUTOMATION, AUTOMATION_WITH_WITNESS ->
                     generalSettings.withAutomaticMembership(random);
             case RELIABLE -> generalSettings.withReliableNetwork(3);

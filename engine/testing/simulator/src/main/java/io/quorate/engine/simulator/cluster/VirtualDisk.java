@@ -48,6 +48,7 @@ final class VirtualDisk implements IdentityStore {
     private long slowLatencyNanos;
     private long fullUntil;
     private ByteString identity = ByteString.EMPTY;
+    private ByteString timeline = ByteString.EMPTY;
     // Null if no action is registered.
     private EventScheduler.@Nullable Action afterNextWrite;
 
@@ -83,6 +84,7 @@ final class VirtualDisk implements IdentityStore {
         states.add(original.durableState());
         checkpoints.copyFrom(original.checkpoints);
         identity = original.identity;
+        timeline = original.timeline;
     }
 
     SimulatedCheckpoints checkpoints() {
@@ -166,6 +168,21 @@ final class VirtualDisk implements IdentityStore {
     @Override
     public void write(ByteString newIdentity) {
         identity = newIdentity;
+    }
+
+    IdentityStore timelineStore() {
+        return new IdentityStore() {
+            @Override
+            public ByteString read() {
+                return timeline;
+            }
+
+            @Override
+            public void write(ByteString value) {
+                if (scheduler.now() < fullUntil && !value.isEmpty()) throw noSpace();
+                timeline = value;
+            }
+        };
     }
 
     // ---- log

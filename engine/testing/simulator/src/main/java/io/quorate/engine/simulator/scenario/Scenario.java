@@ -17,6 +17,12 @@ public enum Scenario {
     /** Two voters with a witness, under all faults, changes of the voters and lost volumes. */
     WITNESS,
 
+    /**
+     * Two voters with a reverted disk, or a witness that is restored or not atomic. Has a fixed
+     * length.
+     */
+    DIVERGENCE,
+
     /** {@link #AUTOMATION} with a witness, and usually a size of two. */
     AUTOMATION_WITH_WITNESS,
 

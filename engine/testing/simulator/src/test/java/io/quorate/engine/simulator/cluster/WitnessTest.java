@@ -1,12 +1,14 @@
 package io.quorate.engine.simulator.cluster;
 
 import static io.quorate.engine.node.witness.WitnessStatus.State.ALONE;
+import static io.quorate.engine.node.witness.WitnessStatus.State.DIVERGED;
 import static io.quorate.engine.node.witness.WitnessStatus.State.INACTIVE;
 import static io.quorate.engine.node.witness.WitnessStatus.State.PROTECTED;
 import static io.quorate.engine.node.witness.WitnessStatus.State.UNPROTECTED;
 import static io.quorate.engine.node.witness.WitnessStatus.State.WAITING;
 import static io.quorate.engine.simulator.cluster.SimulatedWitness.stateOf;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -158,7 +160,7 @@ class WitnessTest extends ScriptedClusterTest {
         leader.crash();
         follower.start();
         run(10_000);
-        WitnessStatus status = node(follower).cluster().witnessStatus().orElseThrow();
+        WitnessStatus status = statusOf(follower);
         assertEquals(WAITING, status.state());
         assertTrue(status.description().contains(Long.toHexString(leader.id())));
         assertNull(cluster.leader());
@@ -210,6 +212,138 @@ class WitnessTest extends ScriptedClusterTest {
         await(5_000, () -> stateOf(leader) == UNPROTECTED);
         follower.crash();
         complete(1_000, put(leader));
+    }
+
+    @Test
+    void brokenAssumptionsAreDetectedUnderRandomFaults() {
+        int divergences = 0;
+        for (seed = 1; seed <= SEEDS; seed++) {
+            cluster = new SimulatedCluster(Scenario.DIVERGENCE, seed);
+            assertDoesNotThrow(() -> cluster.run(0), "seed " + seed);
+            if (stateOf(cluster.machines().getFirst()) == DIVERGED) divergences++;
+        }
+        System.out.printf("DIVERGENCE: %d seeds, %d diverged%n", SEEDS, divergences);
+        assertTrue(divergences > 0 && divergences < SEEDS, "diverged: " + divergences);
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @ValueSource(longs = {1, 2, 3})
+    void stutteringLeaderDoesNotTakeTheWitness(long newSeed) {
+        startProtected(newSeed);
+        for (int i = 0; i < 5; i++) {
+            leader.incarnation().stutter(700 * MILLI);
+            run(900);
+        }
+        assertEquals(0, witness.claimCount());
+    }
+
+    @Test
+    void copyFromBeforeTheLastRefreshWaitsForItsPeer() {
+        startProtected(1);
+        VirtualDisk snapshot = follower.snapshotDisk();
+        complete(200, put(leader));
+        long writes = witness.writeCount();
+        run(1_000_000);
+        assertEquals(writes + 1, witness.writeCount());
+
+        startOnlyFrom(follower, snapshot);
+        assertEquals(WAITING, stateOf(follower));
+        assertTrue(statusOf(follower).description().contains("older copy"));
+        leader.start();
+        awaitProtected();
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @ValueSource(longs = {1, 2, 3})
+    void newerCopyIsDetectedByThePeerThatHasOneMoreWrite(long newSeed) {
+        startProtected(newSeed);
+        Machine reverted = seed % 2 == 0 ? leader : follower;
+        Machine intact = seed % 2 == 0 ? follower : leader;
+        VirtualDisk snapshot = reverted.snapshotDisk();
+        complete(200, put(leader));
+        run(1_200);
+
+        startOnlyFrom(reverted, snapshot);
+        assertEquals(ALONE, stateOf(reverted));
+        intact.start();
+        await(1_000, () -> stateOf(reverted) == DIVERGED && stateOf(intact) == DIVERGED);
+        assertEquals(node(reverted).state().revision() + 1, node(intact).state().revision());
+
+        run(100);
+        intact.crash();
+        reverted.crash();
+        reverted.start();
+        run(5_000);
+        assertEquals(DIVERGED, stateOf(reverted));
+        assertNull(cluster.leader());
+    }
+
+    @Test
+    void copyFromBeforeAThirdVoterDoesNotFollowIt() {
+        startProtected(1);
+        Machine reverted = follower;
+        VirtualDisk snapshot = reverted.snapshotDisk();
+        run(5_000);
+        cluster.nemesis().addMember(leader, false);
+        leader.incarnation().scheduleReadyLoops();
+        await(10_000, () -> cluster.runningMachines().size() == 3);
+        run(3_000);
+        Machine third = cluster.machines().getLast();
+
+        startOnlyFrom(reverted, snapshot);
+        assertEquals(ALONE, stateOf(reverted));
+        cluster.network().cut(leader.id(), reverted.id());
+        cluster.network().cut(reverted.id(), leader.id());
+        leader.start();
+        leader.incarnation().starveTicks(5_000 * MILLI);
+        third.start();
+        await(10_000, () -> stateOf(reverted) == DIVERGED);
+        cluster.network().heal();
+        run(3_000);
+        complete(1_000, put(leader));
+    }
+
+    @Test
+    void membersThatAreRevertedTogetherAreProtectedAgain() {
+        startProtected(1);
+        VirtualDisk leaderSnapshot = leader.snapshotDisk();
+        VirtualDisk followerSnapshot = follower.snapshotDisk();
+        follower.crash();
+        for (int i = 0; i < 20; i++) complete(2_000, put(leader));
+
+        startOnlyFrom(follower, followerSnapshot);
+        leader.revertDisk(leaderSnapshot);
+        leader.start();
+        awaitProtected();
+    }
+
+    @Test
+    void memberWhoseClaimIsOverwrittenReportsTheStore() {
+        startProtected(1);
+        Runnable restore = witness.backUp();
+        follower.crash();
+        complete(2_000, put(leader));
+        cluster.mayDiverge = true;
+        restore.run();
+        run(2_000);
+        follower.start();
+        run(5_000);
+        assertEquals(UNPROTECTED, stateOf(leader));
+        assertTrue(statusOf(leader).error().contains("overwritten a confirmed claim"));
+    }
+
+    /** Cuts the power of all machines, and starts one from a snapshot of its disk. */
+    private void startOnlyFrom(Machine machine, VirtualDisk snapshot) {
+        cluster.machines().forEach(Machine::crash);
+        run(1_000);
+        cluster.mayDiverge = true;
+        machine.revertDisk(snapshot);
+        machine.start();
+        run(5_000);
+    }
+
+    private static WitnessStatus statusOf(Machine machine) {
+        return node(machine).cluster().witnessStatus().orElseThrow();
     }
 
     @Test

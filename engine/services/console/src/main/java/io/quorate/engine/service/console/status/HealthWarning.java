@@ -126,6 +126,13 @@ public record HealthWarning(
                                     "This member cannot continue without the other voter.",
                                     "Start that member or restore the link, and do not delete any volume; see \"A member is waiting\" in docs/operations/two-hosts.md.",
                                     ""));
+            case "diverged" ->
+                    Optional.of(
+                            new HealthWarning(
+                                    true,
+                                    "The two voters have different histories.",
+                                    "Delete no volume, and choose the data to keep; see \"The members have diverged\" in docs/operations/two-hosts.md.",
+                                    ""));
             case "alone" ->
                     nonCriticalWarning(
                             "This member runs alone: new writes are on one disk.",

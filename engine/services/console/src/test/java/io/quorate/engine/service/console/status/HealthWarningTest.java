@@ -191,7 +191,7 @@ class HealthWarningTest {
                     switch (state) {
                         case INACTIVE, PROTECTED -> List.of();
                         case UNPROTECTED, ALONE -> List.of(false);
-                        case WAITING -> List.of(true);
+                        case WAITING, DIVERGED -> List.of(true);
                     };
             // The first warning is that of the missing leader.
             assertEquals(

@@ -135,7 +135,7 @@ public final class WatchService {
      */
     ScheduledFuture<?> scheduleProgressTicks(Runnable tick) {
         long nanos = progressIntervalNanos + random.nextLong(progressIntervalNanos / 10);
-        return timer.scheduleAtFixedRate(tick, nanos, nanos, TimeUnit.NANOSECONDS);
+        return timer.scheduleWithFixedDelay(tick, nanos, nanos, TimeUnit.NANOSECONDS);
     }
 
     /** Schedules a task that does not block. */
