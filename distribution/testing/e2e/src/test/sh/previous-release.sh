@@ -7,7 +7,7 @@ set -euo pipefail
 cd "$(dirname "$0")/../../../../../.."
 
 # Change this after each release.
-commit=$(git rev-parse --verify --short=9 "${1:-04d0c66f9}^{commit}")
+commit=$(git rev-parse --verify --short=9 "${1:-d3ddc1b75}^{commit}")
 installation=$HOME/.cache/quorate/quorate-$commit
 
 if [ ! -d "$installation" ]; then

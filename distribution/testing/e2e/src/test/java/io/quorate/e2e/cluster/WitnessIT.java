@@ -1,6 +1,7 @@
 package io.quorate.e2e.cluster;
 
 import static io.quorate.e2e.framework.WitnessState.ALONE;
+import static io.quorate.e2e.framework.WitnessState.DIVERGED;
 import static io.quorate.e2e.framework.WitnessState.INACTIVE;
 import static io.quorate.e2e.framework.WitnessState.PROTECTED;
 import static io.quorate.e2e.framework.WitnessState.UNPROTECTED;
@@ -58,8 +59,7 @@ final class WitnessIT {
         awaitState(ALONE, a);
         cluster.putAt(a, "key", "written alone");
         for (String path : List.of("/livez", "/readyz", "/health")) {
-            var connection = URI.create("http://" + a.endpoint() + path).toURL().openConnection();
-            assertEquals(200, ((HttpURLConnection) connection).getResponseCode(), path);
+            assertEquals(200, statusCode(a, path), path);
         }
         Exec.Result refusal = cluster.etcdctl("member", "add", "c", "--peer-urls=http://c:2380");
         assertTrue(refusal.stderr().contains("unhealthy cluster"), refusal::stderr);
@@ -120,6 +120,39 @@ final class WitnessIT {
 
     @Test
     @Tag("nightly")
+    void divergedMembersKeepBothCopiesUntilOneIsChosen() throws IOException {
+        start();
+        ReleaseArtifacts.sh(
+                a.directory(), "kill -STOP $1 && cp -a data snapshot && kill -CONT $1", a.pid());
+        for (int i = 0; i < 10; i++) cluster.putAt(b, "key", "after the snapshot");
+        a.pause();
+        b.kill();
+        a.kill();
+        ReleaseArtifacts.sh(a.directory(), "rm -r data && mv snapshot data");
+        a.start();
+        cluster.putAt(a, "key", "after the revert");
+
+        b.launch();
+        for (Member member : List.of(a, b)) member.awaitLog("the members have diverged");
+        awaitState(DIVERGED, a);
+        assertEquals(503, statusCode(a, "/readyz"));
+        assertEquals(503, statusCode(a, "/health"));
+        a.stop();
+        b.stop();
+
+        a.addFlags("--force-new-cluster").start();
+        assertEquals("after the revert", cluster.get(a, "key"));
+        a.stop();
+        b.addFlags("--force-new-cluster").start();
+        b.removeFlags("--force-new-cluster");
+        cluster.excludeMember("a");
+        Member c = addVoter("c");
+        awaitState(PROTECTED, b, c);
+        assertContinuesWithout(b, c, "after the snapshot");
+    }
+
+    @Test
+    @Tag("nightly")
     void clusterGrowsToThreeVotersAndBack() {
         start();
         Member c = addVoter("c");
@@ -175,6 +208,11 @@ final class WitnessIT {
             cluster.putAt(member, "key", "value");
         }
         assertEquals(0, a.metric("quorate_witness_state"));
+    }
+
+    private static int statusCode(Member member, String path) throws IOException {
+        var connection = URI.create("http://" + member.endpoint() + path).toURL().openConnection();
+        return ((HttpURLConnection) connection).getResponseCode();
     }
 
     private String newWitnessFlag() {

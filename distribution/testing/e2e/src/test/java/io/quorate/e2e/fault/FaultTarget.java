@@ -53,6 +53,12 @@ final class FaultTarget implements AutoCloseable {
     /** Starts three members, each with its own faulty disk and behind its own proxy. */
     FaultTarget(Members factory, Path server, Certificates certificates, String... flags)
             throws IOException {
+        this(factory, server, certificates, 3, flags);
+    }
+
+    /** Starts that many members. */
+    FaultTarget(Members factory, Path server, Certificates certificates, int size, String... flags)
+            throws IOException {
         this.certificates = certificates;
         DiskFaults disks = new DiskFaults(factory);
         long start = System.nanoTime();
@@ -61,7 +67,7 @@ final class FaultTarget implements AutoCloseable {
                         factory,
                         server,
                         certificates,
-                        3,
+                        size,
                         member -> configure(member.addFlags(flags), disks));
         this.startupTime = Duration.ofNanos(System.nanoTime() - start);
     }

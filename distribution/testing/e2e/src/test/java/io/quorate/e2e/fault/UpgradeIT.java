@@ -6,11 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.e2e.cluster.ProductionCluster;
 import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.Certificates;
+import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.ReleaseArtifacts;
 
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -65,6 +67,38 @@ final class UpgradeIT {
                 first.stop();
             }
             assertRefusesLaterFormat(first.withExecutable(previous));
+        }
+    }
+
+    /** The second upgrade finds the timelines that the first has left. */
+    @Test
+    void pairWithAWitnessIsUpgradedAndRolledBackUnderLoad() throws Exception {
+        System.out.printf("-Dseed=%d, with a witness%n", SEED);
+        Path previous = Binaries.previousRelease();
+        Certificates certificates =
+                ProductionCluster.issueCertificates(members.newDirectory("tls"));
+        String witness = "--witness-url=" + members.newDirectory("witness").toUri();
+        try (var cluster = new FaultTarget(members, previous, certificates, 2, witness)) {
+            cluster.delayLinks(SEED);
+            for (Path server : List.of(Binaries.quorate(), previous, Binaries.quorate())) {
+                awaitProtected(cluster);
+                restartAll(cluster, server);
+            }
+            awaitProtected(cluster);
+        }
+    }
+
+    /** Reads the logs, because the metrics require a client certificate. */
+    private static void awaitProtected(FaultTarget cluster) {
+        for (Member member : cluster.members()) {
+            Cluster.await(
+                    () ->
+                            member.log()
+                                    .lines()
+                                    .filter(line -> line.contains("witness state changed"))
+                                    .reduce("", (_, last) -> last)
+                                    .contains("\"protected\""),
+                    member::diagnostics);
         }
     }
 

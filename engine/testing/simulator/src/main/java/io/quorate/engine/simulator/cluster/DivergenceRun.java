@@ -31,6 +31,9 @@ final class DivergenceRun {
     /** Exceeds the delay of any message, as the time to revert a disk and to boot does. */
     private static final long BOOT_NANOS = 10 * SECOND;
 
+/** A run normally takes a few thousand. */
+private static final long MAX_EVENTS = 200_000;
+
     private final SimulatedCluster cluster;
     private final SimulatedWitness witness;
     private final RandomGenerator random;
@@ -158,7 +161,10 @@ final class DivergenceRun {
     private void pass(long nanos) {
         var elapsed = new CompletableFuture<Void>();
         cluster.scheduler().schedule(nanos, "---- next step", () -> elapsed.complete(null));
-        while (!elapsed.isDone()) cluster.step();
+        while (!elapsed.isDone()) {
+cluster.step();
+require(cluster.scheduler().eventCount() < MAX_EVENTS, "endless exchange of messages");
+}
     }
 
     private void checkOutcome() {
