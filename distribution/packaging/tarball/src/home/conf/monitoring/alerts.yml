@@ -84,6 +84,15 @@ groups:
           summary: "{{ $labels.job }} rejects writes because of the {{ $labels.alarm_type }} alarm."
           runbook_url: docs/operations/monitoring.md#quoratealarmactive
 
+      - alert: QuorateMemberOutOfSpace
+        expr: quorate_server_out_of_space{job=~".*etcd.*"} > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Member {{ $labels.instance }} is out of disk space or memory."
+          runbook_url: docs/operations/monitoring.md#quoratememberoutofspace
+
       - alert: QuorateRequestsFailing
         expr: |
           sum without (grpc_code, grpc_method, grpc_service, grpc_type) (rate(grpc_server_handled_total{

@@ -135,6 +135,20 @@ tests:
               summary: etcd-bad rejects writes because of the NOSPACE alarm.
               runbook_url: docs/operations/monitoring.md#quoratealarmactive
 
+  - name: QuorateMemberOutOfSpace
+    interval: 1m
+    input_series:
+      - {series: 'quorate_server_out_of_space{job="etcd-good", instance="m1"}', values: 1x10 0x30}
+      - {series: 'quorate_server_out_of_space{job="etcd-bad", instance="m1"}', values: 1x40}
+    alert_rule_test:
+      - alertname: QuorateMemberOutOfSpace
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {job: etcd-bad, instance: m1, severity: critical}
+            exp_annotations:
+              summary: Member m1 is out of disk space or memory.
+              runbook_url: docs/operations/monitoring.md#quoratememberoutofspace
+
   - name: QuorateRequestsFailing
     interval: 1m
     input_series:

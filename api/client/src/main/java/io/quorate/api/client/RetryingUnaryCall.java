@@ -42,6 +42,9 @@ final class RetryingUnaryCall<ReqT, RespT> {
     private static final Status CLIENT_CLOSED =
             Status.CANCELLED.withDescription("the client was closed");
 
+    /** The response of a member that is out of space to a request that had no effect. */
+    private static final String REFUSED = "there is no connection available";
+
     private final Client client;
     private final MethodDescriptor<ReqT, RespT> method;
 
@@ -159,6 +162,7 @@ final class RetryingUnaryCall<ReqT, RespT> {
         }
         if (unavailable
                 && (retryPolicy == RetryPolicy.IDEMPOTENT
+                        || REFUSED.equals(status.getDescription())
                         || NotProcessedException.isCauseOf(status))) {
             retryOrFail(status, trailers);
         } else if (hasRacedWithAuthChange(status)) {

@@ -413,6 +413,11 @@ public final class Authentication {
         }
     }
 
+    /** Fails the waiting callers with REFUSED, because this member cannot apply their logins. */
+    public void refuseWaiters() {
+        fail(removeWaiters(_ -> true), EtcdError.REFUSED);
+    }
+
     /** Tests whether a caller has waited longer than a lagging member normally needs. */
     private boolean isOverdue(Waiter waiter, long now) {
         return now - waiter.startNanos > maxWaitNanos / 3;

@@ -50,11 +50,9 @@ public final class Cluster {
      * That time ends two election timeouts after the last contact with the previous leader, which
      * is how long an etcd follower may still regard it as the leader. A request that requires a
      * leader is accepted while this is true, and waits for the election like any other.
-     *
-     * <p>A replica that has paused replication expects none, so that its watchers move elsewhere.
      */
     public boolean expectsLeader() {
-        if (isReplicationPaused()) return false;
+
         return leader() != 0
                 || node.replica.hadLeaderContactWithin(2 * electionTimeout().toNanos());
     }
@@ -90,9 +88,9 @@ public final class Cluster {
         return node.replica.isReadReplica();
     }
 
-    /** Returns whether this member is a replica that has no room for further entries. */
-    public boolean isReplicationPaused() {
-        return node.replica.isReplicationPaused();
+    /** Returns whether this member lacks disk space or memory that the others may have. */
+    public boolean isOutOfSpace() {
+        return node.replica.isOutOfSpace();
     }
 
     /** Returns this member's leader priority, from 0 to 100; 0 while it is unfit to lead. */

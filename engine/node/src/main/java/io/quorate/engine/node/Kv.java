@@ -28,7 +28,9 @@ public final class Kv {
      *
      * <ul>
      *   <li>the error with which the state machine rejected the command;
-     *   <li>NO_SPACE, after the alarm has been raised;
+     *   <li>NO_SPACE, after the alarm has been raised, or if the only voter's disk is full;
+     *   <li>REFUSED, without effect, or OUT_OF_SPACE, with an unknown outcome, if this member is
+     *       out of space;
      *   <li>ADMISSION_DENIED, ADMISSION_FAILED, OVERLOADED, TOO_MANY_REQUESTS or REQUEST_TOO_LARGE,
      *       in which case nothing was proposed;
      *   <li>CANCELED if the requester has given up, in which case the command is never applied;
@@ -86,5 +88,23 @@ public final class Kv {
     /** Returns the maximum size of an encoded proposal, in bytes. */
     public int maxRequestBytes() {
         return node.config.get(MAX_REQUEST_BYTES);
+    }
+
+    /**
+     * Returns whether this member lacks the space to follow its leader. Proposals and read barriers
+     * then fail with REFUSED, and watches would go stale.
+     */
+    public boolean isRefusingClients() {
+        return node.replica.isRefusingClients();
+    }
+
+    /**
+     * Calls a listener at each tick while this member {@link #isRefusingClients}.
+     *
+     * @param listener must neither block nor throw
+     * @return removes the listener
+     */
+    public Runnable whileRefusingClients(Runnable listener) {
+        return node.localSpace.whileRefusingClients(listener);
     }
 }

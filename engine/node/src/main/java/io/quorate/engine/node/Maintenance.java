@@ -40,11 +40,11 @@ public final class Maintenance {
     }
 
     /**
-     * Returns the active alarms. A member with a full disk includes its own NOSPACE alarm even if
-     * it could not replicate the alarm yet, and so does a replica, which never replicates it.
+     * Returns the active alarms. A member that is out of space adds a NOSPACE alarm of its own,
+     * which is not replicated and ends with its cause.
      */
     public List<Alarm> alarms() {
-        return node.replicaSpace.alarms();
+        return node.localSpace.alarms();
     }
 
     /**

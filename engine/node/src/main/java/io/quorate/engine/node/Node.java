@@ -164,14 +164,11 @@ public final class Node implements AutoCloseable {
         components.negotiator.tick();
         components.versionMonitor.tick();
         components.admission.tick();
-        components.replicaSpace.tick();
         components.diskMonitor.tick(
-                alarm ->
-                        components.replica.isReadReplica()
-                                ? CompletableFuture.completedFuture(null)
-                                : components.proposer.proposeIdempotent(
-                                        new Command.RaiseAlarm(alarm)),
-                components.applyLoop::retryCommit);
+                components.replica.applied().index(), components.applyLoop::retryCommit);
+        components.replica.setMemoryRank(components.roles.memoryRank());
+        components.localSpace.tick();
+        if (components.replica.isRefusingClients()) components.authentication.refuseWaiters();
         components.shutdown.tick();
     }
 

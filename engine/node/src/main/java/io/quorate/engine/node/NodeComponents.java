@@ -28,11 +28,11 @@ import io.quorate.engine.node.maintenance.AutoCompactor;
 import io.quorate.engine.node.maintenance.BackendQuota;
 import io.quorate.engine.node.maintenance.CorruptCheck;
 import io.quorate.engine.node.maintenance.CorruptionChecker;
+import io.quorate.engine.node.maintenance.LocalSpace;
 import io.quorate.engine.node.maintenance.MaintenanceOperations;
 import io.quorate.engine.node.maintenance.PeerHashClient;
 import io.quorate.engine.node.maintenance.PeerHashes;
 import io.quorate.engine.node.maintenance.PeriodicTasks;
-import io.quorate.engine.node.maintenance.ReplicaSpace;
 import io.quorate.engine.node.maintenance.SpaceAlarm;
 import io.quorate.engine.node.maintenance.StateMemoryLimit;
 import io.quorate.engine.node.maintenance.V2KeyExpirer;
@@ -109,6 +109,7 @@ import io.quorate.spi.transport.Peer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 
@@ -159,7 +160,7 @@ final class NodeComponents {
     final ReplicaState replica;
     final RaftInbox inbox;
     final PeerRoles roles;
-    final ReplicaSpace replicaSpace;
+    final LocalSpace localSpace;
     final ProposalSubmitter submitter;
     final Proposer proposer;
     final AdmissionGate admission;
@@ -246,8 +247,7 @@ final class NodeComponents {
         replica.setLastEntry(log.term(log.lastIndex()), log.lastIndex());
         replica.setSuspended(cluster.automatic());
         replica.setServesAsLearner(config.get(REPLICA));
-        this.roles =
-                new PeerRoles(new MemberRole(config.get(REPLICA), 0), () -> replica.view().conf());
+        this.roles = new PeerRoles(initialRole(config), () -> replica.view().conf());
         this.inbox = new RaftInbox(config, nanoTime, shutdown::isStopping);
         this.timelines =
                 new TimelineGate(cluster, identityGate, state, runtime, this::requestWitnessUpdate);
@@ -258,14 +258,15 @@ final class NodeComponents {
                         state.storage()::quotaBytes,
                         state.kv()::hasCompactedHistory);
         this.stateMemory = registerMemoryShares(config, log, store, state, registry);
-        this.diskMonitor = new DiskSpaceMonitor(memberId, state::alarms);
-        this.replicaSpace = new ReplicaSpace(state, replica, quota, stateMemory, diskMonitor);
+        this.diskMonitor = new DiskSpaceMonitor(memberId);
         this.pendingProposals = new PendingProposals(metrics);
         this.submitter =
                 new ProposalSubmitter(
                         config, requestIds, pendingProposals, inbox, metrics, runtime);
         this.proposer =
                 new Proposer(state, replica, quota, stateMemory, diskMonitor, inbox, submitter);
+        this.localSpace =
+                new LocalSpace(state, replica, proposer.spaceAlarm(), stateMemory, diskMonitor);
 
         // Maintenance. A member that fails the initial corruption check serves no requests.
         this.maintenance =
@@ -364,7 +365,7 @@ final class NodeComponents {
                         memberId,
                         cluster.automatic(),
                         state,
-                        peers.map(present -> present::connectedSince),
+                        peers.map(present -> id -> activeSince(present, id)),
                         replica::isAlone,
                         nanoTime);
         this.applyLoop = createApplyLoop();
@@ -373,6 +374,7 @@ final class NodeComponents {
                         config,
                         () -> applyLoop.pollProgress() || maintenance.isDefragmenting(),
                         diskMonitor::isDiskFull,
+                        replica::isOutOfSpace,
                         () -> reconfigValidator.isConnectedSince(memberId, nanoTime.getAsLong()),
                         roles,
                         new FollowerMonitor(config, roles, registry),
@@ -434,6 +436,20 @@ final class NodeComponents {
                 shutdown::fail,
                 nanoTime,
                 runtime.ticker());
+    }
+
+    private static MemberRole initialRole(NodeConfig config) {
+        int stateMib = Math.clamp(config.memory().stateBytes() >> 20, 1, MemberRole.MAX_STATE_MIB);
+        return new MemberRole(config.get(REPLICA), 0, false, stateMib);
+    }
+
+    /**
+     * A member that is out of space helps no quorum, and is no successor. Only the leader knows.
+     */
+    private OptionalLong activeSince(PeerManager manager, long id) {
+        return replica.isLeader() && roles.isOutOfSpace(id)
+                ? OptionalLong.empty()
+                : manager.connectedSince(id);
     }
 
     private List<Member> membersExceptReplicas() {
@@ -647,7 +663,9 @@ final class NodeComponents {
                 new PeerOutbox(
                         peers.<PeerSender>map(present -> present).orElse(PeerSender.NONE),
                         snapshots,
-                        new ReplicaSnapshots(roles::isReplica, config.electionTicks()),
+                        new ReplicaSnapshots(
+                                id -> roles.isReplica(id) || roles.isOutOfSpace(id),
+                                config.electionTicks()),
                         new HeartbeatDelayDetector(config.tick(), metrics.lateHeartbeats),
                         nanoTime);
         var reads = new ReadIndexQueue(metrics, initialReadId, nanoTime);

@@ -25,6 +25,10 @@ final class NodeGauges {
                 "Whether this member is a read replica. 1 if it is, 0 otherwise.",
                 () -> node.cluster().isReplica() ? 1 : 0);
         registry.gauge(
+                "quorate_server_out_of_space",
+                "Whether this member lacks disk space or memory. 1 if it does, 0 otherwise.",
+                () -> node.cluster().isOutOfSpace() ? 1 : 0);
+        registry.gauge(
                 "quorate_server_leader_priority",
                 "The leader priority that this member advertises. 0 while it is unfit to lead.",
                 () -> node.cluster().leaderPriority());

@@ -59,7 +59,7 @@ final class SnapshotTransfers {
      *
      * @param beginInstall stages a snapshot in the state store
      * @param onFailure stops the member if the cluster is too new for this build
-     * @param isPaused whether this member is a replica that has no room for more data
+     * @param isPaused whether this member has no room for more data
      */
     SnapshotTransfers(
             long memberId,
@@ -117,7 +117,7 @@ final class SnapshotTransfers {
      */
     CompletableFuture<Void> receive(long from, Header header, InputStream body) throws IOException {
         if (isPaused.getAsBoolean()) {
-            throw new IOException("the replica is out of disk space or memory; see its log");
+            throw new IOException("the member is out of disk space or memory; see its log");
         }
         if (!snapshotPermit.tryAcquire()) {
             throw new IOException("another snapshot is being received; retry later");

@@ -37,7 +37,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
-/** Tests that a full disk blocks writes, and that writes resume when space is available again. */
+/** Tests that a full disk affects only its member, which recovers when there is space again. */
 @Tag("ci")
 class FullDiskIT {
     private static final Path DIRECTORY = Path.of("/simulated/data");
@@ -80,17 +80,8 @@ class FullDiskIT {
         return new Alarm(node.cluster().memberId(), Alarm.NOSPACE);
     }
 
-    /** Disarms alarms until none is left, as an operator would. */
-    private static void disarmAlarms(TestMember member) {
-        tickUntil(
-                member,
-                () -> {
-                    await(
-                            member.node
-                                    .kv()
-                                    .propose(new Command.ClearAlarm(noSpaceAlarm(member.node))));
-                    return member.node.maintenance().alarms().isEmpty();
-                });
+    private static void awaitRecovery(TestMember member) {
+        tickUntil(member, () -> member.node.maintenance().alarms().isEmpty());
     }
 
     /** Returns true if a write succeeds, and false if it is rejected for lack of space. */
@@ -114,10 +105,7 @@ class FullDiskIT {
             CompletableFuture<Result> blockedWrite = member.put("k", "w");
             tickUntil(member, () -> !member.node.maintenance().alarms().isEmpty());
             assertEquals(List.of(noSpaceAlarm(member.node)), member.node.maintenance().alarms());
-            assertEquals(
-                    List.of(),
-                    member.node.state().alarms(),
-                    "the alarm cannot be written to a full log");
+            assertEquals(List.of(), member.node.state().alarms(), "the alarm is local");
             assertEquals(EtcdError.NO_SPACE, errorOf(member.put("x", "y")));
             for (int i = 0; i < 3 * DiskSpaceMonitor.RETRY_TICKS; i++) {
                 member.tick();
@@ -129,12 +117,7 @@ class FullDiskIT {
             freeSpace(logDisk);
             tickUntil(member, blockedWrite::isDone);
             await(blockedWrite);
-            tickUntil(member, () -> !member.node.state().alarms().isEmpty());
-            assertEquals(
-                    EtcdError.NO_SPACE,
-                    errorOf(member.put("x", "y")),
-                    "writes must be rejected until the alarm is disarmed");
-            disarmAlarms(member);
+            awaitRecovery(member);
             await(member.put("x", "y"));
             assertFalse(member.failure.isDone());
         }
@@ -162,12 +145,12 @@ class FullDiskIT {
             while (isAccepted(member.put("k" + writeCount, "v" + writeCount))) {
                 writeCount++;
             }
-            tickUntil(member, () -> !member.node.state().alarms().isEmpty());
+            tickUntil(member, () -> !member.node.maintenance().alarms().isEmpty());
             assertEquals(EtcdError.NO_SPACE, errorOf(member.put("x", "y")));
             assertEquals(writeCount, member.getAll().count());
 
             freeSpace(stateDisk);
-            disarmAlarms(member);
+            awaitRecovery(member);
             await(member.put("k" + writeCount, "v" + writeCount));
             writeCount++;
             assertFalse(member.failure.isDone());
@@ -196,7 +179,7 @@ class FullDiskIT {
             long committedIndex = store.applied().index();
 
             store.failCommitsWith(null);
-            disarmAlarms(member);
+            awaitRecovery(member);
             assertTrue(store.applied().index() > committedIndex);
             await(member.put("x", "y"));
         }
@@ -241,15 +224,15 @@ class FullDiskIT {
             isolateUntilLogCompacted(cluster, leader, laggingReplica);
             state.failInstalls();
             cluster.network.rejoin(laggingReplica.id());
-            List<Alarm> alarms = List.of(noSpaceAlarm(laggingReplica.node));
-            Node healthyMember = leader.node;
-            until(() -> healthyMember.state().alarms().equals(alarms));
+            until(laggingReplica.node.kv()::isRefusingClients);
+            assertEquals(EtcdError.REFUSED, errorOf(laggingReplica.put("x", "y")));
+            await(leader.put("x", "y"));
             assertEquals(
                     "old", laggingReplica.getLocally("k"), "the old state store must be intact");
 
             state.release();
             until(() -> "new".equals(laggingReplica.getLocally("k")));
-            await(healthyMember.kv().propose(new Command.ClearAlarm(alarms.getFirst())));
+            awaitRecovery(laggingReplica);
             await(leader.put("k", "newer"));
             assertTrue(cluster.hashesMatch());
             assertFalse(laggingReplica.failure.isDone());
@@ -266,22 +249,15 @@ class FullDiskIT {
             Replica leader = cluster.leaderOtherThan(fullReplica);
             assertNotEquals(fullReplica.id(), leader.id());
             assertEquals("w", leader.get("k"), "the other members formed a quorum for the write");
-            assertFalse(blockedWrite.isDone());
-            until(() ->
-                    leader.node.state().alarms().equals(List.of(noSpaceAlarm(fullReplica.node))));
-            assertEquals(EtcdError.NO_SPACE, errorOf(leader.put("x", "y")));
+            assertEquals(EtcdError.OUT_OF_SPACE, errorOf(blockedWrite));
+            assertEquals(EtcdError.REFUSED, errorOf(fullReplica.put("x", "y")));
+            await(leader.put("x", "y"));
 
             simulatedLogOf(fullReplica).freeSpace();
             until(() ->
                     fullReplica.node.cluster().appliedIndex()
                             >= leader.node.cluster().appliedIndex());
-            until(() -> {
-                await(
-                        leader.node
-                                .kv()
-                                .propose(new Command.ClearAlarm(noSpaceAlarm(fullReplica.node))));
-                return fullReplica.node.maintenance().alarms().isEmpty();
-            });
+            awaitRecovery(fullReplica);
             await(leader.put("x", "y"));
             assertTrue(cluster.hashesMatch());
             assertEquals("w", fullReplica.get("k"));
@@ -309,13 +285,9 @@ class FullDiskIT {
         return replica.node.kv().propose(new Command.DeleteRange(key, new byte[0]));
     }
 
-    private static void disarmAlarms(Replica replica) {
-        until(() -> {
-            for (Alarm alarm : replica.node.maintenance().alarms()) {
-                await(replica.node.kv().propose(new Command.ClearAlarm(alarm)));
-            }
-            return replica.node.maintenance().alarms().isEmpty();
-        });
+    private static void awaitRecovery(Replica replica) {
+        until(() -> !replica.node.cluster().isOutOfSpace());
+        assertEquals(List.of(), replica.node.state().alarms());
     }
 
     @Test
@@ -327,12 +299,8 @@ class FullDiskIT {
             await(leader.put("k", "v"));
             simulatedLogOf(fullReplica).fillDisk();
             await(proposeEmptyDelete(leader));
-            until(() ->
-                    healthyMember
-                            .node
-                            .state()
-                            .alarms()
-                            .equals(List.of(noSpaceAlarm(fullReplica.node))));
+            until(fullReplica.node.cluster()::isOutOfSpace);
+            cluster.awaitTicks(3);
             simulatedLogOf(leader).fillDisk();
             CompletableFuture<Result> blockedWrite = proposeEmptyDelete(leader);
             until(() -> leader.node.maintenance().alarms().contains(noSpaceAlarm(leader.node)));
@@ -344,14 +312,10 @@ class FullDiskIT {
             assertFalse(blockedWrite.isDone());
 
             simulatedLogOf(leader).freeSpace();
-            simulatedLogOf(fullReplica).freeSpace();
             await(blockedWrite);
-            // The leader's alarm also waited for space, and must not arrive after the disarm.
-            for (Replica replica : List.of(leader, fullReplica, healthyMember)) {
-                until(() -> replica.node.state().alarms().size() == 2);
-            }
-            cluster.awaitTicks(3);
-            disarmAlarms(healthyMember);
+            awaitRecovery(leader);
+            simulatedLogOf(fullReplica).freeSpace();
+            awaitRecovery(fullReplica);
             await(healthyMember.put("k", "w"));
             assertTrue(cluster.hashesMatch());
         }
@@ -383,9 +347,7 @@ class FullDiskIT {
             assertTrue(
                     newBatchCount < missedEntries / 10,
                     "entries were queued individually, batches: " + newBatchCount);
-            until(() -> fullReplica.node.state().alarms().contains(noSpaceAlarm(fullReplica.node)));
-            cluster.awaitTicks(3);
-            disarmAlarms(leader);
+            awaitRecovery(fullReplica);
             await(leader.put("k", "w"));
             assertTrue(cluster.hashesMatch());
             assertFalse(fullReplica.failure.isDone());
@@ -405,14 +367,14 @@ class FullDiskIT {
             store.failCommitsWith(
                     new StorageException.NoSpaceException("the simulated disk is full", null));
             await(member.put("k", "w"));
-            tickUntil(member, () -> !member.node.state().alarms().isEmpty());
+            tickUntil(member, () -> !member.node.maintenance().alarms().isEmpty());
             store.release();
             assertTrue(store.applied().index() < member.node.cluster().appliedIndex());
 
             store.failCommitsWith(null);
             tickUntil(
                     member, () -> store.applied().index() == member.node.cluster().appliedIndex());
-            disarmAlarms(member);
+            awaitRecovery(member);
             await(member.put("x", "y"));
         }
     }
@@ -441,7 +403,7 @@ class FullDiskIT {
 
             log.freeSpace();
             until(() -> log.baseIndex() > 0 && "new".equals(laggingReplica.getLocally("k")));
-            disarmAlarms(leader);
+            awaitRecovery(laggingReplica);
             await(leader.put("k", "newer"));
             assertTrue(cluster.hashesMatch());
             assertFalse(laggingReplica.failure.isDone());

@@ -201,7 +201,7 @@ final class PeerManagerTest {
                         state::beginInstall,
                         events::add,
                         shutdown::fail,
-                        new DiskSpaceMonitor(1, List::of),
+                        new DiskSpaceMonitor(1),
                         () -> false,
                         new NodeMetrics(new MetricRegistry()).snapshots,
                         () -> 0);

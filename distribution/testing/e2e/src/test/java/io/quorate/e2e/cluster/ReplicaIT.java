@@ -27,6 +27,9 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.HttpURLConnection;
 import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -151,13 +154,31 @@ final class ReplicaIT {
             Member voter = members.start("voter", Binaries.quorate());
             Member replica =
                     members.create(
-                            "replica", Binaries.quorate(), "--data-dir=" + disk.resolve("data"));
+                            "replica",
+                            Binaries.quorate(),
+                            "--enable-v2",
+                            "--data-dir=" + disk.resolve("data"));
             register(voter, replica).start();
+            String lock = "{\"name\":\"bG9jaw==\"}";
+            assertEquals(200, http(voter, "/v3/lock/lock", lock).join().statusCode());
+            var waiter = http(replica, "/v3/lock/lock", lock);
+            var v2Watch = http(replica, "/v2/keys/a?wait=true", "");
+            Cluster.await(
+                    () ->
+                            replica.metric("etcd_debugging_mvcc_watcher_total") > 0
+                                    && replica.metric("etcd_debugging_store_watchers") == 1,
+                    replica::diagnostics);
             fillUntil(voter, 10, 1 << 20, () -> replica.log().contains("free space on its disk"));
             assertIsolated(voter, replica);
+            assertEquals(503, waiter.join().statusCode());
+            assertEquals("", v2Watch.join().body());
+            assertEquals(500, http(replica, "/v2/keys/a", "").join().statusCode());
+            assertEquals(500, http(replica, "/v2/keys/a", "value=1").join().statusCode());
 
             assertTrue(mount("-o", "remount,size=1g", disk.toString()));
-            Cluster.await(() -> probe(replica, "/health") == 200, replica::diagnostics);
+            Cluster.await(
+                    () -> probe(replica, "/health") == 200 && probe(replica, "/readyz") == 200,
+                    replica::diagnostics);
             assertEquals("written", client.get(replica, "key"));
             assertEquals("", run(voter, "alarm", "list"));
             replica.kill();
@@ -214,8 +235,31 @@ final class ReplicaIT {
         assertEquals("", run(voter, "alarm", "list"));
         assertEquals(200, probe(voter, "/health"));
         assertEquals(503, probe(replica, "/health"));
-        assertEquals(503, probe(replica, "/readyz/non_learner"));
+        assertEquals(503, probe(replica, "/readyz"));
+        assertEquals(200, probe(replica, "/livez"));
+        assertEquals(1, replica.metric("quorate_server_out_of_space"));
         run(replica, "get", "key", "--consistency=s");
+        for (String method :
+                List.of(
+                        "kv/put",
+                        "kv/range",
+                        "kv/deleterange",
+                        "lease/grant",
+                        "lease/keepalive",
+                        "watch")) {
+            String body = http(replica, "/v3/" + method, "{\"key\":\"YQ==\"}").join().body();
+            assertTrue(body.contains("code\":14"), method + ": " + body);
+        }
+    }
+
+    /** Sends a POST, or a GET if the body is empty. */
+    private static CompletableFuture<HttpResponse<String>> http(
+            Member member, String path, String body) {
+        var request = HttpRequest.newBuilder(URI.create("http://" + member.endpoint() + path));
+        if (!body.isEmpty()) request.POST(HttpRequest.BodyPublishers.ofString(body));
+        HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+        return http.sendAsync(request.build(), HttpResponse.BodyHandlers.ofString())
+                .whenComplete((_, _) -> http.shutdown());
     }
 
     @Test

@@ -7,7 +7,6 @@ import com.google.common.util.concurrent.Futures;
 import com.google.protobuf.ByteString;
 
 import io.grpc.StatusRuntimeException;
-import io.quorate.api.proto.AlarmMember;
 import io.quorate.api.proto.AlarmRequest;
 import io.quorate.api.proto.AlarmRequest.AlarmAction;
 import io.quorate.api.proto.AlarmType;
@@ -57,16 +56,13 @@ public final class FullDiskScenario {
                 acknowledgedPuts = putUntilDiskFull(client, member, seed);
                 assertTrue(acknowledgedPuts > 0, member::diagnostics);
                 assertKeysPresent(client, acknowledgedPuts, seed);
-                assertEquals(1, listOrClearAlarms(client, AlarmAction.GET), member::diagnostics);
+                assertEquals(1, countAlarms(client), member::diagnostics);
                 assertTrue(isRejectedForSpace(client, seed), member::diagnostics);
 
                 runCommand("mount", "-o", "remount,size=512m", directory.toString());
-                assertTrue(
-                        isRejectedForSpace(client, seed),
-                        "writes must be rejected until the alarm is cleared"
-                                + member.diagnostics());
+
                 Cluster.await(
-                        () -> tryClearAlarms(client) && !isRejectedForSpace(client, seed),
+                        () -> countAlarms(client) == 0 && !isRejectedForSpace(client, seed),
                         member::diagnostics);
                 put(client, acknowledgedPuts, seed);
                 acknowledgedPuts++;
@@ -126,30 +122,10 @@ public final class FullDiskScenario {
         }
     }
 
-    /** Returns false after a timeout, which is possible while the member writes its backlog. */
-    private static boolean tryClearAlarms(EtcdClient client) {
-        try {
-            listOrClearAlarms(client, AlarmAction.DEACTIVATE);
-            return true;
-        } catch (RuntimeException e) {
-            if (String.valueOf(e.getMessage()).contains("request timed out")) return false;
-            throw e;
-        }
-    }
-
-    /** Lists or clears the alarms, and returns how many were active. */
-    private static int listOrClearAlarms(EtcdClient client, AlarmAction action) {
+    private static int countAlarms(EtcdClient client) {
         AlarmRequest.Builder request =
                 AlarmRequest.newBuilder().setAction(AlarmAction.GET).setAlarm(AlarmType.NOSPACE);
-        List<AlarmMember> activeAlarms =
-                Futures.getUnchecked(client.maintenance.alarm(request.build())).getAlarmsList();
-        if (action == AlarmAction.DEACTIVATE) {
-            for (AlarmMember alarm : activeAlarms) {
-                request.setAction(action).setMemberID(alarm.getMemberID());
-                Futures.getUnchecked(client.maintenance.alarm(request.build()));
-            }
-        }
-        return activeAlarms.size();
+        return Futures.getUnchecked(client.maintenance.alarm(request.build())).getAlarmsCount();
     }
 
     private static void assertKeysPresent(EtcdClient client, int acknowledgedPuts, long seed) {

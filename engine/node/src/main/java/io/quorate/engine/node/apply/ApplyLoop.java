@@ -32,9 +32,8 @@ import java.util.function.LongSupplier;
  * compaction in bounded steps, and starts and commits checkpoints of the key index.
  *
  * <p>If a commit fails because the disk is full, the applied changes stay in memory. Reads see them
- * and their proposals complete, because the entries are durable in the log. The NOSPACE alarm can
- * therefore still be raised and cleared. When the buffered changes exceed a limit, the loop applies
- * nothing more until a commit succeeds.
+ * and their proposals complete, because the entries are durable in the log. When the buffered
+ * changes exceed a limit, the loop applies nothing more until a commit succeeds.
  */
 public final class ApplyLoop implements EventLoop {
     private static final long SPILL_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);

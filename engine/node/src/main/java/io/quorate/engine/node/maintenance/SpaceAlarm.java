@@ -1,5 +1,6 @@
 package io.quorate.engine.node.maintenance;
 
+import io.quorate.engine.node.peer.PeerRoles.MemoryRank;
 import io.quorate.engine.node.raft.ReplicaState;
 import io.quorate.engine.state.HeapGuard;
 import io.quorate.engine.state.StateReader;
@@ -12,7 +13,8 @@ import java.util.function.Function;
 
 /**
  * Raises this member's NOSPACE alarm when the state exceeds the quota or its share of the memory. A
- * replica never does; see {@link ReplicaSpace}. Thread-safe, except for {@link #checkMemory}.
+ * replica never does, nor does a member for its memory if a quorum has more; see {@link
+ * LocalSpace}. Thread-safe, except for {@link #checkMemory}.
  */
 public final class SpaceAlarm {
     private final StateReader state;
@@ -61,7 +63,19 @@ public final class SpaceAlarm {
 
     /** Like {@link #raiseForQuota}, for a state that exceeds its share of the memory. */
     public CompletableFuture<?> raiseForMemory() {
-        return raise(stateMemory::logAlarm);
+        return replica.memoryRank() == MemoryRank.UNKNOWN || isMemoryLimitLocal()
+                ? CompletableFuture.completedFuture(null)
+                : raise(stateMemory::logAlarm);
+    }
+
+    /** Returns whether the cluster continues when this member has run out of memory. */
+    public boolean isMemoryLimitLocal() {
+        return replica.isReadReplica() || replica.memoryRank() == MemoryRank.BELOW_QUORUM;
+    }
+
+    /** Returns whether all members reject the commands that add data. */
+    public boolean isActiveForAnyMember() {
+        return state.alarms().stream().anyMatch(active -> active.type() == Alarm.NOSPACE);
     }
 
     private CompletableFuture<?> raise(Runnable logCause) {

@@ -123,6 +123,6 @@ public final class StateMemoryLimit {
                         shareBytes,
                         "resolution",
                         "delete keys and compact, or raise the memory limit; then disarm the"
-                                + " NOSPACE alarm. On a replica, raise the memory limit"));
+                                + " NOSPACE alarm"));
     }
 }

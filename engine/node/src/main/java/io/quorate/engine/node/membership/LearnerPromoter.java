@@ -100,7 +100,7 @@ public final class LearnerPromoter {
             }
             // Wait for the local apply, so that the caller sees the change on this member.
             return forward(leader -> client.promote(leader, change.id(), token))
-                    .thenCompose(done -> host.readBarrier().thenApply(ignored -> done));
+                    .thenCompose(done -> awaitLocalApply().thenApply(ignored -> done));
         }
         return checkPromotable(change)
                 .thenCompose(checked -> host.propose(change))
@@ -144,5 +144,15 @@ public final class LearnerPromoter {
                         "error",
                         String.valueOf(thrown.getMessage())));
         return EtcdError.TIMEOUT.exception();
+    }
+
+    /** A refused read must not tell the client that the promotion had no effect. */
+    private CompletableFuture<Void> awaitLocalApply() {
+        return host.readBarrier()
+                .exceptionallyCompose(thrown ->
+                        CompletableFuture.failedFuture(
+                                thrown instanceof EtcdException e && e.error() == EtcdError.REFUSED
+                                        ? EtcdError.OUT_OF_SPACE.exception()
+                                        : thrown));
     }
 }

@@ -18,6 +18,18 @@ public final class PeerRoles {
     private final Map<Long, MemberRole> roles = new ConcurrentHashMap<>();
     private volatile MemberRole local;
 
+    /** The largest memory share that a quorum has; 0 from an older leader, and -1 if unknown. */
+    private volatile int quorumMib = -1;
+
+    /** How a member's memory share compares with the largest one that a quorum has. */
+    public enum MemoryRank {
+        /** No leader has been heard yet. */
+        UNKNOWN,
+        /** It is smaller by more than a tenth. Equal limits can yield slightly different heaps. */
+        BELOW_QUORUM,
+        SUFFICIENT
+    }
+
     /**
      * Creates an exchange that knows no peer.
      *
@@ -33,18 +45,50 @@ public final class PeerRoles {
         return local;
     }
 
-    /** Sets the leader priority that this member advertises. Called by the Raft thread. */
-    public void setLocalPriority(int priority) {
-        if (priority != local.priority()) local = new MemberRole(local.replica(), priority);
+    /** Sets what this member advertises. Called by the Raft thread. */
+    public void setLocal(int priority, boolean outOfSpace) {
+        MemberRole current = local;
+        local = new MemberRole(current.replica(), priority, outOfSpace, current.stateMib());
     }
 
-    /** Adds this member's role to an outgoing response. */
+    /**
+     * Computes the memory share that the heartbeats announce. Called by the leader's Raft thread.
+     *
+     * @param quorum the number of voters that can continue without the others
+     */
+    public void updateQuorumMemory(long localId, int quorum) {
+        int previousMib = Math.max(quorumMib, 0);
+        int[] shares =
+                conf.get().voters().stream()
+                        .mapToInt(id -> {
+                            MemberRole role = id == localId ? local : roles.get(id);
+                            return role == null ? previousMib : role.stateMib();
+                        })
+                        .sorted()
+                        .toArray();
+        if (shares.length >= quorum) quorumMib = shares[shares.length - quorum];
+    }
+
+    /** Returns how this member's memory compares with that of a quorum. */
+    public MemoryRank memoryRank() {
+        int mib = quorumMib;
+        if (mib < 0) return MemoryRank.UNKNOWN;
+        return local.stateMib() < mib - mib / 10 ? MemoryRank.BELOW_QUORUM : MemoryRank.SUFFICIENT;
+    }
+
+    /** Adds this member's role to an outgoing response, and a quorum's share to a heartbeat. */
     public Envelope addTo(Envelope envelope) {
+        if (envelope.message().type() == MessageType.HEARTBEAT) {
+            return envelope.withRole(new MemberRole(false, 0, false, Math.max(quorumMib, 0)));
+        }
         return carriesRole(envelope) ? envelope.withRole(local) : envelope;
     }
 
     /** Records the role in an incoming response, if its sender is a member. */
     public void onReceived(long from, Envelope envelope) {
+        if (envelope.message().type() == MessageType.HEARTBEAT) {
+            quorumMib = envelope.role().stateMib();
+        }
         if (!carriesRole(envelope) || envelope.role().equals(roles.get(from))) return;
         roles.put(from, envelope.role());
         roles.keySet().removeIf(id -> !conf.get().contains(id));
@@ -67,5 +111,10 @@ public final class PeerRoles {
     /** Returns the leader priority that a peer has last advertised, or 0. */
     public int priorityOf(long id) {
         return roles.getOrDefault(id, MemberRole.DEFAULT).priority();
+    }
+
+    /** Returns whether a peer has last advertised that it is out of space. */
+    public boolean isOutOfSpace(long id) {
+        return roles.getOrDefault(id, MemberRole.DEFAULT).outOfSpace();
     }
 }

@@ -129,10 +129,14 @@ public final class Proposer {
                 && state.protocol().isEtcdCompatible()) {
             return CompletableFuture.failedFuture(EtcdError.EXTERNAL_USERS_UNSUPPORTED.exception());
         }
-        if (!diskMonitor.admits(command)
-                || (term == ANY_TERM && wouldWaitForDiskSpace(command))
-                || !StateMemoryLimit.admitsUnderAlarms(
-                        command, state.alarms(), state.auth().memoryBytes())) {
+        if (!idempotent && replica.isRefusingClients()) {
+            return CompletableFuture.failedFuture(EtcdError.REFUSED.exception());
+        }
+        if (!diskMonitor.admits(command) || (term == ANY_TERM && wouldWaitForDiskSpace(command))) {
+            return rejectLocally();
+        }
+        if (!StateMemoryLimit.admitsUnderAlarms(
+                command, state.alarms(), state.auth().memoryBytes())) {
             return CompletableFuture.failedFuture(EtcdError.NO_SPACE.exception());
         }
         // This can block on a snapshot installation, and a retry runs on the Raft loop.
@@ -156,6 +160,9 @@ public final class Proposer {
         boolean compacting = state.kv().hasCompactedHistory();
         boolean fitsQuota = quota.admits(quotaCost, 0);
         if (!fitsQuota || !stateMemory.admits(command)) {
+            if (fitsQuota ? spaceAlarm.isMemoryLimitLocal() : replica.isReadReplica()) {
+                return rejectLocally();
+            }
             if (fitsQuota && compacting) {
                 return CompletableFuture.failedFuture(EtcdError.OVERLOADED.exception());
             }
@@ -183,6 +190,13 @@ public final class Proposer {
                         idempotent,
                         requester,
                         EtcdCompatibility.needsNativeMode(command));
+    }
+
+    /** Sends the client to another member, unless none can accept the command either. */
+    private CompletableFuture<Result> rejectLocally() {
+        boolean clusterWide = replica.isSoleVoter() || spaceAlarm.isActiveForAnyMember();
+        return CompletableFuture.failedFuture(
+                (clusterWide ? EtcdError.NO_SPACE : EtcdError.REFUSED).exception());
     }
 
     private boolean wouldWaitForDiskSpace(Command command) {

@@ -113,6 +113,13 @@ public final class PendingProposals {
         }
     }
 
+    /** Fails the proposals that are not retried internally. They may still be applied. */
+    void failUnlessIdempotent(EtcdError error) {
+        for (PendingProposal proposal : byId.values()) {
+            if (!proposal.idempotent()) fail(proposal, error);
+        }
+    }
+
     /** Records that a snapshot has replaced the state; it may include submitted proposals. */
     void onSnapshotInstalled(long snapshotTerm) {
         byId.values().forEach(proposal -> proposal.attempt().onSnapshotInstalled(snapshotTerm));

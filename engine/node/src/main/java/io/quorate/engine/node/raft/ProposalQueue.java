@@ -184,6 +184,7 @@ public final class ProposalQueue {
      */
     void tick(long now, long appliedTerm, Predicate<Message> step) {
         proposals.expire(now, timeoutError);
+        if (replica.isRefusingClients()) proposals.failUnlessIdempotent(EtcdError.OUT_OF_SPACE);
         proposals.expireTermsBefore(appliedTerm);
         waitingProposals.addAll(retries.tick(appliedTerm));
         waitingProposals.removeIf(proposal -> !proposals.isPending(proposal));

@@ -226,13 +226,16 @@ public final class RaftLoop implements EventLoop {
         snapshotApplier.close();
         peers.close();
         transfers.forEach(PendingLeaderTransfer::abort);
-        reads.close();
+        reads.failAll(EtcdError.STOPPED);
     }
 
     private void handle(RaftEvent event) throws ProposalDroppedException {
         switch (event) {
             case RaftEvent.Propose(PendingProposal proposal) -> proposals.addLocal(proposal);
-            case RaftEvent.Read(ReadIndexQueue.Waiter waiter) -> reads.add(waiter);
+            case RaftEvent.Read(ReadIndexQueue.Waiter waiter) -> {
+                reads.add(waiter);
+                if (replica.isRefusingClients()) reads.failAll(EtcdError.REFUSED);
+            }
             case RaftEvent.Step step -> {
                 step.messages().forEach(this::stepPeerMessage);
                 throttle.onStepped(step);
@@ -263,7 +266,8 @@ public final class RaftLoop implements EventLoop {
             case RaftEvent.GetStatus(var future) -> future.complete(raft.status());
             case RaftEvent.EntriesApplied appliedEvent -> onEntriesApplied(appliedEvent);
             // Do not compact while a snapshot is being sent, because its receiver needs the
-            // following entries. For a replica, that holds only up to the log's size limit.
+            // following entries. For a replica or a member that is out of space, that holds only up
+            // to the log's size limit.
             case RaftEvent.Checkpointed(LogPosition position) -> {
                 if (!peers.isSendingSnapshot()) log.compact(position);
                 else if (!peers.isSendingSnapshotToVoter()) log.compactIfOversized(position);
@@ -282,6 +286,7 @@ public final class RaftLoop implements EventLoop {
         if (writes.backlog() >= MAX_WRITE_BACKLOG && mayWaitForLog(message)) return;
         // Even an empty append, because a response would make the leader send the entries again.
         if (message.type() == MessageType.APP && replica.isReplicationPaused()) return;
+        if (message.type() == MessageType.TIMEOUT_NOW && replica.isOutOfSpace()) return;
         if (message.type() == MessageType.HEARTBEAT_RESP) {
             stallDetector.onHeartbeatResponse(raft, message.from(), message.index());
         }
@@ -334,6 +339,7 @@ public final class RaftLoop implements EventLoop {
         campaignIfSoleVoter();
         proposals.tick(now, applied.term(), this::step);
         peers.tick(raft);
+        if (replica.isRefusingClients()) reads.failAll(EtcdError.REFUSED);
         reads.tick(raft);
         transfers.removeIf(transfer -> transfer.failIfExpired(now));
         writes.tick();

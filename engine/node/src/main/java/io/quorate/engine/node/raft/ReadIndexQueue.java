@@ -144,11 +144,15 @@ public final class ReadIndexQueue {
         confirmedRounds.removeIf(round -> round.waiters.isEmpty());
     }
 
-    /** Fails all reads with STOPPED. */
-    void close() {
-        fail(queuedReads, EtcdError.STOPPED);
-        inFlightRounds.forEach(round -> fail(round.waiters, EtcdError.STOPPED));
-        confirmedRounds.forEach(round -> fail(round.waiters, EtcdError.STOPPED));
+    /** Fails and removes all reads. */
+    void failAll(EtcdError error) {
+        fail(queuedReads, error);
+        inFlightRounds.forEach(round -> fail(round.waiters, error));
+        confirmedRounds.forEach(round -> fail(round.waiters, error));
+        queuedReads = new ArrayList<>();
+        inFlightRounds.clear();
+        confirmedRounds.clear();
+        tracker.reset();
     }
 
     /**

@@ -9,7 +9,7 @@ import java.util.function.LongPredicate;
 
 /**
  * Limits the snapshots for replicas to one at a time, with exponential backoff after a failure (ADR
- * 47). Other members' snapshots are not affected.
+ * 47). A voter that is out of space counts as a replica. Other members' snapshots are not affected.
  *
  * <p>Raft regards a refused snapshot as in flight, and so sends nothing else to that replica. When
  * its turn comes, the caller reports the snapshot as failed, and Raft requests a current one.

@@ -1,6 +1,7 @@
 package io.quorate.engine.node.raft;
 
 import io.quorate.engine.node.metrics.NodeMetrics;
+import io.quorate.engine.node.peer.PeerRoles.MemoryRank;
 import io.quorate.engine.raft.protocol.ConfState;
 import io.quorate.engine.raft.protocol.EntryId;
 import io.quorate.engine.raft.protocol.HardState;
@@ -34,7 +35,19 @@ public final class ReplicaState {
     private volatile boolean suspended;
     private volatile boolean alone;
     private volatile boolean servesAsLearner;
-    private volatile boolean replicationPaused;
+    private volatile Space space = Space.AVAILABLE;
+    private volatile MemoryRank memoryRank = MemoryRank.UNKNOWN;
+
+    /** Whether this member has room for more data. Each state adds to the previous one. */
+    public enum Space {
+        AVAILABLE,
+        /** It is unready, refuses writes that add data, and avoids leadership. */
+        OVER_LIMIT,
+        /** It falls behind, and so refuses its clients. */
+        NO_SNAPSHOT,
+        /** It ignores appends and refuses snapshots. */
+        EXHAUSTED
+    }
 
     /**
      * A consistent view of the Raft state.
@@ -112,7 +125,7 @@ public final class ReplicaState {
         applied = position;
     }
 
-    boolean isSoleVoter() {
+    public boolean isSoleVoter() {
         return view.conf.voters().equals(List.of(memberId));
     }
 
@@ -184,13 +197,38 @@ public final class ReplicaState {
         return servesAsLearner && !view.conf.voters().contains(memberId);
     }
 
-    /** Sets whether this read replica ignores appends, because it has no room for them. */
-    public void setReplicationPaused(boolean value) {
-        replicationPaused = value;
+    public void setSpace(Space value) {
+        space = value;
     }
 
+    public Space space() {
+        return space;
+    }
+
+    public boolean isOutOfSpace() {
+        return space != Space.AVAILABLE;
+    }
+
+    /** Returns whether this member has no room for appends and snapshots. */
     public boolean isReplicationPaused() {
-        return replicationPaused;
+        return space == Space.EXHAUSTED;
+    }
+
+    /**
+     * Returns whether this member lacks the space to follow its leader. A leader that could not
+     * hand over still has the current data, and serves it.
+     */
+    public boolean isRefusingClients() {
+        return space.compareTo(Space.NO_SNAPSHOT) >= 0 && !isLeader() && !isSoleVoter();
+    }
+
+    public void setMemoryRank(MemoryRank value) {
+        memoryRank = value;
+    }
+
+    /** Returns how this member's memory compares with that of a quorum. */
+    public MemoryRank memoryRank() {
+        return alone || isSoleVoter() ? MemoryRank.SUFFICIENT : memoryRank;
     }
 
     /** Records the last entry of the log. */

@@ -31,18 +31,19 @@ import java.util.function.BooleanSupplier;
  * <pre>
  * condition                                        action
  * -----------------------------------------------  ---------------------------------------------
- * stalled                                          defer campaigns
+ * stalled or out of space                          defer campaigns, and claim no witness
+ * out of space for 3 ticks                         transfer leadership, if a voter that has space
+ *                                                  can be elected
  * stalled and lagging                              transfer leadership
  * lagging for 5 election timeouts                  the same, at most once in 300 of them
- * log stalled for 5, and a follower's is longer    the same, unless the disk is full and no
- *                                                  witness lets the follower continue alone
+ * log stalled for 5, and a follower's is longer    the same, unless the disk is full
  * no progress for the request timeout              fail health checks, unless the disk is full
  * a voter with a higher priority has kept up       transfer leadership to it
  * for 30 election timeouts
  * </pre>
  *
- * <p>Health overrides priority (ADR 47). A member has priority 0 while it is stalled, has a full
- * disk or is not connected to a quorum, and for 300 election timeouts after it has given up
+ * <p>Health overrides priority (ADR 47). A member has priority 0 while it is stalled, is out of
+ * space or is not connected to a quorum, and for 300 election timeouts after it has given up
  * leadership by one of the other rows.
  *
  * <p>Confined to the Raft thread, except for {@link #stallReason} and {@link #successor}.
@@ -66,11 +67,15 @@ public final class StallDetector {
      */
     private static final int ALLOWANCE_FACTOR = 8;
 
+    /** Lets followers whose disks fill up at the same time report that before a transfer. */
+    private static final int OUT_OF_SPACE_TICKS = 3;
+
     private final int electionTicks;
     private final long tickNanos;
     private final long requestTimeoutNanos;
     private final BooleanSupplier pollApplyProgress;
     private final BooleanSupplier isDiskFull;
+    private final BooleanSupplier isOutOfSpace;
     private final BooleanSupplier reachesQuorum;
     private final boolean hasWitness;
     private final int priority;
@@ -80,6 +85,8 @@ public final class StallDetector {
     // The ticks since pending work last made progress.
     private long logIdleTicks;
     private long applyIdleTicks;
+
+    private long outOfSpaceTicks;
 
     // The leader's comparison with its followers. The map has their reports since the last tick.
     private final Map<Long, Long> appliedByFollower = new HashMap<>();
@@ -108,6 +115,7 @@ public final class StallDetector {
             NodeConfig config,
             BooleanSupplier pollApplyProgress,
             BooleanSupplier isDiskFull,
+            BooleanSupplier isOutOfSpace,
             BooleanSupplier reachesQuorum,
             PeerRoles roles,
             FollowerMonitor followers,
@@ -117,6 +125,7 @@ public final class StallDetector {
         this.requestTimeoutNanos = config.requestTimeout().toNanos();
         this.pollApplyProgress = pollApplyProgress;
         this.isDiskFull = isDiskFull;
+        this.isOutOfSpace = isOutOfSpace;
         this.reachesQuorum = reachesQuorum;
         this.hasWitness = !config.get(WITNESS_URL).isEmpty();
         this.priority = config.get(LEADER_PRIORITY);
@@ -179,8 +188,10 @@ public final class StallDetector {
         boolean stalled =
                 logIdleTicks >= ticks(LOG_STALL_TIMEOUTS)
                         || applyIdleTicks >= ticks(APPLY_STALL_TIMEOUTS);
-        raft.setStalled(stalled);
+        outOfSpaceTicks = isOutOfSpace.getAsBoolean() ? outOfSpaceTicks + 1 : 0;
+        raft.setStalled(stalled || outOfSpaceTicks > 0);
         if (status.softState().role() == RaftRole.LEADER) {
+            roles.updateQuorumMemory(status.id(), quorum(status));
             measureLag(status, raft.lastIndex());
             if (status.leadTransferee() == 0) transferIfBehind(raft, status, stalled);
         } else {
@@ -228,21 +239,48 @@ public final class StallDetector {
     /** Starts a transfer to the fastest follower if the table of this class calls for one. */
     private void transferIfBehind(RawNode raft, RaftStatus status, boolean stalled) {
         long follower = fastestFollower(status);
+        if (outOfSpaceTicks >= OUT_OF_SPACE_TICKS && follower != 0 && canElectAnother(status)) {
+            handOver(raft, status, follower, "leader is out of space; transferring leadership");
+            return;
+        }
         boolean slow = slowTicks >= ticks(SLOW_TIMEOUTS) && holdDownTicks <= 0;
         boolean overtaken =
                 (stalled || slow) && isLagging() && appliedBy(status, follower) > status.applied();
         // Nothing is committed, perhaps because this leader cannot replicate to another follower.
         boolean blocking =
                 logIdleTicks >= ticks(SLOW_TIMEOUTS)
-                        && (!isDiskFull.getAsBoolean()
-                                || (hasWitness && status.conf().voters().size() == 2))
+                        && !isDiskFull.getAsBoolean()
                         && match(status, follower) > match(status, status.id());
         if (!overtaken && !blocking) return;
         if (!stalled) holdDownTicks = ticks(HOLD_DOWN_TIMEOUTS);
+        handOver(
+                raft,
+                status,
+                follower,
+                "leader is stalled or much slower than a follower; transferring leadership");
+    }
+
+    /** A member with a full disk cannot store its vote. Without a leader, reads would stop too. */
+    private boolean canElectAnother(RaftStatus status) {
+        long candidates = status.conf().voters().stream().filter(this::isCandidate).count();
+        return candidates >= (isDiskFull.getAsBoolean() ? quorum(status) : 1);
+    }
+
+    private boolean isCandidate(long id) {
+        return appliedByFollower.containsKey(id) && !roles.isOutOfSpace(id);
+    }
+
+    /** Returns the number of voters that can continue without the others. */
+    private int quorum(RaftStatus status) {
+        int voters = status.conf().voters().size();
+        return hasWitness && voters == 2 ? 1 : voters / 2 + 1;
+    }
+
+    private void handOver(RawNode raft, RaftStatus status, long follower, String message) {
         priorityHoldDownTicks = ticks(HOLD_DOWN_TIMEOUTS);
         LOG.log(
                 WARNING,
-                "leader is stalled or much slower than a follower; transferring leadership",
+                message,
                 LogFields.of(
                         "local-member-id",
                         Long.toHexString(status.id()),
@@ -259,9 +297,9 @@ public final class StallDetector {
 
     /** Updates this member's priority, and starts a transfer to a voter with a higher one. */
     private void followPriority(RawNode raft, RaftStatus status, boolean stalled) {
-        boolean fit = --priorityHoldDownTicks < 0 && !stalled && !isDiskFull.getAsBoolean();
+        boolean fit = --priorityHoldDownTicks < 0 && !stalled && outOfSpaceTicks == 0;
         int ownPriority = priority > 0 && fit && reachesQuorum.getAsBoolean() ? priority : 0;
-        roles.setLocalPriority(ownPriority);
+        roles.setLocal(ownPriority, outOfSpaceTicks > 0);
         List<Long> others =
                 status.progress().keySet().stream().filter(id -> id != status.id()).toList();
         followers.tick(others, appliedByFollower, raft.commitIndex());
@@ -269,7 +307,12 @@ public final class StallDetector {
         successor = followers.preferred(voters, 0, 1);
         // The table decides about a stalled leader, whose followers may only seem to keep up.
         Optional<Long> target = followers.preferred(voters, ownPriority, PRIORITY_TIMEOUTS);
-        if (target.isEmpty() || stalled || raft.status().leadTransferee() != 0) return;
+        if (target.isEmpty()
+                || stalled
+                || isDiskFull.getAsBoolean()
+                || raft.status().leadTransferee() != 0) {
+            return;
+        }
         LOG.log(
                 INFO,
                 "transferring leadership to a member with a higher priority",
@@ -283,13 +326,13 @@ public final class StallDetector {
     }
 
     /**
-     * Returns the voter that has reported the highest applied index since the last tick, or 0 if
-     * none has reported. The longer log breaks a tie.
+     * Returns the voter with space that has reported the highest applied index since the last tick,
+     * or 0 if none has reported. The longer log breaks a tie.
      */
     private long fastestFollower(RaftStatus status) {
         long fastest = 0;
         for (long id : status.conf().voters()) {
-            if (!appliedByFollower.containsKey(id)) continue;
+            if (!isCandidate(id)) continue;
             long lead = appliedBy(status, id) - appliedBy(status, fastest);
             if (lead > 0 || lead == 0 && match(status, id) > match(status, fastest)) fastest = id;
         }

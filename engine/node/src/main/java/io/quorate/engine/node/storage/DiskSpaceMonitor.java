@@ -6,22 +6,15 @@ import static java.lang.System.Logger.Level.INFO;
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.QuotaCost;
-import io.quorate.engine.state.model.Alarm;
 import io.quorate.spi.storage.StorageException;
 
 import java.util.EnumSet;
-import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
-import java.util.function.Supplier;
-import java.util.stream.Stream;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Tracks whether the disk is full. While it is, the member rejects commands that add data, as all
- * members do under the NOSPACE alarm, and proposes that alarm. The alarm is an ordinary log entry,
- * so it may itself have to wait for space. It stays active until an operator disarms it.
+ * Tracks whether the disk is full. {@code LocalSpace} decides what the member does meanwhile.
  * Thread-safe.
  */
 public final class DiskSpaceMonitor {
@@ -33,15 +26,18 @@ public final class DiskSpaceMonitor {
      */
     public static final int RETRY_TICKS = 10;
 
-    private final Alarm alarm;
-    private final Supplier<List<Alarm>> activeAlarms;
+    /** For how long a snapshot counts as needed. The leader retries much sooner if it is. */
+    static final int SNAPSHOT_EXPIRY_TICKS = 1200;
+
+    private final long memberId;
 
     private final Set<Component> fullComponents = EnumSet.noneOf(Component.class);
     private volatile boolean rejectingWrites;
     private volatile long stateBufferBytes;
     private volatile boolean stateFull;
-    private volatile boolean alarmPending;
-    private CompletableFuture<?> alarmProposal = CompletableFuture.completedFuture(null);
+    private volatile boolean snapshotFull;
+    private final AtomicInteger ticksSinceSnapshot = new AtomicInteger();
+    private long lastAppliedIndex;
     private int ticksWhileFull;
 
     /** The component whose write failed. */
@@ -49,8 +45,8 @@ public final class DiskSpaceMonitor {
         LOG("Raft log"),
         STATE("state store"),
         /**
-         * A received snapshot. A failure to store it does not block client writes, which may need
-         * much less space.
+         * A received snapshot. Only the next attempt of the leader shows whether there is space
+         * again.
          */
         SNAPSHOT("snapshot from the leader");
 
@@ -61,28 +57,22 @@ public final class DiskSpaceMonitor {
         }
     }
 
-    /**
-     * Creates a monitor.
-     *
-     * @param activeAlarms supplies the active alarms of the cluster
-     */
-    public DiskSpaceMonitor(long memberId, Supplier<List<Alarm>> activeAlarms) {
-        this.alarm = new Alarm(memberId, Alarm.NOSPACE);
-        this.activeAlarms = activeAlarms;
+    public DiskSpaceMonitor(long memberId) {
+        this.memberId = memberId;
     }
 
     /**
      * Reports that a write failed for lack of space. The write had no effect and will be retried.
      */
     public void onNoSpace(Component component, StorageException.NoSpaceException cause) {
-        alarmPending = true;
+        if (component == Component.SNAPSHOT) ticksSinceSnapshot.set(0);
         if (setFull(component, true)) {
             LOG.log(
                     ERROR,
                     "no space left for the "
                             + component.description
-                            + "; serving reads and rejecting writes; free space on the disk of the"
-                            + " data directory, then clear the alarm with etcdctl alarm disarm",
+                            + "; free space on the disk of the data directory, and this member"
+                            + " recovers by itself",
                     LogFields.of(
                             "local-member-id",
                             memberIdHex(),
@@ -93,11 +83,7 @@ public final class DiskSpaceMonitor {
 
     /** Reports that all failed writes of a component have now succeeded. */
     public void onSpaceAvailable(Component component) {
-        // The snapshot may already include both the alarm and its disarming, so do not raise the
-        // alarm again.
-        if (component == Component.SNAPSHOT && !rejectingWrites) {
-            alarmPending = false;
-        }
+
         if (setFull(component, false)) {
             LOG.log(
                     INFO,
@@ -107,13 +93,14 @@ public final class DiskSpaceMonitor {
     }
 
     private String memberIdHex() {
-        return Long.toHexString(alarm.memberId());
+        return Long.toHexString(memberId);
     }
 
     private synchronized boolean setFull(Component component, boolean isFull) {
         boolean changed = isFull ? fullComponents.add(component) : fullComponents.remove(component);
         stateFull = fullComponents.contains(Component.STATE);
         rejectingWrites = stateFull || fullComponents.contains(Component.LOG);
+        snapshotFull = fullComponents.contains(Component.SNAPSHOT);
         return changed;
     }
 
@@ -140,37 +127,26 @@ public final class DiskSpaceMonitor {
         return !rejectingWrites || QuotaCost.of(command) == 0;
     }
 
-    /**
-     * Returns the active alarms, including this member's NOSPACE alarm if the disk is full but the
-     * alarm has not been replicated yet.
-     */
-    public List<Alarm> alarms() {
-        List<Alarm> currentAlarms = activeAlarms.get();
-        if (!rejectingWrites || currentAlarms.contains(alarm)) {
-            return currentAlarms;
-        }
-        return Stream.concat(Stream.of(alarm), currentAlarms.stream()).toList();
+    /** Returns whether this member needs a snapshot for which it had no space. */
+    public boolean lacksSpaceForSnapshot() {
+        return snapshotFull;
     }
 
     /**
-     * Proposes a pending alarm and periodically retries the commit. Called by the ticker thread.
+     * Periodically retries the commit. Called by the ticker thread.
      *
      * @param retryCommit retries the commit of the state store
      */
-    public void tick(Function<Alarm, CompletableFuture<?>> proposeAlarm, Runnable retryCommit) {
+    public void tick(long appliedIndex, Runnable retryCommit) {
         if (rejectingWrites && ++ticksWhileFull % RETRY_TICKS == 0) {
             retryCommit.run();
         }
-
-        if (!alarmPending) {
-            return;
+        // Another leader may have the missing entries, and send no snapshot.
+        if (snapshotFull
+                && (appliedIndex > lastAppliedIndex
+                        || ticksSinceSnapshot.incrementAndGet() >= SNAPSHOT_EXPIRY_TICKS)) {
+            setFull(Component.SNAPSHOT, false);
         }
-        // The alarm may have arrived in a snapshot, in which case the proposal does not complete
-        // here.
-        if (activeAlarms.get().contains(alarm)) {
-            alarmPending = false;
-        } else if (alarmProposal.isDone()) {
-            alarmProposal = proposeAlarm.apply(alarm).thenRun(() -> alarmPending = false);
-        }
+        lastAppliedIndex = appliedIndex;
     }
 }

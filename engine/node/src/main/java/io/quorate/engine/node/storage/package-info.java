@@ -1,6 +1,6 @@
 /**
  * Adapts the storage SPI to Raft. {@link RaftLogStorage} is the only writer of the log, {@link
  * LogWriteQueue} orders writes and retries them when the disk is full, and {@link DiskSpaceMonitor}
- * raises the NOSPACE alarm. The log classes are confined to the Raft thread.
+ * tracks whether it is. The log classes are confined to the Raft thread.
  */
 package io.quorate.engine.node.storage;

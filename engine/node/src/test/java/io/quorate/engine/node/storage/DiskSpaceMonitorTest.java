@@ -1,65 +1,38 @@
 package io.quorate.engine.node.storage;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.state.model.Alarm;
 import io.quorate.spi.storage.StorageException;
 
 import org.junit.jupiter.api.Test;
 
-import java.util.ArrayList;
-import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeoutException;
-
-/** Tests when the NOSPACE alarm is proposed after a failed write. */
+/** Tests that a snapshot without space does not keep a member out of service for good. */
 class DiskSpaceMonitorTest {
     private static final StorageException.NoSpaceException NO_SPACE =
             new StorageException.NoSpaceException("the simulated disk is full", null);
 
-    private final List<Alarm> activeAlarms = new ArrayList<>();
-    private final List<CompletableFuture<Void>> alarmProposals = new ArrayList<>();
-    private final DiskSpaceMonitor monitor = new DiskSpaceMonitor(7, () -> activeAlarms);
+    private final DiskSpaceMonitor monitor = new DiskSpaceMonitor(7);
 
     @Test
-    void failedAlarmProposalIsRetried() {
-        monitor.onNoSpace(DiskSpaceMonitor.Component.LOG, NO_SPACE);
-        tick();
-        tick();
-        assertEquals(1, alarmProposals.size(), "only one proposal may be in flight");
-        alarmProposals.getFirst().completeExceptionally(new TimeoutException());
-        tick();
-        alarmProposals.getLast().complete(null);
-        tick();
-        assertEquals(2, alarmProposals.size());
-    }
-
-    @Test
-    void alarmFromSnapshotIsNotRaisedAgainAfterDisarm() {
+    void snapshotIsNotNeededOnceEntriesAreApplied() {
         monitor.onNoSpace(DiskSpaceMonitor.Component.SNAPSHOT, NO_SPACE);
-        tick();
-        activeAlarms.add(new Alarm(7, Alarm.NOSPACE));
-        tick();
-        activeAlarms.clear();
-        alarmProposals.getFirst().completeExceptionally(new TimeoutException());
-        tick();
-        assertEquals(1, alarmProposals.size());
+        monitor.tick(0, () -> {});
+        assertTrue(monitor.lacksSpaceForSnapshot());
+        monitor.tick(1, () -> {});
+        assertFalse(monitor.lacksSpaceForSnapshot());
     }
 
     @Test
-    void storedSnapshotCancelsPendingAlarm() {
-        monitor.onNoSpace(DiskSpaceMonitor.Component.SNAPSHOT, NO_SPACE);
-        monitor.onSpaceAvailable(DiskSpaceMonitor.Component.SNAPSHOT);
-        tick();
-        assertEquals(List.of(), alarmProposals);
-    }
-
-    private void tick() {
-        monitor.tick(
-                alarm -> {
-                    alarmProposals.add(new CompletableFuture<>());
-                    return alarmProposals.getLast();
-                },
-                () -> {});
+    void snapshotIsNotNeededOnceTheLeaderStopsSendingIt() {
+        for (int attempt = 0; attempt < 2; attempt++) {
+            monitor.onNoSpace(DiskSpaceMonitor.Component.SNAPSHOT, NO_SPACE);
+            for (int i = 1; i < DiskSpaceMonitor.SNAPSHOT_EXPIRY_TICKS; i++) {
+                monitor.tick(0, () -> {});
+            }
+            assertTrue(monitor.lacksSpaceForSnapshot());
+        }
+        monitor.tick(0, () -> {});
+        assertFalse(monitor.lacksSpaceForSnapshot());
     }
 }

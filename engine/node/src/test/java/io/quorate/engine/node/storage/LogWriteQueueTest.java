@@ -32,7 +32,7 @@ class LogWriteQueueTest {
                             ConfState.EMPTY,
                             new OutgoingSnapshots(() -> null, SnapshotFormat.NATIVE),
                             () -> 0),
-                    new DiskSpaceMonitor(1, List::of),
+                    new DiskSpaceMonitor(1),
                     () -> {});
 
     private void enqueueEntries(long first, long last, long term) {

@@ -110,6 +110,14 @@ public enum EtcdError {
     ADMISSION_DENIED(3, "etcdserver: admission denied"),
     /** Not an etcd error: an admission plugin has not decided. Nothing was proposed. */
     ADMISSION_FAILED(9, "etcdserver: admission failed"),
+    /** Not an etcd error: the member has run out of space. A write may still be applied. */
+    OUT_OF_SPACE(14, "etcdserver: member is out of disk space or memory; use another endpoint"),
+    /**
+     * The member is out of space, and the request had no effect. etcd's Go client retries a write
+     * on another endpoint only after this message ({@code isSafeRetryMutableRPC} in {@code
+     * client/v3/retry.go}), which it otherwise gets from gRPC.
+     */
+    REFUSED(14, "there is no connection available"),
     /** Not an etcd error: an ID that Raft reserves for itself. */
     RESERVED_MEMBER_ID(3, "etcdserver: member ID is reserved; retry to get another ID"),
     /** Not an etcd error: a cluster version that is not of the form MAJOR.MINOR.PATCH. */

@@ -364,11 +364,14 @@ enum InjectedBug {
             }
             List<String> peerUrls() {
             """),
-    REPLICA_RAISES_AN_ALARM(
+    FULL_DISK_RAISES_AN_ALARM(
             Scenario.REPLICAS,
             "node/src/main/java/io/quorate/engine/node/Node.java",
-            "components.replica.isReadReplica()",
-            "false"),
+            "components.localSpace.tick();",
+            """
+            components.localSpace.tick();
+            if (components.diskMonitor.isDiskFull()) components.proposer.spaceAlarm().raiseForQuota();
+            """),
     LATE_FOUNDER_DOES_NOT_RESTORE(
             Scenario.AUTOMATION,
             "node/src/main/java/io/quorate/engine/node/automation/ClusterJoiner.java",

@@ -87,7 +87,7 @@ final class HealthEndpoints implements HttpService {
                 orderedChecks(
                         Map.entry("data_corruption", this::checkNotCorrupt),
                         Map.entry("serializable_read", this::checkSerializableRead),
-                        Map.entry("linearizable_read", this::checkLinearizableRead),
+                        Map.entry("linearizable_read", this::checkSpaceAndRead),
                         Map.entry("non_learner", this::checkNotLearner),
                         Map.entry("voter_connections", this::checkVoterConnections)));
     }
@@ -261,6 +261,10 @@ final class HealthEndpoints implements HttpService {
         return corrupt ? "alarm activated: CORRUPT" : "";
     }
 
+    private String checkSpaceAndRead() {
+        return cluster.isOutOfSpace() ? EtcdError.OUT_OF_SPACE.message() : checkLinearizableRead();
+    }
+
     private String checkLinearizableRead() {
         return checkRead(/* linearizable= */ true);
     }
@@ -309,11 +313,7 @@ final class HealthEndpoints implements HttpService {
     }
 
     private String checkNotLearner() {
-        if (cluster.isReplica()) {
-            return cluster.isReplicationPaused()
-                    ? "the replica is out of disk space or memory"
-                    : "";
-        }
+        if (cluster.isReplica()) return "";
         boolean learner =
                 cluster.membership().members().stream()
                         .anyMatch(member -> member.id() == cluster.memberId() && member.learner());

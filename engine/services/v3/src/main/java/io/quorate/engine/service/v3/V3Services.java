@@ -87,7 +87,10 @@ public final class V3Services {
                                 () -> cluster.isLearner() && !cluster.isReplica(),
                                 metrics),
                         new LeaderMonitor(
-                                cluster::expectsLeader, cluster.electionTimeout().toNanos(), timer),
+                                cluster::expectsLeader,
+                                node.kv()::isRefusingClients,
+                                cluster.electionTimeout().toNanos(),
+                                timer),
                         method -> new RpcMetrics(method, recordLatency, metrics),
                         new SlowRequestLog(
                                 settings.get(WARNING_UNARY_REQUEST_DURATION),
@@ -156,7 +159,11 @@ public final class V3Services {
                                         metrics)
                                 .routes(),
                         new AuthService(node.auth(), kv, passwords, responses, streamer).routes(),
-                        new HealthService(() -> maintenance.stallReason().isEmpty(), timer)
+                        new HealthService(
+                                        () ->
+                                                maintenance.stallReason().isEmpty()
+                                                        && !kv.isRefusingClients(),
+                                        timer)
                                 .routes(),
                         new LockService(queues, responses).routes(),
                         new ElectionService(

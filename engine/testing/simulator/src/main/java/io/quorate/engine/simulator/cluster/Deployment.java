@@ -225,7 +225,7 @@ final class Deployment {
     }
 
     private void interveneIfNeeded() {
-        cluster.disarmAlarms();
+        cluster.checkNoAlarm();
         hosts.stream().filter(this::knowsAnotherDirectory).forEach(nemesis::loseVolume);
         // A copy waits for a voter that has lost its data. The serving leader has every write.
         if (!isIdleFor(PATIENCE_NANOS / 2)) {

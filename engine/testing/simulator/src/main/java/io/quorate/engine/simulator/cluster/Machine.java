@@ -81,6 +81,9 @@ sealed class Machine permits ManagedMachine {
     /** The size limit of the log. Each entry counts as 64 bytes. */
     long maxLogBytes = Configuration.DEFAULT.get(BACKUP_MAX_LOG_SIZE);
 
+    /** The heap that the memory budget divides, or 0 for that of the JVM. */
+    long heapBytes;
+
     Machine(
             SimulatedCluster cluster,
             String name,
@@ -247,7 +250,7 @@ sealed class Machine permits ManagedMachine {
                         isFirstStart ? initialCluster().peerUrls() : Map.of(name(), urls),
                         initialCluster().token(),
                         new NodeConfig.Storage(0, maxLogBytes, false, Optional.of(checkpoints)),
-                        MemoryBudget.ofMaxHeap());
+                        heapBytes == 0 ? MemoryBudget.ofMaxHeap() : MemoryBudget.ofHeap(heapBytes));
         var environment =
                 new ClusterEnvironment(
                         Optional.of(new SimulatedTransportFactory()),

@@ -164,10 +164,7 @@ public final class Nemesis {
             case GRAY_FAILURE ->
                     GrayFailure.random(random)
                             .inject(random.nextBoolean() ? leader : victim, randomDurationNanos());
-            case DISK_FULL -> {
-                victim.disk().simulateFull(randomDurationNanos());
-                cluster.scheduler().schedule(randomDurationNanos(), new DisarmAlarms(cluster));
-            }
+            case DISK_FULL -> victim.disk().simulateFull(randomDurationNanos());
             case SLOW_LOOPS -> victim.incarnation().slowDown(randomDurationNanos());
             case TRANSFER -> leader.incarnation().node().cluster().moveLeader(victim.id());
             case ADD_MEMBER -> addMember(victim, false);
@@ -222,27 +219,8 @@ public final class Nemesis {
     void delayFirstWrite(Machine machine) {
         switch (random.nextInt(4)) {
             case 0 -> machine.disk().stall(randomDurationNanos());
-            case 1 -> {
-                long nanos = randomLongDurationNanos();
-                machine.disk().simulateFull(nanos);
-                cluster.scheduler().schedule(2 * nanos, new DisarmAlarms(cluster));
-            }
+            case 1 -> machine.disk().simulateFull(randomLongDurationNanos());
             default -> {}
-        }
-    }
-
-    /** Disarms alarms repeatedly until none is left. */
-    private record DisarmAlarms(SimulatedCluster cluster) implements EventScheduler.Action {
-        @Override
-        public void run() {
-            if (!cluster.disarmAlarms()) {
-                cluster.scheduler().schedule(200 * MILLI, this);
-            }
-        }
-
-        @Override
-        public String toString() {
-            return "---- disarm alarms";
         }
     }
 

@@ -47,6 +47,7 @@ final class RegisterWorkload {
             Set.of(
                     EtcdError.TOO_MANY_REQUESTS,
                     EtcdError.NO_SPACE,
+                    EtcdError.REFUSED,
                     EtcdError.REQUEST_TOO_LARGE,
                     EtcdError.USER_EMPTY,
                     EtcdError.PERMISSION_DENIED,

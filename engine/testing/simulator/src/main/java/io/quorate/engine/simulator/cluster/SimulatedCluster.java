@@ -13,7 +13,6 @@ import io.quorate.engine.simulator.storage.MemoryStableStorage;
 import io.quorate.engine.simulator.storage.StableStorage;
 import io.quorate.engine.simulator.trace.EventTrace;
 import io.quorate.engine.simulator.trace.InvariantViolationError;
-import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.Member;
@@ -397,15 +396,12 @@ public final class SimulatedCluster {
         return firstViolation;
     }
 
-    /**
-     * Periodically restarts crashed members, disarms alarms and attempts a final write, as an
-     * operator would.
-     */
+    /** Periodically restarts crashed members and attempts a final write, as an operator would. */
     private record Recovery(SimulatedCluster cluster) implements EventScheduler.Action {
         @Override
         public void run() {
             cluster.restartAll();
-            cluster.disarmAlarms();
+            cluster.checkNoAlarm();
             cluster.attemptFinalWrite();
             cluster.scheduler.schedule(SECOND, this);
         }
@@ -416,25 +412,14 @@ public final class SimulatedCluster {
         }
     }
 
-    /** Disarms the alarms known to the leader. Returns whether there were none. */
-    boolean disarmAlarms() {
-        Machine leader = leader();
-        if (leader == null) {
-            return false;
-        }
-        NodeIncarnation incarnation = leader.incarnation();
-        List<Alarm> alarms = incarnation.node().maintenance().alarms();
-        for (Alarm alarm : alarms) {
-            if (hasReplicas
-                    && incarnation.node().state().membership().members().stream()
-                            .anyMatch(member ->
-                                    member.learner() && member.id() == alarm.memberId())) {
-                throw recordViolation(new InvariantViolationError("alarm of a replica: " + alarm));
+    /** Checks that no fault of a member has raised an alarm, which would stop all of them. */
+    void checkNoAlarm() {
+        for (Machine machine : runningMachines()) {
+            List<Alarm> alarms = machine.incarnation().node().state().alarms();
+            if (!alarms.isEmpty()) {
+                throw recordViolation(new InvariantViolationError("replicated alarms: " + alarms));
             }
-            incarnation.node().kv().propose(new Command.ClearAlarm(alarm));
-            incarnation.scheduleReadyLoops();
         }
-        return alarms.isEmpty();
     }
 
     private void attemptFinalWrite() {

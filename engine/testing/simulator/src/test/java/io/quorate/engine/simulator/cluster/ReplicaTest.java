@@ -1,7 +1,6 @@
 package io.quorate.engine.simulator.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.engine.node.membership.MemberIds;
@@ -132,7 +131,7 @@ class ReplicaTest extends ScriptedClusterTest {
             awaitSuccess(100, put(leader));
             run(100);
         }
-        assertFalse(node(replica).cluster().expectsLeader());
+        assertTrue(node(replica).kv().isRefusingClients());
         assertEquals(1, node(replica).maintenance().alarms().size());
         List<Long> resent = new ArrayList<>();
         cluster.network()
@@ -144,7 +143,7 @@ class ReplicaTest extends ScriptedClusterTest {
                 });
         run(5_000);
         assertEquals(List.of(), resent);
-        await(8_000, () -> hasCaughtUp(replica) && node(replica).cluster().expectsLeader());
+        await(8_000, () -> hasCaughtUp(replica) && !node(replica).kv().isRefusingClients());
         assertEquals(List.of(), node(replica).maintenance().alarms());
     }
 

@@ -142,11 +142,10 @@ class WitnessTest extends ScriptedClusterTest {
 
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {1, 2, 3})
-    void leaderWithAFullDiskHandsOverSoThatItsAlarmIsCommitted(long newSeed) {
+    void leaderWithAFullDiskHandsOverSoThatWritesContinue(long newSeed) {
         startProtected(newSeed);
         leader.disk().simulateFull(60_000 * MILLI);
-        put(follower);
-        await(10_000, () -> !node(follower).state().alarms().isEmpty());
+        complete(4_000, put(follower));
         assertEquals(ALONE, stateOf(follower));
         complete(200, node(follower).kv().readBarrier());
     }

@@ -72,7 +72,7 @@ public record HealthWarning(
                     new HealthWarning(
                             true,
                             "The NOSPACE alarm is active: writes are rejected.",
-                            "Delete unneeded keys, compact and defragment, then disarm the alarm.",
+                            "If only this member reports it, give it more disk space or memory. Otherwise delete unneeded keys, compact and defragment, then disarm the alarm.",
                             reclaimSpaceCommand(status) + " && etcdctl alarm disarm");
             case "CORRUPT" ->
                     new HealthWarning(

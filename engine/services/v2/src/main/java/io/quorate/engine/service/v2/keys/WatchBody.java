@@ -38,18 +38,25 @@ final class WatchBody implements StreamingBody {
     private final BooleanSupplier mayRead;
     private final MemoryBudget memory;
     private final long chargedBytes;
+    private final Runnable removeRefusalListener;
+    private volatile boolean refused;
 
     private WatchBody(
             V2Watcher watcher,
             Semaphore wakeups,
             BooleanSupplier mayRead,
-            MemoryBudget memory,
+            V2Backend backend,
             long chargedBytes) {
         this.watcher = watcher;
         this.wakeups = wakeups;
         this.mayRead = mayRead;
-        this.memory = memory;
+        this.memory = backend.memory();
         this.chargedBytes = chargedBytes;
+        this.removeRefusalListener =
+                backend.whileRefusingClients(() -> {
+                    refused = true;
+                    wakeups.release();
+                });
     }
 
     /**
@@ -76,7 +83,7 @@ final class WatchBody implements StreamingBody {
                                 request.waitIndex(),
                                 wakeups::release);
         return switch (result) {
-            case V2Watcher watcher -> new WatchBody(watcher, wakeups, mayRead, memory, bytes);
+            case V2Watcher watcher -> new WatchBody(watcher, wakeups, mayRead, backend, bytes);
             case Rejection rejection -> {
                 memory.connections().release(bytes);
                 throw KeyException.of(rejection);
@@ -91,7 +98,7 @@ final class WatchBody implements StreamingBody {
 
     @Override
     public void write(Output out) throws InterruptedException {
-        while (!sendPending(out)) {
+        while (!sendPending(out) && !refused) {
             wakeups.acquire();
         }
     }
@@ -145,6 +152,7 @@ final class WatchBody implements StreamingBody {
 
     @Override
     public void close() {
+        removeRefusalListener.run();
         watcher.close();
         memory.connections().release(chargedBytes);
     }

@@ -107,6 +107,21 @@ public final class V2Backend {
         }
     }
 
+    /**
+     * Checks that this member follows the cluster. v2 reads are local unless a client opts out, so
+     * they would go stale unnoticed.
+     *
+     * @throws KeyException if it is out of space
+     */
+    public void requireCurrentState() {
+        if (node.kv().isRefusingClients()) throw toKeyException(EtcdError.REFUSED.exception());
+    }
+
+    /** See {@link io.quorate.engine.node.Kv#whileRefusingClients}. */
+    public Runnable whileRefusingClients(Runnable listener) {
+        return node.kv().whileRefusingClients(listener);
+    }
+
     /** Waits until a running election has ended, or has timed out. */
     public void awaitElection() {
         node.kv().readBarrier().exceptionally(_ -> null).join();
@@ -137,6 +152,9 @@ public final class V2Backend {
     private static KeyException toKeyException(EtcdException failure) {
         EtcdError error = failure.error();
         return switch (error) {
+            case REFUSED ->
+                    KeyException.ofRequestError(
+                            RequestError.RAFT, EtcdError.OUT_OF_SPACE.message());
             case OVERLOADED -> KeyException.overloaded();
             case ADMISSION_DENIED, ADMISSION_FAILED -> KeyException.notAdmitted(failure);
             case REQUEST_TOO_LARGE -> KeyException.tooLarge();

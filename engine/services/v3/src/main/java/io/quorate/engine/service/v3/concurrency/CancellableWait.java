@@ -3,6 +3,7 @@ package io.quorate.engine.service.v3.concurrency;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.Status;
+import io.quorate.engine.node.Kv;
 import io.quorate.engine.state.model.EtcdError;
 
 import org.jspecify.annotations.Nullable;
@@ -23,14 +24,16 @@ final class CancellableWait implements AutoCloseable {
             cancelled -> signals.release();
 
     private @Nullable Deadline sessionEnd;
-    private volatile boolean stopped;
+    private final Runnable removeRefusalListener;
+    private volatile @Nullable EtcdError failure;
 
     /** Thrown when the session of the call's external user has ended. */
     static final class SessionEndedException extends RuntimeException {
         private static final long serialVersionUID = 1;
     }
 
-    CancellableWait() {
+    CancellableWait(Kv kv) {
+        removeRefusalListener = kv.whileRefusingClients(() -> fail(EtcdError.OUT_OF_SPACE));
         context.addListener(cancellationListener, Runnable::run);
     }
 
@@ -41,7 +44,11 @@ final class CancellableWait implements AutoCloseable {
 
     /** Fails the current wait and all later ones because the member is stopping. Thread-safe. */
     void stop() {
-        stopped = true;
+        fail(EtcdError.STOPPED);
+    }
+
+    private void fail(EtcdError error) {
+        failure = error;
         signal();
     }
 
@@ -61,7 +68,8 @@ final class CancellableWait implements AutoCloseable {
      * @throws io.grpc.StatusRuntimeException {@code CANCELLED} if the call is cancelled or the
      *     thread is interrupted
      * @throws SessionEndedException if the session ends first
-     * @throws io.quorate.engine.state.model.EtcdException STOPPED after {@link #stop}
+     * @throws io.quorate.engine.state.model.EtcdException STOPPED after {@link #stop}, or
+     *     OUT_OF_SPACE
      */
     void await() {
         try {
@@ -79,11 +87,13 @@ final class CancellableWait implements AutoCloseable {
         if (context.isCancelled()) {
             throw Status.CANCELLED.asRuntimeException();
         }
-        if (stopped) throw EtcdError.STOPPED.exception();
+        EtcdError error = failure;
+        if (error != null) throw error.exception();
     }
 
     @Override
     public void close() {
+        removeRefusalListener.run();
         context.removeListener(cancellationListener);
     }
 }

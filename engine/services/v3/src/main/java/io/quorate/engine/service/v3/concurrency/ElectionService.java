@@ -209,7 +209,7 @@ public final class ElectionService {
         private final LockQueue lockQueue;
         private final byte[] prefix;
         private final ServerCallStreamObserver<LeaderResponse> observer;
-        private final CancellableWait wakeup = new CancellableWait();
+        private final CancellableWait wakeup;
         private final Thread thread =
                 Thread.ofVirtual().name("observe").unstarted(Context.current().wrap(this));
 
@@ -220,6 +220,7 @@ public final class ElectionService {
             this.lockQueue = lockQueue;
             this.prefix = prefix;
             this.observer = observer;
+            this.wakeup = lockQueue.newWait();
             observer.setOnCancelHandler(this::awaitEnd);
             observer.setOnReadyHandler(wakeup::signal);
         }

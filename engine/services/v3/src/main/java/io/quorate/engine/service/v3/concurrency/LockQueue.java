@@ -190,7 +190,7 @@ public final class LockQueue {
                         ? joined
                         : takeOver(joined, value);
         if (entry.isFirst) return new Head(entry, Math.max(entry.revision, entry.writeRevision));
-        try (CancellableWait wakeup = new CancellableWait()) {
+        try (CancellableWait wakeup = newWait()) {
             Position position = awaitNoPredecessor(entry, wakeup);
             return new Head(
                     entry,
@@ -414,6 +414,10 @@ public final class LockQueue {
                 headQuery, () -> kv.reader().range(headQuery, /* inlineBytes= */ 1, () -> false));
     }
 
+    CancellableWait newWait() {
+        return new CancellableWait(kv);
+    }
+
     /** Limits a wait to the session of the current caller, if that is an external user. */
     void limitToSession(CancellableWait wakeup) {
         context.remainingSession(context.authenticate()).ifPresent(wakeup::limitToSession);
@@ -484,10 +488,11 @@ public final class LockQueue {
 
     /**
      * Declares a method of the Lock or Election service. Its permissions are those of the keys that
-     * it reads and writes. It reports errors other than overload, shutdown, {@code INTERNAL} and
-     * {@code CANCELLED} with code {@code UNKNOWN} and their original message. This matches etcd,
-     * where these services are clients of the KV and Lease services and do not preserve the status
-     * code, and where a shutdown closes the connection, which clients see as {@code UNAVAILABLE}.
+     * it reads and writes. It reports errors other than overload, shutdown, a member out of space,
+     * {@code INTERNAL} and {@code CANCELLED} with code {@code UNKNOWN} and their original message.
+     * This matches etcd, where these services are clients of the KV and Lease services and do not
+     * preserve the status code, and where a shutdown closes the connection, which clients see as
+     * {@code UNAVAILABLE}.
      *
      * @param auditedKey returns the name or the key that a request refers to
      */
@@ -502,7 +507,9 @@ public final class LockQueue {
     static Status toStatus(RuntimeException failure) {
         Status status = GrpcStatuses.status(failure);
         if (status.equals(GrpcStatuses.status(EtcdError.OVERLOADED))
-                || status.equals(GrpcStatuses.status(EtcdError.STOPPED))) {
+                || status.equals(GrpcStatuses.status(EtcdError.STOPPED))
+                || status.equals(GrpcStatuses.status(EtcdError.REFUSED))
+                || status.equals(GrpcStatuses.status(EtcdError.OUT_OF_SPACE))) {
             return status;
         }
         return switch (status.getCode()) {

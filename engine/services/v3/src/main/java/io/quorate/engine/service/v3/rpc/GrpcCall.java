@@ -85,6 +85,12 @@ final class GrpcCall<ReqT, RespT> extends SimpleForwardingServerCall<ReqT, RespT
     Listener<ReqT> start(Route.Starter<ReqT, RespT> handler, Metadata headers) {
         metrics.started.increment();
         EtcdError error = server.preconditions().check(isUnary, headers);
+        boolean isSubscription = !isUnary && LeaderMonitor.isSubscription(rpc.method);
+        boolean requiresLeader = !isUnary && Preconditions.requiresLeader(headers);
+        if ((isSubscription || error == EtcdError.NO_LEADER)
+                && server.leaderMonitor().isRefusingClients()) {
+            error = isUnary ? EtcdError.REFUSED : EtcdError.OUT_OF_SPACE;
+        }
         if (error == null && onLearner && rpc.servedByLearner == null) {
             error = EtcdError.NOT_SUPPORTED_FOR_LEARNER;
         }
@@ -94,9 +100,12 @@ final class GrpcCall<ReqT, RespT> extends SimpleForwardingServerCall<ReqT, RespT
         }
         try {
             return new Events(
-                    !isUnary && Preconditions.requiresLeader(headers)
+                    isSubscription || requiresLeader
                             ? server.leaderMonitor()
-                                    .start(this, call -> handler.start(call, headers, context))
+                                    .start(
+                                            this,
+                                            requiresLeader,
+                                            call -> handler.start(call, headers, context))
                             : handler.start(this, headers, context));
         } catch (RuntimeException | Error e) {
             // A call that fails to start gets no callback.

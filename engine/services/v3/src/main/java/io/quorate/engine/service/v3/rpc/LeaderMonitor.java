@@ -3,9 +3,11 @@ package io.quorate.engine.service.v3.rpc;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.quorate.api.proto.LeaseGrpc;
+import io.quorate.api.proto.WatchGrpc;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.state.model.EtcdError;
 
@@ -25,7 +27,10 @@ import java.util.function.Function;
  * Closes the streams of clients that require a leader while this member expects none, so that the
  * clients can reconnect to a member that is not partitioned. Keep-alive streams are closed at once,
  * because their leases expire meanwhile. Others are closed after two and a half election timeouts;
- * etcd takes two to three. Polls for the leader only while such streams are open.
+ * etcd takes two to three. Polls only while streams are open.
+ *
+ * <p>While this member lacks the space to follow its leader, all watch and keep-alive streams are
+ * closed at once. Clients resume them elsewhere, as when an etcd member exits on a full disk.
  */
 public final class LeaderMonitor {
     static final int MAX_LEADERLESS_CHECKS = 25;
@@ -34,7 +39,10 @@ public final class LeaderMonitor {
     private static final String KEEP_ALIVE =
             LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName();
 
+    private static final String WATCH = WatchGrpc.getWatchMethod().getFullMethodName();
+
     private final BooleanSupplier hasLeader;
+    private final BooleanSupplier isRefusingClients;
     private final long checkIntervalNanos;
     private final ScheduledExecutorService timer;
 
@@ -50,17 +58,32 @@ public final class LeaderMonitor {
      * @param electionTimeoutNanos the election timeout
      */
     public LeaderMonitor(
-            BooleanSupplier hasLeader, long electionTimeoutNanos, ScheduledExecutorService timer) {
+            BooleanSupplier hasLeader,
+            BooleanSupplier isRefusingClients,
+            long electionTimeoutNanos,
+            ScheduledExecutorService timer) {
         this.hasLeader = hasLeader;
+        this.isRefusingClients = isRefusingClients;
         this.checkIntervalNanos = Math.ceilDiv(electionTimeoutNanos, CHECKS_PER_ELECTION_TIMEOUT);
         this.timer = timer;
     }
 
-    /** Starts the handler of a stream that requires a leader, and monitors it until it ends. */
+    /** Returns whether a method is a stream that must end when this member falls behind. */
+    static boolean isSubscription(MethodDescriptor<?, ?> method) {
+        return method.getFullMethodName().equals(WATCH)
+                || method.getFullMethodName().equals(KEEP_ALIVE);
+    }
+
+    boolean isRefusingClients() {
+        return isRefusingClients.getAsBoolean();
+    }
+
+    /** Starts the handler of a stream, and monitors it until it ends. */
     <ReqT, RespT> ServerCall.Listener<ReqT> start(
             ServerCall<ReqT, RespT> call,
+            boolean requiresLeader,
             Function<ServerCall<ReqT, RespT>, ServerCall.Listener<ReqT>> handler) {
-        CloseableCall<ReqT, RespT> closeableCall = new CloseableCall<>(call);
+        CloseableCall<ReqT, RespT> closeableCall = new CloseableCall<>(call, requiresLeader);
         ServerCall.Listener<ReqT> listener = handler.apply(closeableCall);
         // Only now, because a call that fails to start gets no callback to unregister it.
         registerCall(closeableCall);
@@ -101,27 +124,38 @@ public final class LeaderMonitor {
 
     /** Closes the registered streams if this member has had no leader for too long. */
     void checkLeader() {
+        boolean refusing = isRefusingClients();
+        EtcdError error = refusing ? EtcdError.OUT_OF_SPACE : EtcdError.NO_LEADER;
         List<CloseableCall<?, ?>> callsToClose;
         synchronized (this) {
             consecutiveLeaderlessChecks =
                     hasLeader.getAsBoolean() ? 0 : consecutiveLeaderlessChecks + 1;
-            if (consecutiveLeaderlessChecks == 0) return;
+            if (consecutiveLeaderlessChecks == 0 && !refusing) return;
             boolean closesAll = consecutiveLeaderlessChecks >= MAX_LEADERLESS_CHECKS;
-            callsToClose = calls.stream().filter(call -> closesAll || call.isKeepAlive()).toList();
+            callsToClose =
+                    calls.stream()
+                            .filter(call ->
+                                    refusing
+                                            ? isSubscription(call.getMethodDescriptor())
+                                            : call.requiresLeader
+                                                    && (closesAll || call.isKeepAlive()))
+                            .toList();
             callsToClose.forEach(this::unregisterCall);
         }
         // Use one thread per call, because closing may block on a client that does not read.
         callsToClose.forEach(
-                call -> Thread.ofVirtual().name("leader-lost").start(call::closeWithNoLeader));
+                call -> Thread.ofVirtual().name("leader-lost").start(() -> call.closeWith(error)));
     }
 
     /** A call that another thread may close. After that, the handler's messages are discarded. */
     private static final class CloseableCall<ReqT, RespT>
             extends SimpleForwardingServerCall<ReqT, RespT> {
+        private final boolean requiresLeader;
         private boolean closed;
 
-        CloseableCall(ServerCall<ReqT, RespT> call) {
+        CloseableCall(ServerCall<ReqT, RespT> call, boolean requiresLeader) {
             super(call);
+            this.requiresLeader = requiresLeader;
         }
 
         boolean isKeepAlive() {
@@ -129,8 +163,8 @@ public final class LeaderMonitor {
         }
 
         /** Closes the call. The handler is notified through its listener's {@code onComplete}. */
-        synchronized void closeWithNoLeader() {
-            close(GrpcStatuses.status(EtcdError.NO_LEADER), new Metadata());
+        synchronized void closeWith(EtcdError error) {
+            close(GrpcStatuses.status(error), new Metadata());
         }
 
         @Override

@@ -245,7 +245,8 @@ class GrpcPipelineTest {
                         member.pipeline,
                         new Preconditions(
                                 checkClusterVersion, hasLeader::get, () -> false, metrics),
-                        new LeaderMonitor(hasLeader::get, TimeUnit.DAYS.toNanos(1), healthTimer),
+                        new LeaderMonitor(
+                                hasLeader::get, () -> false, TimeUnit.DAYS.toNanos(1), healthTimer),
                         method -> new RpcMetrics(method, /* recordLatency= */ true, metrics),
                         new SlowRequestLog(Duration.ofMillis(300), nanoClock::get, log),
                         Optional.empty())

@@ -20,6 +20,7 @@ import io.quorate.engine.service.v3.TestServer;
 import io.quorate.engine.service.v3.WatchClient;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.watch.WatchService;
+import io.quorate.engine.state.model.EtcdError;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -36,13 +37,14 @@ import java.util.random.RandomGenerator;
 
 class LeaderMonitorTest {
     private volatile boolean hasLeader = true;
+    private volatile boolean refusing;
 
     private final TestServer server = new TestServer(Configuration.DEFAULT);
     private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1);
 
     /** The interval is so long that the timer never fires; the test triggers each check. */
     private final LeaderMonitor monitor =
-            new LeaderMonitor(() -> hasLeader, TimeUnit.DAYS.toNanos(1), timer);
+            new LeaderMonitor(() -> hasLeader, () -> refusing, TimeUnit.DAYS.toNanos(1), timer);
 
     private final NativeGrpcServer grpcServer =
             new NativeGrpcServer(List.of(monitoredWatchService()));
@@ -81,7 +83,7 @@ class LeaderMonitorTest {
     @Test
     void keepAliveStreamClosesAtFirstLeaderlessCheck() {
         var call = new KeepAliveCall();
-        monitor.start(call, _ -> new ServerCall.Listener<>() {});
+        monitor.start(call, true, _ -> new ServerCall.Listener<>() {});
         hasLeader = false;
         monitor.checkLeader();
         assertEquals("etcdserver: no leader", call.closed.join().getDescription());
@@ -148,6 +150,28 @@ class LeaderMonitorTest {
             server.kv.put(TestRequests.put("a", "2"));
             plainClient.expect("0 @3: PUT a=2 3");
             assertFalse(plainClient.closeStatus.isDone());
+        }
+    }
+
+    @Test
+    void streamsThatRequireNoLeaderEndAndAreRefusedWhileOutOfSpace() {
+        var keepAlive = new KeepAliveCall();
+        monitor.start(keepAlive, false, _ -> new ServerCall.Listener<>() {});
+        try (WatchClient open = new WatchClient(channel)) {
+            open.createWatch("a");
+            open.expect("0 created @1");
+            refusing = true;
+            monitor.checkLeader();
+            try (WatchClient late = new WatchClient(channel)) {
+                for (Status status :
+                        List.of(
+                                keepAlive.closed.join(),
+                                open.awaitCloseStatus(),
+                                late.awaitCloseStatus())) {
+                    assertEquals(Status.Code.UNAVAILABLE, status.getCode());
+                    assertEquals(EtcdError.OUT_OF_SPACE.message(), status.getDescription());
+                }
+            }
         }
     }
 }

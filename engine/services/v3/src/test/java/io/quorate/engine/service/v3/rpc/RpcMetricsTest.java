@@ -75,7 +75,7 @@ final class RpcMetricsTest {
                 new GrpcPipeline(
                         server.pipeline,
                         new Preconditions(() -> true, () -> true, () -> false, registry),
-                        new LeaderMonitor(() -> true, 1, ForkJoinPool.commonPool()),
+                        new LeaderMonitor(() -> true, () -> false, 1, ForkJoinPool.commonPool()),
                         method -> new RpcMetrics(method, false, registry),
                         new SlowRequestLog(
                                 Duration.ZERO, System::nanoTime, System.getLogger("test")),
