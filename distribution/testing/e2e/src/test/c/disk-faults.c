@@ -7,6 +7,7 @@
  * stall  the calls block
  * slow   the calls are served one at a time, and each takes SLOW_MILLIS longer
  * fail   the calls fail with EIO
+ * full   pwrite and fallocate fail with ENOSPC instead, as on a full copy-on-write file system
  *
  * Each affected call appends a byte to the file. The calls are intercepted with seccomp_unotify(2), which, unlike
  * LD_PRELOAD, also works for Go programs. It needs Linux 5.5, but no privileges.
@@ -27,10 +28,12 @@
 
 enum { SLOW_MILLIS = 100, POLL_MILLIS = 10 };
 
-/* Returns a descriptor that receives the sync calls of this process and its descendants. */
-static int intercept_syncs(void) {
+/* Returns a descriptor that receives the calls of this process and its descendants. */
+static int intercept_calls(void) {
     struct sock_filter filter[] = {
         BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_pwrite64, 4, 0),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_fallocate, 3, 0),
         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_fsync, 2, 0),
         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_fdatasync, 1, 0),
         BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
@@ -51,13 +54,12 @@ static int injects(const char *fault) {
     return counted;
 }
 
-/* Serves sync calls until the process exits. */
-static void supervise(int calls, int process) {
-    struct pollfd events[] = {{process, POLLIN, 0}, {calls, POLLIN, 0}};
-    while (poll(events, 2, -1) > 0 && events[0].revents == 0) {
-        struct seccomp_notif call = {0};
-        /* Both ioctls fail if a signal has interrupted the call, which is then restarted. */
-        if (ioctl(calls, SECCOMP_IOCTL_NOTIF_RECV, &call) != 0) continue;
+/* Serves the sync calls in a pipe until the process exits. */
+static void serve_syncs(int calls, int process, int queue) {
+    struct pollfd events[] = {{process, POLLIN, 0}};
+    struct seccomp_notif call;
+    while (read(queue, &call, sizeof call) == sizeof call) {
+        if (ioctl(calls, SECCOMP_IOCTL_NOTIF_ID_VALID, &call.id) != 0) continue;
         if (injects("stall")) {
             while (access("stall", F_OK) == 0 && poll(events, 1, POLL_MILLIS) == 0) continue;
         }
@@ -69,11 +71,36 @@ static void supervise(int calls, int process) {
     }
 }
 
+/* Serves writes until the process exits. A child serves the sync calls, so that they delay no write. */
+static void supervise(int calls, int process) {
+    int queue[2];
+    if (pipe(queue) != 0) err(1, "pipe");
+    if (fork() == 0) {
+        close(queue[1]);
+        serve_syncs(calls, process, queue[0]);
+        return;
+    }
+    struct pollfd events[] = {{process, POLLIN, 0}, {calls, POLLIN, 0}};
+    while (poll(events, 2, -1) > 0 && events[0].revents == 0) {
+        struct seccomp_notif call = {0};
+        /* The ioctls fail if a signal has interrupted the call, which is then restarted. */
+        if (ioctl(calls, SECCOMP_IOCTL_NOTIF_RECV, &call) != 0) continue;
+        if (call.data.nr == SYS_fsync || call.data.nr == SYS_fdatasync) {
+            if (write(queue[1], &call, sizeof call) != sizeof call) err(1, "write");
+            continue;
+        }
+        struct seccomp_notif_resp result = {.id = call.id};
+        if (injects("full")) result.error = -ENOSPC;
+        else result.flags = SECCOMP_USER_NOTIF_FLAG_CONTINUE;
+        ioctl(calls, SECCOMP_IOCTL_NOTIF_SEND, &result);
+    }
+}
+
 int main(int count, char **arguments) {
     if (count < 3) errx(2, "usage: disk-faults DIRECTORY PROGRAM [ARGUMENT...]");
     /* Both descriptors are closed on exec. */
     int process = syscall(SYS_pidfd_open, getpid(), 0);
-    int calls = intercept_syncs();
+    int calls = intercept_calls();
     if (process < 0 || calls < 0) err(1, "cannot intercept system calls; Linux 5.5 or later is required");
     /* Forks twice, so that the supervisor is not a child of the program. */
     if (fork() == 0) {

@@ -19,6 +19,8 @@ enum Fault {
     SLOW_ALL_DISKS(Kind.SLOW_DISK, Target.ALL),
     FAIL_LEADER_FSYNC(Kind.FAIL_FSYNC, Target.LEADER),
     FAIL_FOLLOWER_FSYNC(Kind.FAIL_FSYNC, Target.FOLLOWER),
+    FILL_LEADER_DISK(Kind.FILL_DISK, Target.LEADER),
+    FILL_FOLLOWER_DISK(Kind.FILL_DISK, Target.FOLLOWER),
     LOSE_FOLLOWER_VOLUME(Kind.LOSE_VOLUME, Target.FOLLOWER),
     DELETE_AND_COMPACT(Kind.DELETE_AND_COMPACT, Target.ALL);
 
@@ -32,6 +34,7 @@ enum Fault {
         STALL_DISK,
         SLOW_DISK,
         FAIL_FSYNC,
+        FILL_DISK,
         LOSE_VOLUME,
         DELETE_AND_COMPACT
     }
@@ -58,6 +61,7 @@ enum Fault {
     Duration minimumDuration() {
         return switch (kind) {
             case PAUSE, ISOLATE, CUT_LEADER_LINK, STALL_DISK, SLOW_DISK -> Duration.ofSeconds(8);
+            case FILL_DISK -> Duration.ofSeconds(8);
             default -> Duration.ZERO;
         };
     }

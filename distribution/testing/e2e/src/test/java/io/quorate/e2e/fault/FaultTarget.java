@@ -151,7 +151,7 @@ final class FaultTarget implements AutoCloseable {
             case ISOLATE ->
                     others(victim).forEach(peer -> network.partition(victim.name(), peer.name()));
             case CUT_LEADER_LINK -> network.partition(victim.name(), leader.name());
-            case STALL_DISK, SLOW_DISK -> {
+            case STALL_DISK, SLOW_DISK, FILL_DISK -> {
                 for (Member member : victims) Files.createFile(diskFault(member));
             }
             case FAIL_FSYNC -> {
@@ -199,6 +199,11 @@ final class FaultTarget implements AutoCloseable {
                 case PAUSE -> victim.resume();
                 case ISOLATE, CUT_LEADER_LINK -> network.heal();
                 case STALL_DISK, SLOW_DISK -> repairDisk(victim);
+                case FILL_DISK -> {
+                    repairDisk(victim);
+                    // etcd has exited.
+                    if (!victim.isAlive()) victim.start();
+                }
                 case FAIL_FSYNC -> {
                     victim.kill();
                     repairDisk(victim);
@@ -269,13 +274,14 @@ final class FaultTarget implements AutoCloseable {
                         switch (fault.kind) {
                             case STALL_DISK -> "stall";
                             case FAIL_FSYNC -> "fail";
+                            case FILL_DISK -> "full";
                             default -> "slow";
                         });
     }
 
     /** Ends a disk fault, which must have had an effect. */
     private void repairDisk(Member member) throws IOException {
-        assertNotEquals(0, Files.size(diskFault(member)), "no sync call was intercepted");
+        assertNotEquals(0, Files.size(diskFault(member)), "no call was intercepted");
         Files.delete(diskFault(member));
     }
 
