@@ -1,5 +1,6 @@
 package io.quorate.engine.simulator.cluster;
 
+import java.util.function.BooleanSupplier;
 import static io.quorate.engine.node.witness.WitnessStatus.State.DIVERGED;
 import static io.quorate.engine.node.witness.WitnessStatus.State.PROTECTED;
 import static io.quorate.engine.simulator.cluster.RegisterWorkload.bytes;
@@ -54,7 +55,7 @@ private static final long MAX_EVENTS = 200_000;
     SimulationResult run(long seed) {
         cluster.nemesis().stop();
         cluster.crashInjector().stop();
-        cluster.runUntil(120 * SECOND, () -> areBoth(PROTECTED));
+        await(120 * SECOND, () -> areBoth(PROTECTED));
         injectFaults(random.nextInt(3));
         switch (random.nextInt(4)) {
             case 0 -> raceForTheWitness();
@@ -161,16 +162,19 @@ private static final long MAX_EVENTS = 200_000;
     private void pass(long nanos) {
         var elapsed = new CompletableFuture<Void>();
         cluster.scheduler().schedule(nanos, "---- next step", () -> elapsed.complete(null));
-        while (!elapsed.isDone()) {
-cluster.step();
+        await(nanos + 1, elapsed::isDone); }
+
+private boolean await(long timeoutNanos, BooleanSupplier condition) {
+return cluster.runUntil(timeoutNanos, () -> {
 require(cluster.scheduler().eventCount() < MAX_EVENTS, "endless exchange of messages");
-}
+return condition.getAsBoolean();
+});
     }
 
     private void checkOutcome() {
         pass(5 * SECOND);
         require(
-                cluster.runUntil(60 * SECOND, () -> areBoth(PROTECTED) || areBoth(DIVERGED)),
+                await(60 * SECOND, () -> areBoth(PROTECTED) || areBoth(DIVERGED)),
                 "neither protected nor diverged");
         pass(3 * SECOND);
         if (areBoth(DIVERGED)) {
