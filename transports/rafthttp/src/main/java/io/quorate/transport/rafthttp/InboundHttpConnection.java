@@ -193,6 +193,7 @@ final class InboundHttpConnection {
         try (var reservation = context.receiveLimit().newReservation(connection)) {
             context.deliver(from, RaftMessageFraming.readToEnd(body, reservation));
         }
+        peerLookup.apply(from).ifPresent(RemotePeer::onPosted);
         return respondNoContent();
     }
 

@@ -25,7 +25,8 @@ import java.util.function.Consumer;
  * message stream, or else through the pipeline.
  *
  * <p>The peer counts as connected from when it requests a stream or responds to a probe, until the
- * pipeline fails; a stream cannot detect that its reader is unresponsive. Thread-safe.
+ * pipeline fails; a stream cannot detect that its reader is unresponsive. A peer that cannot be
+ * dialed counts as connected while it has a stream and posts messages. Thread-safe.
  */
 final class RemotePeer {
     private static final System.Logger LOG = System.getLogger("io.quorate.transport.rafthttp");
@@ -41,6 +42,9 @@ final class RemotePeer {
     private final PeerDownDetector downDetector;
     private volatile boolean lastMessageDropped;
     private volatile boolean readingMessages;
+
+    /** The {@link System#nanoTime} until which the peer's last post shows that it is responsive. */
+    private volatile long responsiveUntil = System.nanoTime();
 
     // Written under the monitor, which is never held while the handler is called.
     private volatile OptionalLong connectedSince = OptionalLong.empty();
@@ -153,7 +157,18 @@ final class RemotePeer {
         LOG.log(INFO, "connected to peer " + Long.toHexString(peerId));
     }
 
+    /** Records that the peer has posted a message, as it does while this member cannot dial it. */
+    void onPosted() {
+        responsiveUntil = System.nanoTime() + context.settings().idleTimeout().toNanos();
+        if (isReachableByStream()) onConnected();
+    }
+
+    private boolean isReachableByStream() {
+        return writers.containsKey(StreamType.MESSAGES) && System.nanoTime() - responsiveUntil < 0;
+    }
+
     private void onFailure(String reason) {
+        if (isReachableByStream()) return;
         if (markDisconnected()) {
             LOG.log(
                     WARNING,

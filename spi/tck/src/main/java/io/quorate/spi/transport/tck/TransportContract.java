@@ -195,6 +195,8 @@ public abstract class TransportContract {
         exchangeMessages(a, b);
         sendUntilDelivered(a, b, randomBytes(4 << 20));
         sendUntilDelivered(b, a, randomBytes(4 << 20));
+        // A follower holds back its requests while it is not connected to the leader.
+        awaitTrue(() -> a.transport.connectedSince(2).isPresent(), "a must be connected");
         awaitTrue(() -> b.transport.connectedSince(1).isPresent(), "b must be connected");
     }
 
