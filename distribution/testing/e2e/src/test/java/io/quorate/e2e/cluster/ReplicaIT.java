@@ -35,6 +35,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Runs the procedures and the failures of {@code multi-site.md}. */
@@ -132,6 +133,52 @@ final class ReplicaIT {
         Member second = members.create("second", Binaries.quorate());
         run(voter, "member", "add", "second", "--peer-urls=" + second.peerUrl());
         assertRejected("add it again with --learner", configure(voter, second));
+
+        assertTrue(second.log().contains("start it once without --replica"), second::diagnostics);
+        String[] removal = printedCommands(second).getFirst();
+        second.removeFlags("--replica").start();
+        // The cluster counts as unhealthy until its members have been connected for five seconds.
+        Cluster.await(() -> client.etcdctlAt(voter, removal).exitCode() == 0, voter::diagnostics);
+        second.awaitExit();
+        Members.deleteRecursively(second.dataDir());
+        register(voter, second).start();
+        assertEquals(1, second.metric("quorate_server_is_replica"));
+    }
+
+    @Test
+    void commandsPrintedForLostDataKeepTheQuorumOfASingleVoter() {
+        Member voter = members.start("voter", Binaries.quorate());
+        Member replica = register(voter, members.create("replica", Binaries.quorate()));
+        replica.start();
+        replica.kill();
+        Members.deleteRecursively(replica.dataDir());
+        replica.launch();
+        assertEquals(1, replica.awaitExit(), replica::diagnostics);
+
+        List<String[]> commands = printedCommands(replica);
+        assertEquals(2, commands.size(), replica::diagnostics);
+        run(voter, commands.getFirst());
+        String settings = run(voter, commands.getLast());
+        client.putAt(voter, "key", "written");
+
+        Pattern.compile("(ETCD_NAME|ETCD_INITIAL_CLUSTER\\w*)=\"(.*)\"")
+                .matcher(settings)
+                .results()
+                .forEach(setting -> replica.withEnv(setting.group(1), setting.group(2)));
+        replica.removeFlags("--name=").removeFlags("--initial-cluster").start();
+        assertEquals("written", client.get(replica, "key"));
+        assertEquals(1, replica.metric("quorate_server_is_replica"));
+    }
+
+    /** Returns the arguments of the quoted etcdctl commands in a member's log. */
+    private static List<String[]> printedCommands(Member member) {
+        return Pattern.compile("\"etcdctl ([^\"\\\\]+)")
+                .matcher(member.log())
+                .results()
+                .map(command -> command.group(1))
+                .distinct()
+                .map(arguments -> arguments.split(" ", -1))
+                .toList();
     }
 
     private static void assertRejected(String message, Member member) {

@@ -127,9 +127,12 @@ public final class FirstStartValidator {
             BiPredicate<List<String>, List<String>> sameUrls) {
         List<Member> members = new ArrayList<>();
         probedCluster.ifPresent(cluster -> members.addAll(cluster.members()));
+        boolean learner =
+                members.stream()
+                        .anyMatch(member -> member.id() == identity.memberId() && member.learner());
         members.removeIf(member ->
                 member.id() == identity.memberId() || sameUrls.test(ownUrls, member.peerUrls()));
-        members.add(new Member(identity.memberId(), "", ownUrls, List.of(), false));
+        members.add(new Member(identity.memberId(), "", ownUrls, List.of(), learner));
         // The bootstrap rejects a cluster ID that differs from the stored one.
         return new ExistingCluster(
                 probedCluster.map(ExistingCluster::clusterId).orElse(identity.clusterId()),

@@ -77,9 +77,13 @@ public final class ClusterJoiner {
             if (member.learner() || !InitialMembership.isSameUrlSet(ownUrls, member.peerUrls())) {
                 continue;
             }
+            // The removal needs a quorum, which one of two voters is not.
+            boolean isInQuorum = cluster.members().stream().filter(m -> !m.learner()).count() == 2;
+            String firstStep =
+                    isInQuorum ? "start it once without --replica to restore the quorum, " : "";
             throw new ConfigException(
-                    "member %x was added as a voter, but --replica needs a learner; run \"etcdctl member remove %1$x\", and add it again with --learner"
-                            .formatted(member.id()));
+                    "member %x was added as a voter, but --replica needs a learner; %srun \"etcdctl member remove %1$x\", add it again with --learner, and start it with an empty data directory"
+                            .formatted(member.id(), firstStep));
         }
     }
 }

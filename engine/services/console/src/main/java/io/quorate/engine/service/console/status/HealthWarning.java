@@ -214,7 +214,8 @@ public record HealthWarning(
             var removal =
                     new LastResort(
                             "If its host or data is permanently lost",
-                            "Remove it, and then add a new member. A removed member cannot rejoin with its data.",
+                            "Remove it, and then add a new member%s. A removed member cannot rejoin with its data."
+                                    .formatted(member.learner() ? " with --learner" : ""),
                             removeCommand);
             return Optional.of(
                     new HealthWarning(
