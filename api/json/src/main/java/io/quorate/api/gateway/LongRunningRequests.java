@@ -8,7 +8,8 @@ import io.quorate.api.proto.lock.LockRequest;
 
 /**
  * Identifies the unary requests that may run for a long time before they respond. They need their
- * own thread, so that the connection's reader can detect a disconnect and cancel them.
+ * own thread, so that the connection's reader can detect a disconnect and release the connection at
+ * once.
  */
 final class LongRunningRequests {
     private LongRunningRequests() {}

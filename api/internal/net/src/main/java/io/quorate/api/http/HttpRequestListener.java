@@ -23,7 +23,7 @@ public interface HttpRequestListener {
      */
     void onWritable();
 
-    /** Signals that the client has disconnected or cancelled the request. */
+    /** Signals that the client has disconnected or cancelled the request. May be repeated. */
     void onCancel();
 
     /**

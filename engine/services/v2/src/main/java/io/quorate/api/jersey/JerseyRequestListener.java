@@ -27,7 +27,7 @@ final class JerseyRequestListener implements HttpRequestListener {
     /** The thread that writes a streaming body. Guarded by this. */
     private @Nullable Thread streamingThread;
 
-    private boolean cancelled;
+    private volatile boolean cancelled;
 
     JerseyRequestListener(
             Supplier<JerseyApplication> applicationSupplier,
@@ -51,7 +51,8 @@ final class JerseyRequestListener implements HttpRequestListener {
             response.send(OVERLOADED, OVERLOADED_BODY);
             return;
         }
-        RawRequest rawRequest = new RawRequest(request, body.take(), body.receivedBytes());
+        RawRequest rawRequest =
+                new RawRequest(request, body.take(), body.receivedBytes(), () -> cancelled);
         applicationSupplier.get().handle(rawRequest, response).ifPresent(this::startStreaming);
     }
 

@@ -35,7 +35,8 @@ import java.util.concurrent.atomic.AtomicReference;
  *
  * <p>The connection thread keeps reading while a response is written. The request body can
  * therefore stay open for the duration of the response, and a disconnect is detected immediately. A
- * pipelined request waits until the previous response has ended.
+ * pipelined request waits until the previous response has ended. While a handler blocks the
+ * connection thread, a {@link DisconnectDetector} reads instead.
  */
 public final class Http1ServerConnection implements ServerConnection {
     private static final int MAX_HEAD_BYTES = 64 << 10;
@@ -56,6 +57,7 @@ public final class Http1ServerConnection implements ServerConnection {
     private final Attributes attributes;
     private final SocketSink sink;
     private final SocketInputBuffer input;
+    private final DisconnectDetector disconnectDetector;
     private final ConnectionMemory memory;
     private final BufferCharge inputCharge;
 
@@ -93,6 +95,7 @@ public final class Http1ServerConnection implements ServerConnection {
         this.inputCharge = new BufferCharge(memory);
         this.input =
                 new SocketInputBuffer(context.serverSocket(), context.dataReader(), inputCharge);
+        this.disconnectDetector = new DisconnectDetector(input);
     }
 
     @Override
@@ -120,10 +123,11 @@ public final class Http1ServerConnection implements ServerConnection {
             // A pending timeout would retain the connection's buffers for minutes, so it is
             // cancelled.
             headerTimeout.cancel(context);
-            inputCharge.close();
             Http1ResponseWriter currentResponse = response.get();
             if (currentResponse != null) currentResponse.cancel();
             sink.close();
+            disconnectDetector.awaitRead();
+            inputCharge.close();
             memory.awaitReleased();
         }
     }
@@ -139,6 +143,9 @@ public final class Http1ServerConnection implements ServerConnection {
     /** Serves one request. Returns false if the connection must be closed. */
     private boolean serveNextRequest(Limit limit)
             throws EOFException, BadRequestException, InterruptedException {
+        idle = disconnectDetector.isReading();
+        if (!disconnectDetector.awaitRead()) return false;
+        idle = false;
         int headEnd = awaitRequestHead();
         waitingHeadBytes = input.available();
         if (!awaitResponse()) return false;
@@ -170,7 +177,9 @@ public final class Http1ServerConnection implements ServerConnection {
             trackResponse(writer, listener, requestMemory);
             readBody(listener, head, writer);
             requestMemory.markComplete();
-            listener.onRequestEnd();
+            bodyMemory = null;
+            skipLeadingLineBreaks();
+            disconnectDetector.endRequest(listener);
             return !(closeAfterResponse || stopping) || !writer.isEnded();
         } finally {
             bodyMemory = null;

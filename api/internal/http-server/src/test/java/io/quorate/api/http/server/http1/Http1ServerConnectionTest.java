@@ -35,6 +35,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicReference;
 
@@ -69,6 +70,7 @@ final class Http1ServerConnectionTest {
             if (streaming) response.begin(switchProtocols ? SWITCHING_PROTOCOLS : OK);
             return new HttpRequestListener() {
                 private String text = "";
+                private final CompletableFuture<Void> disconnected = new CompletableFuture<>();
 
                 @Override
                 public void onBody(byte[] bytes, int offset, int length) {
@@ -86,6 +88,8 @@ final class Http1ServerConnectionTest {
                     if (streaming) {
                         response.end();
                     } else if (!text.equals("wait")) {
+                        if (text.equals("block")) disconnected.join();
+
                         response.send(OK, text.getBytes(StandardCharsets.US_ASCII));
                     }
                 }
@@ -95,7 +99,8 @@ final class Http1ServerConnectionTest {
 
                 @Override
                 public void onCancel() {
-                    cancelled.countDown();
+                    disconnected.complete(null);
+                    if (text.equals("wait")) cancelled.countDown();
                 }
             };
         }
@@ -221,6 +226,15 @@ final class Http1ServerConnectionTest {
         readUntil("\r\n0\r\n\r\n");
         send("4\r\nmore\r\n0\r\n\r\n" + postRequest("/echo", "next"));
         assertEquals(okResponse("next"), readUntil("next"));
+    }
+
+    @Test
+    void endOfInputCancelsABlockedHandlerWhichMayStillRespond() throws IOException {
+        send(postRequest("/echo", "one"));
+        readUntil("one");
+        send(postRequest("/echo", "block"));
+        socket.shutdownOutput();
+        assertEquals(okResponse("block"), readAll());
     }
 
     @Test

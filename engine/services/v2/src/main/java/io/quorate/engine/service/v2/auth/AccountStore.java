@@ -2,6 +2,7 @@ package io.quorate.engine.service.v2.auth;
 
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.node.Auth;
+import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.engine.service.v2.protocol.HttpStatusException;
 import io.quorate.engine.service.v2.protocol.JsonResponses;
 import io.quorate.engine.service.v2.protocol.KeyException;
@@ -287,44 +288,44 @@ public final class AccountStore {
         }
     }
 
-    void create(V2User user, Caller caller) {
+    void create(V2User user, Admin admin) {
         requireValidName(user.name());
         create(
                 USERS_DIRECTORY + user.name(),
                 AccountJson.toJson(user),
                 "User " + user.name() + " already exists.",
-                caller);
+                admin);
     }
 
-    void create(V2Role role, Caller caller) {
+    void create(V2Role role, Admin admin) {
         requireNotRootRole(role.name());
         requireValidName(role.name());
         create(
                 ROLES_DIRECTORY + role.name(),
                 AccountJson.toJson(role),
                 "Role " + role.name() + " already exists.",
-                caller);
+                admin);
     }
 
-    private void create(String path, String value, String errorMessage, Caller caller) {
-        String storedJson = AccountJson.markIfV3Auth(caller, value);
+    private void create(String path, String value, String errorMessage, Admin admin) {
+        String storedJson = AccountJson.markIfV3Auth(admin.caller(), value);
         requireWithinSizeLimit(storedJson);
-        createDirectories(caller);
-        V2Result result = backend.propose(newCreateCommand(path, storedJson, false), caller);
+        createDirectories(admin);
+        V2Result result = propose(newCreateCommand(path, storedJson, false), admin);
         if (result instanceof Rejection) {
             throw authError(409, errorMessage);
         }
     }
 
     /** Creates the directories that etcd creates along with the first user or role. */
-    private void createDirectories(Caller caller) {
+    private void createDirectories(Admin admin) {
         if (findKey(ENABLED_KEY).isPresent()) {
             return;
         }
         for (String directory : List.of(V2Store.AUTH_ROOT, USERS_DIRECTORY, ROLES_DIRECTORY)) {
-            backend.propose(newCreateCommand(directory, "", true), caller);
+            propose(newCreateCommand(directory, "", true), admin);
         }
-        backend.propose(newCreateCommand(ENABLED_KEY, "false", false), caller);
+        propose(newCreateCommand(ENABLED_KEY, "false", false), admin);
     }
 
     private V2Command newCreateCommand(String path, String value, boolean isDirectory) {
@@ -336,24 +337,24 @@ public final class AccountStore {
      *
      * @param change may throw to reject the update
      */
-    V2User updateUser(String name, UnaryOperator<V2User> change, Caller caller) {
+    V2User updateUser(String name, UnaryOperator<V2User> change, Admin admin) {
         return update(
                 USERS_DIRECTORY + name,
                 "User " + name + " doesn't exist.",
                 value -> change.apply(parseUser(name, value)),
                 AccountJson::toJson,
-                caller);
+                admin);
     }
 
     /** Updates a role like {@link #updateUser}. */
-    V2Role updateRole(String name, UnaryOperator<V2Role> change, Caller caller) {
+    V2Role updateRole(String name, UnaryOperator<V2Role> change, Admin admin) {
         requireNotRootRole(name);
         return update(
                 ROLES_DIRECTORY + name,
                 "Role " + name + " doesn't exist.",
                 value -> change.apply(parseRole(name, value)),
                 AccountJson::toJson,
-                caller);
+                admin);
     }
 
     private <T> T update(
@@ -361,9 +362,9 @@ public final class AccountStore {
             String errorMessage,
             Function<String, T> change,
             Function<T, String> serializer,
-            Caller caller) {
+            Admin admin) {
         return withLock(
-                updateLock, () -> compareAndSwap(path, errorMessage, change, serializer, caller));
+                updateLock, () -> compareAndSwap(path, errorMessage, change, serializer, admin));
     }
 
     private <T> T compareAndSwap(
@@ -371,7 +372,7 @@ public final class AccountStore {
             String errorMessage,
             Function<String, T> change,
             Function<T, String> serializer,
-            Caller caller) {
+            Admin admin) {
         while (true) {
             backend.awaitLinearizable();
             V2Node.File currentNode = findKey(path).orElseThrow(() -> authError(404, errorMessage));
@@ -384,12 +385,13 @@ public final class AccountStore {
                                 + " delete it and create it again");
             }
             T updatedAccount = change.apply(currentNode.value());
-            String storedJson = AccountJson.markIfV3Auth(caller, serializer.apply(updatedAccount));
+            String storedJson =
+                    AccountJson.markIfV3Auth(admin.caller(), serializer.apply(updatedAccount));
             if (storedJson.length() > currentNode.value().length()) {
                 requireWithinSizeLimit(storedJson);
             }
             V2Result result =
-                    backend.propose(
+                    propose(
                             new V2Command.CompareAndSwap(
                                     path,
                                     new Precondition("", currentNode.modifiedIndex()),
@@ -397,35 +399,35 @@ public final class AccountStore {
                                     0,
                                     false,
                                     backend.epochNanos()),
-                            caller);
+                            admin);
             if (result instanceof V2StoreEvent) {
                 return updatedAccount;
             }
         }
     }
 
-    void deleteUser(String name, Caller caller) {
+    void deleteUser(String name, Admin admin) {
         if (isEnabled() && name.equals(V2Role.ROOT_NAME)) {
             throw authError(403, "Cannot delete root user while auth is enabled.");
         }
-        delete(USERS_DIRECTORY + name, "User " + name + " does not exist", caller);
+        delete(USERS_DIRECTORY + name, "User " + name + " does not exist", admin);
     }
 
-    void deleteRole(String name, Caller caller) {
+    void deleteRole(String name, Admin admin) {
         requireNotRootRole(name);
-        delete(ROLES_DIRECTORY + name, "Role " + name + " doesn't exist.", caller);
+        delete(ROLES_DIRECTORY + name, "Role " + name + " doesn't exist.", admin);
     }
 
-    private void delete(String path, String errorMessage, Caller caller) {
+    private void delete(String path, String errorMessage, Admin admin) {
         var deleteCommand =
                 V2Command.delete(path, false, false, Precondition.NONE, backend.epochNanos());
-        if (backend.propose(deleteCommand, caller) instanceof Rejection) {
+        if (propose(deleteCommand, admin) instanceof Rejection) {
             throw authError(404, errorMessage);
         }
     }
 
     /** Enables v2 auth. Anonymous clients keep full key access until the guest role is changed. */
-    void enable(Caller caller) {
+    void enable(Admin admin) {
         if (isEnabled()) {
             throw authError(409, "already enabled");
         }
@@ -433,21 +435,27 @@ public final class AccountStore {
             throw authError(409, "No root user available, please create one");
         }
         if (findAccount(ROLES_DIRECTORY, V2Role.GUEST_NAME).isEmpty()) {
-            create(V2Role.GUEST, caller);
+            create(V2Role.GUEST, admin);
         }
-        setEnabled("true", caller);
+        setEnabled("true", admin);
     }
 
-    void disable(Caller caller) {
+    void disable(Admin admin) {
         if (!isEnabled()) {
             throw authError(409, "already disabled");
         }
-        setEnabled("false", caller);
+        setEnabled("false", admin);
     }
 
-    private void setEnabled(String value, Caller caller) {
-        backend.propose(
-                new V2Command.Update(ENABLED_KEY, value, 0, false, backend.epochNanos()), caller);
+    /** The authorized caller of a change, and its request, which the client may cancel. */
+    record Admin(Caller caller, RequestContext context) {}
+
+    private V2Result propose(V2Command command, Admin admin) {
+        return backend.propose(command, admin.caller(), admin.context());
+    }
+
+    private void setEnabled(String value, Admin admin) {
+        propose(new V2Command.Update(ENABLED_KEY, value, 0, false, backend.epochNanos()), admin);
     }
 
     private static void requireWithinSizeLimit(String storedJson) {

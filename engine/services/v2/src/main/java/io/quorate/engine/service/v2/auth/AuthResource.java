@@ -4,8 +4,11 @@ import io.quorate.api.common.JsonWriter;
 import io.quorate.engine.auth.Passwords;
 import io.quorate.engine.service.v2.auth.AccountJson.RoleChange;
 import io.quorate.engine.service.v2.auth.AccountJson.UserChange;
+import io.quorate.engine.service.v2.auth.AccountStore.Admin;
 import io.quorate.engine.service.v2.protocol.HttpStatusException;
 import io.quorate.engine.service.v2.protocol.JsonResponses;
+import io.quorate.engine.service.v2.protocol.V2Backend;
+import io.quorate.engine.service.v2.protocol.V2RequestContext;
 import io.quorate.engine.state.model.Caller;
 
 import jakarta.inject.Inject;
@@ -25,6 +28,7 @@ import java.util.List;
 /** The {@code /v2/auth} endpoints, which manage users and roles and enable or disable v2 auth. */
 @Path("/v2/auth")
 public final class AuthResource {
+    private final V2Backend backend;
     private final JsonResponses responses;
     private final V2Authorizer authorizer;
     private final AccountStore accounts;
@@ -32,10 +36,12 @@ public final class AuthResource {
 
     @Inject
     AuthResource(
+            V2Backend backend,
             JsonResponses responses,
             V2Authorizer authorizer,
             AccountStore accounts,
             Passwords passwords) {
+        this.backend = backend;
         this.responses = responses;
         this.authorizer = authorizer;
         this.accounts = accounts;
@@ -56,7 +62,7 @@ public final class AuthResource {
     @PUT
     @Path("enable")
     public Response enable(@Context ContainerRequestContext request) {
-        accounts.enable(authorizer.authorizeAdmin(request));
+        accounts.enable(authorizeChange(request));
         return responses.empty(200);
     }
 
@@ -64,7 +70,7 @@ public final class AuthResource {
     @DELETE
     @Path("enable")
     public Response disable(@Context ContainerRequestContext request) {
-        accounts.disable(authorizer.authorizeAdmin(request));
+        accounts.disable(authorizeChange(request));
         return responses.empty(200);
     }
 
@@ -111,7 +117,7 @@ public final class AuthResource {
     @Path("users/{name}")
     public Response putUser(
             @Context ContainerRequestContext request, @PathParam("name") String name) {
-        Caller caller = authorizer.authorizeAdmin(request);
+        Admin admin = authorizeChange(request);
         UserChange change = responses.readBody(request, AccountJson::parseUserChange);
         if (!change.name().equals(name)) {
             throw new HttpStatusException(400, "User JSON name does not match the name in the URL");
@@ -122,13 +128,13 @@ public final class AuthResource {
         }
         boolean isCreate =
                 !hasGrantOrRevoke && (!change.roles().isEmpty() || !accounts.hasUser(name));
-        V2User user = isCreate ? createUser(change, caller) : updateUser(change, caller);
+        V2User user = isCreate ? createUser(change, admin) : updateUser(change, admin);
         // etcd responds with 200 instead of 201 if a new user is created with roles.
         int status = isCreate && change.roles().isEmpty() ? 201 : 200;
         return responses.jsonLine(status, AccountJson.toChangeResponseJson(user, isCreate));
     }
 
-    private V2User createUser(UserChange change, Caller caller) {
+    private V2User createUser(UserChange change, Admin admin) {
         String name = change.name();
         if (change.password().isEmpty()) {
             throw AccountStore.authError(
@@ -137,11 +143,11 @@ public final class AuthResource {
         boolean isRoot = name.equals(V2Role.ROOT_NAME);
         List<String> roles = isRoot ? List.of(V2Role.ROOT_NAME) : change.roles();
         V2User user = new V2User(name, hashPassword(change.password()), roles);
-        accounts.create(user, caller);
+        accounts.create(user, admin);
         return user;
     }
 
-    private V2User updateUser(UserChange change, Caller caller) {
+    private V2User updateUser(UserChange change, Admin admin) {
         boolean keepPassword = change.password().isEmpty();
         String hash = keepPassword ? "" : hashPassword(change.password());
         return accounts.updateUser(
@@ -156,7 +162,7 @@ public final class AuthResource {
                     return new V2User(
                             currentUser.name(), keepPassword ? currentUser.hash() : hash, roles);
                 },
-                caller);
+                admin);
     }
 
     private String hashPassword(String password) {
@@ -169,7 +175,7 @@ public final class AuthResource {
     @Path("users/{name}")
     public Response deleteUser(
             @Context ContainerRequestContext request, @PathParam("name") String name) {
-        accounts.deleteUser(name, authorizer.authorizeAdmin(request));
+        accounts.deleteUser(name, authorizeChange(request));
         return responses.empty(200);
     }
 
@@ -210,7 +216,7 @@ public final class AuthResource {
     @Path("roles/{name}")
     public Response putRole(
             @Context ContainerRequestContext request, @PathParam("name") String name) {
-        Caller caller = authorizer.authorizeAdmin(request);
+        Admin admin = authorizeChange(request);
         RoleChange change = responses.readBody(request, AccountJson::parseRoleChange);
         if (!change.name().equals(name)) {
             throw new HttpStatusException(400, "Role JSON name does not match the name in the URL");
@@ -218,7 +224,7 @@ public final class AuthResource {
         if (change.grant().isEmpty() && change.revoke().isEmpty()) {
             V2Role role =
                     new V2Role(name, change.permissions().read(), change.permissions().write());
-            accounts.create(role, caller);
+            accounts.create(role, admin);
             return responses.jsonLine(201, AccountJson.toJson(role));
         }
         if (!change.permissions().isEmpty()) {
@@ -227,7 +233,7 @@ public final class AuthResource {
         }
         V2Role role =
                 accounts.updateRole(
-                        name, currentRole -> Grants.applyToRole(currentRole, change), caller);
+                        name, currentRole -> Grants.applyToRole(currentRole, change), admin);
         return responses.jsonLine(200, AccountJson.toJson(role));
     }
 
@@ -236,7 +242,12 @@ public final class AuthResource {
     @Path("roles/{name}")
     public Response deleteRole(
             @Context ContainerRequestContext request, @PathParam("name") String name) {
-        accounts.deleteRole(name, authorizer.authorizeAdmin(request));
+        accounts.deleteRole(name, authorizeChange(request));
         return responses.empty(200);
+    }
+
+    private Admin authorizeChange(ContainerRequestContext request) {
+        Caller caller = authorizer.authorizeAdmin(request);
+        return new Admin(caller, backend.context(V2RequestContext.of(request)));
     }
 }

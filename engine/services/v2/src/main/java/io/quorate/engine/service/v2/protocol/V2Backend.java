@@ -113,14 +113,6 @@ public final class V2Backend {
     }
 
     /**
-     * Like {@link #propose(V2Command, Caller, RequestContext)}, for accounts, which admission
-     * plugins do not review.
-     */
-    public V2Result propose(V2Command command, Caller caller) {
-        return propose(command, caller, pipeline.beginInternal());
-    }
-
-    /**
      * Proposes a v2 store command and waits for its result.
      *
      * @throws KeyException if the proposal fails

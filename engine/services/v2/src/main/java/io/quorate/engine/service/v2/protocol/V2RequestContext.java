@@ -12,9 +12,11 @@ import jakarta.ws.rs.container.ContainerRequestContext;
 import org.jspecify.annotations.Nullable;
 
 import java.security.cert.Certificate;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 
 /**
  * A request and the identity that authorization established for it. Confined to the request's
@@ -22,6 +24,12 @@ import java.util.Optional;
  */
 public final class V2RequestContext {
     private static final String PROPERTY_NAME = V2RequestContext.class.getName();
+
+    /**
+     * How long a request cannot be cancelled. Clients such as netcat close their output right after
+     * the request, which looks like a disconnect, and etcd's v2 API serves them.
+     */
+    private static final long CANCEL_GRACE_NANOS = Duration.ofMillis(250).toNanos();
 
     private final RawRequest request;
     private Optional<String> claimedUser = Optional.empty();
@@ -83,7 +91,14 @@ public final class V2RequestContext {
      * Returns the pipeline's context. It gets no credentials, because the v2 API verifies its own.
      */
     RequestContext enter(Pipeline pipeline) {
-        if (context == null) context = pipeline.begin(head().attributes(), Credentials.NONE);
+        if (context == null) {
+            long start = System.nanoTime();
+            BooleanSupplier isCancelled =
+                    () ->
+                            request.isCancelled().getAsBoolean()
+                                    && System.nanoTime() - start >= CANCEL_GRACE_NANOS;
+            context = pipeline.begin(head().attributes(), Credentials.NONE, isCancelled, null);
+        }
         context.setUser(user());
         return context;
     }

@@ -33,19 +33,19 @@ final class AccountStoreTest {
     private static final List<String> MANY_NAMES = Collections.nCopies(5000, "name");
 
     private final TestMember member = new TestMember();
-    private final AccountStore accounts =
-            new AccountStore(
-                    new V2Backend(
-                            member.node.api(),
-                            new Pipeline(member.node.api(), RequestPolicies.NONE),
-                            InstantSource.system()));
+    private final Pipeline pipeline = new Pipeline(member.node.api(), RequestPolicies.NONE);
+    private final V2Backend backend =
+            new V2Backend(member.node.api(), pipeline, InstantSource.system());
+    private final AccountStore.Admin admin =
+            new AccountStore.Admin(Caller.ANONYMOUS, pipeline.beginInternal());
+    private final AccountStore accounts = new AccountStore(backend);
 
     @BeforeEach
     void createAccounts() {
-        accounts.create(new V2Role("guest", MANY_NAMES, List.of()), Caller.ANONYMOUS);
-        accounts.create(new V2User("small", "hash", List.of("root")), Caller.ANONYMOUS);
-        accounts.create(new V2User("large", "hash", MANY_NAMES), Caller.ANONYMOUS);
-        accounts.create(new V2User("largeRole", "hash", List.of("guest")), Caller.ANONYMOUS);
+        accounts.create(new V2Role("guest", MANY_NAMES, List.of()), admin);
+        accounts.create(new V2User("small", "hash", List.of("root")), admin);
+        accounts.create(new V2User("large", "hash", MANY_NAMES), admin);
+        accounts.create(new V2User("largeRole", "hash", List.of("guest")), admin);
     }
 
     @AfterEach
@@ -66,29 +66,22 @@ final class AccountStoreTest {
     void accountsAreUpdatedOneAtATime() throws Exception {
         assertSerialized(pause ->
                 accounts.updateRole(
-                        "guest",
-                        role -> pause.getAsBoolean() ? role : V2Role.GUEST,
-                        Caller.ANONYMOUS));
+                        "guest", role -> pause.getAsBoolean() ? role : V2Role.GUEST, admin));
     }
 
     @Test
     void accountAboveSizeLimitCanShrinkButNotGrow() {
         String json = AccountJson.toJson(roleWithPatterns(20_000));
-        new V2Backend(
-                        member.node.api(),
-                        new Pipeline(member.node.api(), RequestPolicies.NONE),
-                        InstantSource.system())
-                .propose(
-                        new V2Command.Set("/2/roles/big", json, false, 0, false, 1),
-                        Caller.ANONYMOUS);
+        backend.propose(
+                new V2Command.Set("/2/roles/big", json, false, 0, false, 1),
+                admin.caller(),
+                admin.context());
 
-        accounts.updateRole("big", role -> roleWithPatterns(19_999), Caller.ANONYMOUS);
+        accounts.updateRole("big", role -> roleWithPatterns(19_999), admin);
 
         assertThrows(
                 HttpStatusException.class,
-                () ->
-                        accounts.updateRole(
-                                "big", role -> roleWithPatterns(20_000), Caller.ANONYMOUS));
+                () -> accounts.updateRole("big", role -> roleWithPatterns(20_000), admin));
         assertEquals(19_999, accounts.role("big").orElseThrow().read().size());
     }
 

@@ -39,7 +39,8 @@ class RequestFuzzTest {
             byte[] form = parts.length == 2 ? parts[1].getBytes(ISO_8859_1) : new byte[0];
             KeyRequest request =
                     KeyRequest.of(
-                            new V2RequestContext(new RawRequest(head, form, form.length)),
+                            new V2RequestContext(
+                                    new RawRequest(head, form, form.length, () -> false)),
                             1L << 60,
                             1 << 20);
             store.apply(
