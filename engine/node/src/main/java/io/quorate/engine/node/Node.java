@@ -157,6 +157,7 @@ public final class Node implements AutoCloseable {
     private void tick() {
         components.raftLoop.tick();
         components.peers.ifPresent(PeerManager::tick);
+        components.peerClient.tick();
         components.leases.tick();
         components.v2Expirer.tick();
         components.authentication.tick();
@@ -197,6 +198,8 @@ public final class Node implements AutoCloseable {
         // Set the peers before the loops start, or this would overwrite membership changes that the
         // loops apply.
         components.peers.ifPresent(peers -> peers.updatePeers(members));
+        components.peers.ifPresent(
+                peers -> components.peerClient.start(peers::sendNow, api().peerService()));
         Workers workers = runtime.workers();
         applyWorker = workers.start("apply-" + memberIdHex(), components.applyLoop);
         raftWorker = workers.start("raft-" + memberIdHex(), components.raftLoop);

@@ -52,6 +52,7 @@ import io.quorate.engine.node.peer.PeerClient;
 import io.quorate.engine.node.peer.PeerRoles;
 import io.quorate.engine.node.peer.StandalonePeerClient;
 import io.quorate.engine.node.peer.TransportFactory;
+import io.quorate.engine.node.peer.TransportPeerClient;
 import io.quorate.engine.node.proposal.ProposalSubmitter;
 import io.quorate.engine.node.proposal.Proposer;
 import io.quorate.engine.node.proposal.RequestIdGenerator;
@@ -118,7 +119,8 @@ import java.util.function.LongSupplier;
  * Afterwards only the transport is running; its messages wait in the mailbox of the Raft loop.
  *
  * <p>No component refers to one that is created after it (ADR 29). The others reach the two loops
- * through the {@link RaftInbox}, and observe them through the {@link ReplicaState}.
+ * through the {@link RaftInbox}, and observe them through the {@link ReplicaState}. The exception
+ * is the {@link TransportPeerClient}, which the node connects to the transport when it starts.
  *
  * <p>The constructor runs on the thread that starts the member.
  */
@@ -180,7 +182,7 @@ final class NodeComponents {
     final StallDetector stallDetector;
     final Optional<WitnessController> witness;
     final RaftLoop raftLoop;
-    final PeerClient peerClient;
+    final TransportPeerClient peerClient;
 
     private final StateWriter writer;
 
@@ -246,7 +248,8 @@ final class NodeComponents {
         replica.setSuspended(cluster.automatic());
         replica.setServesAsLearner(config.get(REPLICA));
         this.roles =
-                new PeerRoles(new MemberRole(config.get(REPLICA), 0), () -> replica.view().conf());
+                new PeerRoles(
+                        new MemberRole(config.get(REPLICA), 0, true), () -> replica.view().conf());
         this.inbox = new RaftInbox(config, nanoTime, shutdown::isStopping);
         var requestIds = new RequestIdGenerator(memberId, runtime.wallClock().millis());
         this.quota =
@@ -269,12 +272,7 @@ final class NodeComponents {
                 new MaintenanceOperations(
                         state, writer::defragment, registry, nanoTime, shutdown::fail);
         Optional<TransportFactory> transport = cluster.transportFactory();
-        this.peerClient =
-                transport
-                        .map(factory ->
-                                factory.openClient(
-                                        identity.clusterId(), identityGate::identity, timeout))
-                        .orElseGet(StandalonePeerClient::new);
+        this.peerClient = createPeerClient(transport);
         var hashClient = new PeerHashClient(memberId, this::membersExceptReplicas, peerClient);
         boolean standalone = transport.isEmpty();
         this.corruptionChecker =
@@ -490,6 +488,24 @@ final class NodeComponents {
                 shutdown::fail);
     }
 
+    private TransportPeerClient createPeerClient(Optional<TransportFactory> transport) {
+        Duration timeout = config.requestTimeout();
+        PeerClient fallback =
+                transport
+                        .map(factory ->
+                                factory.openClient(
+                                        identity.clusterId(), identityGate::identity, timeout))
+                        .orElseGet(StandalonePeerClient::new);
+        return new TransportPeerClient(
+                identity.memberId(),
+                fallback,
+                roles::servesRequests,
+                runtime.random().nextLong(),
+                nanoTime,
+                timeout,
+                config.electionTimeout().dividedBy(2));
+    }
+
     private LeaseForwarder createLeaseForwarder() {
         return new LeaseForwarder(
                 lessor,
@@ -523,6 +539,7 @@ final class NodeComponents {
                 new ProtocolGate(state, negotiator),
                 identityGate,
                 roles,
+                peerClient::tryHandle,
                 snapshots,
                 appendStatistics,
                 handler -> transport.open(identity.clusterId(), self, handler));
@@ -665,6 +682,11 @@ final class NodeComponents {
         @Override
         public long leader() {
             return replica.leader();
+        }
+
+        @Override
+        public boolean leaderServesRequests() {
+            return roles.servesRequests(replica.leader());
         }
 
         @Override

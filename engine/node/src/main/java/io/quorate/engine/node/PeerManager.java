@@ -44,6 +44,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -100,6 +101,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
 
     private final VoterConnections voterConnections;
     private final PeerRoles roles;
+    private final BiPredicate<Long, Message> requestHandler;
     private final Transport transport;
 
     // Encoded messages awaiting the next flush, by member ID. Confined to the Raft thread.
@@ -129,6 +131,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
      * @param raftEventSink receives the incoming messages
      * @param shutdown notified, possibly repeatedly, when a peer reports that this member was
      *     removed, and if the data directory is not that of this member
+     * @param requestHandler gets each message and its sender, and returns false if it is for Raft
      * @param transportOpener opens the transport, given the handler of its callbacks
      */
     PeerManager(
@@ -138,6 +141,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
             ProtocolGate gate,
             IdentityGate identityGate,
             PeerRoles roles,
+            BiPredicate<Long, Message> requestHandler,
             SnapshotTransfers snapshots,
             AppendStatistics appendStatistics,
             Function<PeerHandler, Transport> transportOpener) {
@@ -148,6 +152,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
         this.gate = gate;
         this.identityGate = identityGate;
         this.roles = roles;
+        this.requestHandler = requestHandler;
         this.snapshots = snapshots;
         this.appendStatistics = appendStatistics;
         this.voterConnections = new VoterConnections(localId, VOTER_LIST_TICKS, this::isConnected);
@@ -208,8 +213,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
 
     /** Called at each Raft tick. */
     void tick() {
-        identityGate.tick(
-                refusal -> transport.send(refusal.message().to(), encode(refusal)), shutdown::fail);
+        identityGate.tick(this::sendNow, shutdown::fail);
         voterConnections.tick(
                 state.membership().members().stream()
                         .filter(member -> !member.learner())
@@ -295,6 +299,11 @@ final class PeerManager implements PeerSender, AutoCloseable {
         byte[] bytes = encode(roles.addTo(voterConnections.addTo(envelope.get())));
         appendStatistics.sent(message, bytes.length);
         unsentMessages.computeIfAbsent(message.to(), to -> new ArrayList<>()).add(bytes);
+    }
+
+    /** Sends a message that is not from Raft. Thread-safe; does not block. */
+    void sendNow(Envelope envelope) {
+        transport.send(envelope.message().to(), encode(envelope));
     }
 
     /** Encodes an outgoing message, with this member's cluster identity. */
@@ -445,6 +454,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
                 Envelope envelope = RaftMessageCodec.decodeEnvelope(bytes);
                 if (!hasSameIdentity(from, envelope)) return;
                 Message message = envelope.message();
+                if (requestHandler.test(from, message)) return;
                 PeerMessageValidator.validate(message, false);
                 if (message.to() != localId) return;
                 if (!gate.accept(from, envelope)) {

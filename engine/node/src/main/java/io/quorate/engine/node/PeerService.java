@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 
 import io.quorate.engine.node.peer.LeaseTimeToLive;
 import io.quorate.engine.node.peer.PeerClient;
+import io.quorate.engine.node.peer.TransportPeerClient;
 import io.quorate.engine.state.command.Command;
 
 import java.util.Optional;
@@ -18,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
  * and with TIMEOUT after an election timeout, so that a follower does not wait for a deposed
  * leader.
  */
-public final class PeerService {
+public final class PeerService implements TransportPeerClient.Service {
     private final NodeComponents node;
 
     PeerService(NodeComponents node) {
@@ -31,11 +32,13 @@ public final class PeerService {
     }
 
     /** Serves {@link PeerClient#renewAll}. Fails with OVERLOADED if too many are pending. */
+    @Override
     public CompletableFuture<long[]> renewAll(long[] leaseIds) {
         return node.leases.renewAllAsLeader(leaseIds);
     }
 
     /** Serves {@link PeerClient#timeToLive}. */
+    @Override
     public CompletableFuture<Optional<LeaseTimeToLive>> timeToLive(long leaseId) {
         return node.leases.timeToLiveAsLeader(leaseId);
     }
@@ -51,6 +54,7 @@ public final class PeerService {
     }
 
     /** Serves {@link PeerClient#checkPromotion}. Fails with NOT_LEADER on other members. */
+    @Override
     public CompletableFuture<Void> checkPromotion(long learnerId) {
         return node.promoter.checkPromotable(new Command.MemberPromote(learnerId));
     }

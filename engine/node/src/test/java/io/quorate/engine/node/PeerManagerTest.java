@@ -212,6 +212,7 @@ final class PeerManagerTest {
                 gate,
                 identityGate(state, restored),
                 new PeerRoles(MemberRole.DEFAULT, () -> ConfState.EMPTY),
+                (_, _) -> false,
                 snapshots,
                 new AppendStatistics(() -> 0),
                 opener);

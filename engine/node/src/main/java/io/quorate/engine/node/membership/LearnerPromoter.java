@@ -21,9 +21,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Promotes learners to voters. Only the leader knows a learner's progress, so it validates and
- * proposes the change. Other members forward the request, and respond once they have applied the
- * change themselves. Thread-safe.
+ * Promotes learners to voters. Only the leader knows a learner's progress, so it validates the
+ * change. Other members forward the request, and respond once they have applied the change
+ * themselves. Thread-safe.
  */
 public final class LearnerPromoter {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
@@ -61,6 +61,9 @@ public final class LearnerPromoter {
         /** Returns the ID of the leader, or 0 if none is known. */
         long leader();
 
+        /** Returns whether the leader can check a promotion over the peer transport. */
+        boolean leaderServesRequests();
+
         /** Returns the Raft status. */
         CompletableFuture<RaftStatus> raftStatus();
 
@@ -91,10 +94,9 @@ public final class LearnerPromoter {
     private CompletableFuture<Result> promoteThroughLeader(
             Command.MemberPromote change, String token) {
         if (host.leader() != memberId) {
-            if (token.isEmpty() && state.auth().enabled()) {
-                // The leader cannot verify a caller that has authenticated by certificate. This
-                // member has already verified the caller, so it proposes the change itself, as it
-                // does for MemberAdd.
+            if (host.leaderServesRequests() || (token.isEmpty() && state.auth().enabled())) {
+                // This member has verified the caller, so it proposes the change itself, as it does
+                // for MemberAdd. That needs neither a token nor an HTTP connection to the leader.
                 return forward(leader -> client.checkPromotion(leader, change.id()))
                         .thenCompose(checked -> host.propose(change));
             }
@@ -102,21 +104,23 @@ public final class LearnerPromoter {
             return forward(leader -> client.promote(leader, change.id(), token))
                     .thenCompose(done -> host.readBarrier().thenApply(ignored -> done));
         }
-        return checkPromotable(change)
-                .thenCompose(checked -> host.propose(change))
-                .whenComplete((done, thrown) -> {
-                    if (thrown != null) {
-                        onFailure.accept(
-                                thrown instanceof CompletionException wrapper
-                                        ? requireNonNull(wrapper.getCause()).getMessage()
-                                        : thrown.getMessage());
-                    }
-                });
+        return checkPromotable(change).thenCompose(checked -> reportFailure(host.propose(change)));
+    }
+
+    private <T> CompletableFuture<T> reportFailure(CompletableFuture<T> step) {
+        return step.whenComplete((done, thrown) -> {
+            if (thrown != null && host.leader() == memberId) {
+                onFailure.accept(
+                        thrown instanceof CompletionException wrapper
+                                ? requireNonNull(wrapper.getCause()).getMessage()
+                                : thrown.getMessage());
+            }
+        });
     }
 
     /** Checks on the leader whether a learner may be promoted, without proposing anything. */
     public CompletableFuture<Void> checkPromotable(Command.MemberPromote change) {
-        return validator.validate(change, host::raftStatus);
+        return reportFailure(validator.validate(change, host::raftStatus));
     }
 
     private CompletableFuture<Result> forward(Function<Member, CompletableFuture<Void>> request) {

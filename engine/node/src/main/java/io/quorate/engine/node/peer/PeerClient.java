@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Sends the requests between members that are not Raft messages. {@code PeerService} is the
  * receiving side. The server implements this interface over HTTP, and the simulator over its own
- * network; it is not a plugin SPI. Thread-safe.
+ * network. {@link TransportPeerClient} wraps either. It is not a plugin SPI. Thread-safe.
  *
  * <p>No method blocks. Every future completes within a bounded time, possibly on a thread of the
  * client, and cancelling it aborts the request. It fails with one of these exceptions, which is not

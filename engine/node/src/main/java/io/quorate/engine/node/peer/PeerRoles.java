@@ -3,7 +3,6 @@ package io.quorate.engine.node.peer;
 import io.quorate.engine.node.codec.Envelope;
 import io.quorate.engine.node.codec.MemberRole;
 import io.quorate.engine.raft.protocol.ConfState;
-import io.quorate.engine.raft.protocol.MessageType;
 
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -11,7 +10,7 @@ import java.util.function.Supplier;
 
 /**
  * Exchanges {@link MemberRole}s with the peers. A member learns the roles of the others while it is
- * the leader, which is the only member that acts on them. Thread-safe.
+ * the leader, and otherwise that of the leader. Thread-safe.
  */
 public final class PeerRoles {
     private final Supplier<ConfState> conf;
@@ -35,15 +34,17 @@ public final class PeerRoles {
 
     /** Sets the leader priority that this member advertises. Called by the Raft thread. */
     public void setLocalPriority(int priority) {
-        if (priority != local.priority()) local = new MemberRole(local.replica(), priority);
+        if (priority != local.priority()) {
+            local = new MemberRole(local.replica(), priority, local.servesRequests());
+        }
     }
 
-    /** Adds this member's role to an outgoing response. */
+    /** Adds this member's role to an outgoing message. */
     public Envelope addTo(Envelope envelope) {
         return carriesRole(envelope) ? envelope.withRole(local) : envelope;
     }
 
-    /** Records the role in an incoming response, if its sender is a member. */
+    /** Records the role in an incoming message, if its sender is a member. */
     public void onReceived(long from, Envelope envelope) {
         if (!carriesRole(envelope) || envelope.role().equals(roles.get(from))) return;
         roles.put(from, envelope.role());
@@ -51,8 +52,15 @@ public final class PeerRoles {
     }
 
     private static boolean carriesRole(Envelope envelope) {
-        MessageType type = envelope.message().type();
-        return type == MessageType.HEARTBEAT_RESP || type == MessageType.APP_RESP;
+        return switch (envelope.message().type()) {
+            case APP, APP_RESP, HEARTBEAT, HEARTBEAT_RESP -> true;
+            default -> false;
+        };
+    }
+
+    /** Returns whether a peer is known to serve the requests of {@link TransportPeerClient}. */
+    public boolean servesRequests(long id) {
+        return roles.getOrDefault(id, MemberRole.DEFAULT).servesRequests();
     }
 
     /**

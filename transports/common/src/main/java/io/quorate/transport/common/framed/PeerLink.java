@@ -334,7 +334,7 @@ final class PeerLink {
                     WARNING,
                     message
                             + "; Raft messages use a connection that the peer dialed, but snapshots"
-                            + " and lease renewals cannot; check its peer URL, DNS and firewalls");
+                            + " cannot; check its peer URL, DNS and firewalls");
         } else if (e instanceof SSLException) {
             LOG.log(isLasting ? WARNING : reason(e).equals(lastTlsError) ? DEBUG : INFO, message);
             lastTlsError = reason(e);

@@ -303,7 +303,8 @@ final class SimulatedNetwork {
         private void arrive(Endpoint target, byte[] message) {
             var rejection = target.handler.admit(self);
             if (rejection.isEmpty()) {
-                target.handler.onMessage(self.memberId(), message);
+                SimulatedPeerClient client = target.incarnation().machine().peerClient();
+                target.handler.onMessage(self.memberId(), client.asSentByLeaderBuild(message));
             } else {
                 cluster.scheduler()
                         .schedule(

@@ -1,6 +1,9 @@
 package io.quorate.engine.simulator.cluster;
 
 import io.quorate.engine.node.Node;
+import io.quorate.engine.node.codec.Envelope;
+import io.quorate.engine.node.codec.MemberRole;
+import io.quorate.engine.node.codec.RaftMessageCodec;
 import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.node.peer.LeaseTimeToLive;
 import io.quorate.engine.node.peer.PeerClient;
@@ -28,7 +31,8 @@ import java.util.function.Function;
 /**
  * Sends the requests of one incarnation through the {@link SimulatedNetwork}, which delays, loses
  * and partitions requests and responses independently. One client in four finds that its leaders do
- * not support batches of renewals, as if they ran etcd.
+ * not support batches of renewals, as if they ran etcd. Another finds that they serve no requests
+ * over the transport, like earlier builds.
  */
 final class SimulatedPeerClient implements PeerClient {
     /** A member aborts its lease requests at its first tick under another leader. */
@@ -38,6 +42,7 @@ final class SimulatedPeerClient implements PeerClient {
     private final Machine machine;
     private final Duration timeout;
     private final boolean supportsBatches;
+    private final boolean supportsTransport;
     private final Map<CompletableFuture<?>, LeaseRequest> leaseRequests = new LinkedHashMap<>();
     private final Set<CompletableFuture<?>> pendingRequests = new LinkedHashSet<>();
     private boolean closed;
@@ -55,7 +60,17 @@ final class SimulatedPeerClient implements PeerClient {
         this.cluster = cluster;
         this.machine = machine;
         this.timeout = timeout;
-        this.supportsBatches = cluster.random().nextInt(4) > 0;
+        int leaderBuild = cluster.random().nextInt(4);
+        this.supportsBatches = leaderBuild > 0;
+        this.supportsTransport = leaderBuild > 1;
+    }
+
+    /** Returns an incoming message as the build that this client's leaders run would send it. */
+    byte[] asSentByLeaderBuild(byte[] message) {
+        if (supportsTransport) return message;
+        Envelope envelope = RaftMessageCodec.decodeEnvelope(message);
+        var role = new MemberRole(envelope.role().replica(), envelope.role().priority(), false);
+        return RaftMessageCodec.encode(envelope.withRole(role));
     }
 
     @Override
