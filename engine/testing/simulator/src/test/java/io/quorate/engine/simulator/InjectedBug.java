@@ -136,6 +136,10 @@ enum InjectedBug {
             "node/src/main/java/io/quorate/engine/node/raft/ProposalQueue.java",
             "long term = raft.proposeInCurrentTerm(entries);",
             "raft.propose(entries); long term = raft.proposeInCurrentTerm(entries);"),
+    CANCELLED_PROPOSAL_SUBMITTED(
+            "node/src/main/java/io/quorate/engine/node/raft/ProposalQueue.java",
+            "proposal.requester().isCancelled().getAsBoolean()",
+            "false"),
     APPLY_DEPENDS_ON_THE_MEMBER(
             "node/src/main/java/io/quorate/engine/node/apply/EntryApplier.java",
             "quota.admits(command, state.uncommittedBytes());\n",

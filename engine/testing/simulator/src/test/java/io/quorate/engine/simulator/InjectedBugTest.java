@@ -42,6 +42,7 @@ class InjectedBugTest {
             EnumSet.of(
                     InjectedBug.ACK_BEFORE_FSYNC,
                     InjectedBug.READ_BEFORE_APPLY,
+                    InjectedBug.CANCELLED_PROPOSAL_SUBMITTED,
                     InjectedBug.READ_AT_THE_COMMIT_INDEX,
                     InjectedBug.RENEWAL_IGNORES_UNAPPLIED_REVOCATION,
                     InjectedBug.JOINER_REJECTS_ITS_EARLIER_STATE,

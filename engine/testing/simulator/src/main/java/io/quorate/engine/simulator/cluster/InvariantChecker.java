@@ -29,6 +29,7 @@ final class InvariantChecker {
     private final Map<Long, NodeIncarnation> leaderByTerm = new HashMap<>();
     private final Map<Position, EntryDigest> digestByPosition = new HashMap<>();
     private final Map<Long, StateDigest> stateByIndex = new HashMap<>();
+    private final CancellationChecker cancellations = new CancellationChecker();
     // By index: the term of each committed entry, and the term in which it was committed.
     private long[] entryTerms = new long[1024];
     private long[] commitTerms = new long[1024];
@@ -48,6 +49,10 @@ final class InvariantChecker {
 
     private record StateDigest(long hash, long term, String member) {}
 
+    CancellationChecker cancellations() {
+        return cancellations;
+    }
+
     /** Returns the highest index that any member has committed. */
     long committedIndex() {
         return committedIndex;
@@ -63,6 +68,7 @@ final class InvariantChecker {
      * it is durable, so it is recorded when the candidate becomes leader.
      */
     void onSend(NodeIncarnation incarnation, Message message) {
+        cancellations.onSend(incarnation, message);
         boolean counts =
                 message.type() == MessageType.VOTE_RESP || message.type() == MessageType.APP_RESP;
         if (counts && !message.reject() && incarnation.machine().hasLostVolume()) {
@@ -144,6 +150,7 @@ final class InvariantChecker {
     /** Checks the log matching property for an appended entry. */
     void onAppend(NodeIncarnation incarnation, LogEntry entry, long previousEntryTerm) {
         checkSingleConfChange(incarnation, entry);
+        cancellations.onAppend(entry);
         EntryDigest content =
                 new EntryDigest(
                         31 * Arrays.hashCode(entry.data()) + entry.type(), previousEntryTerm);

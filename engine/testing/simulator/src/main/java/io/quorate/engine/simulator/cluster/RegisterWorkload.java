@@ -11,6 +11,8 @@ import io.quorate.engine.checker.LinearizabilityChecker;
 import io.quorate.engine.checker.Operation;
 import io.quorate.engine.checker.RegisterModel;
 import io.quorate.engine.node.Node;
+import io.quorate.engine.node.proposal.ProposalValidator;
+import io.quorate.engine.node.raft.Requester;
 import io.quorate.engine.simulator.trace.InvariantViolationError;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
@@ -36,7 +38,7 @@ import java.util.random.RandomGenerator;
 
 /**
  * Clients that read, write and compare-and-swap keys, and record the history for the
- * linearizability check.
+ * linearizability check. A client that times out cancels its call.
  */
 final class RegisterWorkload {
     private static final byte[] NO_RANGE_END = {};
@@ -138,7 +140,8 @@ final class RegisterWorkload {
         PendingOperation call =
                 new PendingOperation(this, client, incarnation, key, randomInput(key));
         cluster.scheduler().schedule(0, incarnation, call);
-        long timeout = (200 + random.nextInt(9000)) * MILLI;
+        // Some clients give up before an election has ended.
+        long timeout = (200 + random.nextInt(random.nextInt(4) == 0 ? 500 : 9000)) * MILLI;
         cluster.scheduler().schedule(timeout, new Timeout(call));
         pendingOperations.add(call);
     }
@@ -168,6 +171,8 @@ final class RegisterWorkload {
         private final RegisterModel.Input input;
         private final long callTime;
         private boolean finished;
+        private boolean cancelled;
+        private @Nullable Command command;
 
         private PendingOperation(
                 RegisterWorkload workload,
@@ -204,7 +209,7 @@ final class RegisterWorkload {
     private record Timeout(PendingOperation call) implements EventScheduler.Action {
         @Override
         public void run() {
-            call.workload.abandon(call);
+            call.workload.cancel(call);
         }
 
         @Override
@@ -229,27 +234,54 @@ final class RegisterWorkload {
                                 });
                     }
                     case RegisterModel.Write(String value) ->
-                            node.kv()
-                                    .propose(
+                            propose(
+                                            call,
                                             value == null
                                                     ? new Command.DeleteRange(key, NO_RANGE_END)
                                                     : putCommand(key, value),
                                             caller)
                                     .thenApply(result -> RegisterModel.Output.WRITTEN);
                     case RegisterModel.CompareAndSwap(String expected, String value) ->
-                            node.kv()
-                                    .propose(compareAndSwapCommand(key, expected, value), caller)
+                            propose(call, compareAndSwapCommand(key, expected, value), caller)
                                     .thenApply(RegisterWorkload::casOutput);
                 };
         output.whenComplete((response, thrown) -> {
             if (thrown == null) {
                 onCompleted(call, response);
+            } else if (call.cancelled
+                    && thrown.getCause() instanceof EtcdException e
+                    && e.error() == EtcdError.CANCELED) {
+                // The member has dropped the write, so no read may observe it.
+                requireNonNull(histories.get(call.key))
+                        .removeIf(op -> op.client() == call.client && op.output() == null);
             } else if (isDefiniteFailure(thrown)) {
                 onRejected(call);
             } else {
                 abandon(call);
             }
         });
+    }
+
+    private static CompletableFuture<Result> propose(
+            PendingOperation call, Command command, Caller caller) {
+        call.command = command;
+        var requester = new Requester(() -> call.cancelled, null);
+        return call.incarnation
+                .node()
+                .kv()
+                .propose(ProposalValidator.validate(command), caller, caller.user(), requester);
+    }
+
+    private void cancel(PendingOperation call) {
+        if (call.finished) return;
+        call.cancelled = true;
+        // Deletions have no value that would tell them apart.
+        if (call.command != null && !(call.command instanceof Command.DeleteRange)) {
+            cluster.checker()
+                    .cancellations()
+                    .onCancel(call.incarnation, call.command, call.toString());
+        }
+        abandon(call);
     }
 
     /**
