@@ -3,6 +3,7 @@
 // The program prints "ready" once the load is running, and then reads commands from standard input:
 //
 //	probe URL...  prints "recovered" once writes and leases work through each of these members
+//	abandon A B   gives up writes on member A until member B has overwritten them, and prints "recovered"
 //	delete        deletes the keys that -keys created, and compacts
 //
 // At the end of the input it stops the load, prints what the clients observed as lines of tab-separated fields, and
@@ -15,7 +16,7 @@
 //	failed  CODE MESSAGE    a request failed
 //	ended   MESSAGE         a watch ended
 //	lost    MESSAGE         a lease was lost
-//	unsafe  MESSAGE         a guarantee of watches or leases was violated
+//	unsafe  MESSAGE         a guarantee of watches, leases or cancellation was violated
 //
 // Times are in nanoseconds. OUTCOME is "written", "observed" or "unknown". An empty value is an absent key.
 package main
@@ -46,6 +47,7 @@ const (
 	requestInterval  = 20 * time.Millisecond
 	requestTimeout   = 10 * time.Second // Above the servers' 7 s, so that their status codes are seen.
 	probeTimeout     = 2 * time.Second
+	abandonTimeout   = 300 * time.Millisecond
 	hangTimeout      = time.Minute
 	sessionTTL       = 5 // seconds
 	probeTTL         = 2 // seconds; the servers' minimum
@@ -112,6 +114,8 @@ func main() {
 	for input := bufio.NewScanner(os.Stdin); input.Scan(); {
 		if command := strings.Fields(input.Text()); command[0] == "probe" {
 			load.Go(func() { w.probe(running, command[1:]) })
+		} else if command[0] == "abandon" {
+			checks = append(checks, w.abandonWrites(w.members[command[1]], w.members[command[2]]))
 		} else {
 			deleteAndCompact(w.members[urls[0]])
 		}
@@ -295,6 +299,29 @@ func (w *workload) holdLease(client *clientv3.Client, key string) (check func())
 			if value == "" {
 				w.report("lost", "expired during keep-alive")
 			}
+		}
+	}
+}
+
+// abandonWrites gives up writes on an isolated member until the others have a leader, and then writes a newer value
+// there. It returns a function that checks that no abandoned write was sent again.
+func (w *workload) abandonWrites(isolated, other *clientv3.Client) (check func()) {
+	key := *prefix + "abandoned"
+	put := func(client *clientv3.Client, value string) error {
+		return withTimeout(background, abandonTimeout, func(ctx context.Context) error {
+			return errorOf(client.Put(ctx, key, value))
+		})
+	}
+	retry(func(context.Context) (any, error) {
+		if put(isolated, "old") == nil {
+			w.report("unsafe", "an isolated member acknowledged a write")
+		}
+		return nil, put(other, "new")
+	})
+	fmt.Println("recovered")
+	return func() {
+		if valueOf(retry(func(ctx context.Context) (*clientv3.GetResponse, error) { return isolated.Get(ctx, key) })) != "new" {
+			w.report("unsafe", "an abandoned write replaced a newer value")
 		}
 	}
 }

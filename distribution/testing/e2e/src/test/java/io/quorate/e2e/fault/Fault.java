@@ -10,6 +10,11 @@ enum Fault {
     KILL_FOLLOWER(Kind.KILL, Target.FOLLOWER),
     PAUSE_LEADER(Kind.PAUSE, Target.LEADER),
     PAUSE_FOLLOWER(Kind.PAUSE, Target.FOLLOWER),
+    /** Pauses that are longer than the election timeout alternate with short runs. */
+    STUTTER_LEADER(Kind.STUTTER, Target.LEADER),
+    STUTTER_FOLLOWER(Kind.STUTTER, Target.FOLLOWER),
+    /** Clients give up writes on an isolated leader, which returns before those time out. */
+    ABANDON_CALLS(Kind.ABANDON_CALLS, Target.LEADER),
     ISOLATE_LEADER(Kind.ISOLATE, Target.LEADER),
     ISOLATE_FOLLOWER(Kind.ISOLATE, Target.FOLLOWER),
     CUT_LEADER_LINK(Kind.CUT_LEADER_LINK, Target.FOLLOWER),
@@ -27,6 +32,8 @@ enum Fault {
         KILL,
         KILL_WITH_SLOW_PEERS,
         PAUSE,
+        STUTTER,
+        ABANDON_CALLS,
         ISOLATE,
         CUT_LEADER_LINK,
         STALL_DISK,
@@ -58,6 +65,7 @@ enum Fault {
     Duration minimumDuration() {
         return switch (kind) {
             case PAUSE, ISOLATE, CUT_LEADER_LINK, STALL_DISK, SLOW_DISK -> Duration.ofSeconds(8);
+            case STUTTER -> Duration.ofSeconds(8);
             default -> Duration.ZERO;
         };
     }

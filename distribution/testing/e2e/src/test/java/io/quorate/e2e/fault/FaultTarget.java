@@ -2,6 +2,7 @@ package io.quorate.e2e.fault;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.e2e.cluster.ProductionCluster;
 import io.quorate.e2e.framework.Binaries;
@@ -32,6 +33,9 @@ final class FaultTarget implements AutoCloseable {
     /** Enough keys for a revision that is larger than the buffers between the store and watches. */
     private static final int BULK_KEYS = Integer.getInteger("faults.keys", 50_000);
 
+    private static final String STUTTER_SCRIPT =
+            "while kill -STOP $1 && sleep 1.2 && kill -CONT $1; do sleep 0.3; done";
+
     private final Certificates certificates;
     private final PeerNetwork network = new PeerNetwork();
     private final List<Member> members = new ArrayList<>();
@@ -45,6 +49,7 @@ final class FaultTarget implements AutoCloseable {
     private List<Member> victims;
     private long initialTerm;
     private Process clients;
+    private Process stutter;
     private List<String> observations;
     private Thread outputReader;
     private volatile CompletableFuture<Void> probed;
@@ -142,6 +147,11 @@ final class FaultTarget implements AutoCloseable {
                 kill(victim);
             }
             case PAUSE -> victim.pause();
+            case STUTTER ->
+                    stutter =
+                            new ProcessBuilder("sh", "-c", STUTTER_SCRIPT, "sh", "" + victim.pid())
+                                    .start();
+            case ABANDON_CALLS -> abandonCalls(victim);
             case ISOLATE ->
                     others(victim).forEach(peer -> network.partition(victim.name(), peer.name()));
             case CUT_LEADER_LINK -> network.partition(victim.name(), leader.name());
@@ -173,6 +183,15 @@ final class FaultTarget implements AutoCloseable {
                         .thenApply(done -> Duration.ofNanos(System.nanoTime() - start));
     }
 
+    /** Isolates the leader until its clients have given up and written through its successor. */
+    private void abandonCalls(Member victim) throws IOException {
+        others(victim).forEach(peer -> network.partition(victim.name(), peer.name()));
+        send("abandon " + victim.endpoint() + " " + nearestFollower().endpoint());
+        probed.join();
+        probed = new CompletableFuture<>();
+        network.heal();
+    }
+
     /**
      * Returns a future for the time from the injection until the other members served writes and
      * granted, renewed and expired leases. Cancel it to stop waiting.
@@ -191,6 +210,12 @@ final class FaultTarget implements AutoCloseable {
                     restart(victim);
                 }
                 case PAUSE -> victim.resume();
+                case STUTTER -> {
+                    assertTrue(stutter.isAlive(), "the stutter has ended early");
+                    stutter.destroyForcibly().onExit().join();
+                    victim.resume();
+                }
+                case ABANDON_CALLS -> {}
                 case ISOLATE, CUT_LEADER_LINK -> network.heal();
                 case STALL_DISK, SLOW_DISK -> repairDisk(victim);
                 case FAIL_FSYNC -> {
@@ -299,6 +324,7 @@ final class FaultTarget implements AutoCloseable {
     @Override
     public void close() {
         if (clients != null) Processes.kill(clients);
+        if (stutter != null) Processes.kill(stutter);
         cluster.close();
         network.close();
     }
