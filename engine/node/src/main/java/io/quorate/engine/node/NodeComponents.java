@@ -52,6 +52,7 @@ import io.quorate.engine.node.peer.PeerClient;
 import io.quorate.engine.node.peer.PeerRoles;
 import io.quorate.engine.node.peer.StandalonePeerClient;
 import io.quorate.engine.node.peer.TransportFactory;
+import io.quorate.engine.node.peer.TransportPeerClient;
 import io.quorate.engine.node.proposal.ProposalSubmitter;
 import io.quorate.engine.node.proposal.Proposer;
 import io.quorate.engine.node.proposal.RequestIdGenerator;
@@ -119,7 +120,8 @@ import java.util.function.LongSupplier;
  * Afterwards only the transport is running; its messages wait in the mailbox of the Raft loop.
  *
  * <p>No component refers to one that is created after it (ADR 29). The others reach the two loops
- * through the {@link RaftInbox}, and observe them through the {@link ReplicaState}.
+ * through the {@link RaftInbox}, and observe them through the {@link ReplicaState}. The exception
+ * is the {@link TransportPeerClient}, which the node connects to the transport when it starts.
  *
  * <p>The constructor runs on the thread that starts the member.
  */
@@ -181,7 +183,7 @@ final class NodeComponents {
     final StallDetector stallDetector;
     final Optional<WitnessController> witness;
     final RaftLoop raftLoop;
-    final PeerClient peerClient;
+    final TransportPeerClient peerClient;
 
     private final StateWriter writer;
     private final TimelineGate timelines;
@@ -273,12 +275,7 @@ final class NodeComponents {
                 new MaintenanceOperations(
                         state, writer::defragment, registry, nanoTime, shutdown::fail);
         Optional<TransportFactory> transport = cluster.transportFactory();
-        this.peerClient =
-                transport
-                        .map(factory ->
-                                factory.openClient(
-                                        identity.clusterId(), identityGate::identity, timeout))
-                        .orElseGet(StandalonePeerClient::new);
+        this.peerClient = createPeerClient(transport);
         var hashClient = new PeerHashClient(memberId, this::membersExceptReplicas, peerClient);
         boolean standalone = transport.isEmpty();
         this.corruptionChecker =
@@ -440,7 +437,7 @@ final class NodeComponents {
 
     private static MemberRole initialRole(NodeConfig config) {
         int stateMib = Math.clamp(config.memory().stateBytes() >> 20, 1, MemberRole.MAX_STATE_MIB);
-        return new MemberRole(config.get(REPLICA), 0, false, stateMib);
+        return new MemberRole(config.get(REPLICA), 0, true, false, stateMib, 0);
     }
 
     /**
@@ -509,6 +506,24 @@ final class NodeComponents {
                 shutdown::fail);
     }
 
+    private TransportPeerClient createPeerClient(Optional<TransportFactory> transport) {
+        Duration timeout = config.requestTimeout();
+        PeerClient fallback =
+                transport
+                        .map(factory ->
+                                factory.openClient(
+                                        identity.clusterId(), identityGate::identity, timeout))
+                        .orElseGet(StandalonePeerClient::new);
+        return new TransportPeerClient(
+                identity.memberId(),
+                fallback,
+                roles::servesRequests,
+                runtime.random().nextLong(),
+                nanoTime,
+                timeout,
+                config.electionTimeout().dividedBy(2));
+    }
+
     private LeaseForwarder createLeaseForwarder() {
         return new LeaseForwarder(
                 lessor,
@@ -543,6 +558,7 @@ final class NodeComponents {
                 identityGate,
                 timelines,
                 roles,
+                peerClient::tryHandle,
                 snapshots,
                 appendStatistics,
                 handler -> transport.open(identity.clusterId(), self, handler));
@@ -688,6 +704,11 @@ final class NodeComponents {
         @Override
         public long leader() {
             return replica.leader();
+        }
+
+        @Override
+        public boolean leaderServesRequests() {
+            return roles.servesRequests(replica.leader());
         }
 
         @Override

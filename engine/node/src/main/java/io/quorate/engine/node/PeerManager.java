@@ -45,6 +45,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -102,6 +103,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
 
     private final VoterConnections voterConnections;
     private final PeerRoles roles;
+    private final BiPredicate<Long, Message> requestHandler;
     private final Transport transport;
 
     // Encoded messages awaiting the next flush, by member ID. Confined to the Raft thread.
@@ -131,6 +133,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
      * @param raftEventSink receives the incoming messages
      * @param shutdown notified, possibly repeatedly, when a peer reports that this member was
      *     removed, and if the data directory is not that of this member
+     * @param requestHandler gets each message and its sender, and returns false if it is for Raft
      * @param transportOpener opens the transport, given the handler of its callbacks
      */
     PeerManager(
@@ -141,6 +144,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
             IdentityGate identityGate,
             TimelineGate timelines,
             PeerRoles roles,
+            BiPredicate<Long, Message> requestHandler,
             SnapshotTransfers snapshots,
             AppendStatistics appendStatistics,
             Function<PeerHandler, Transport> transportOpener) {
@@ -152,6 +156,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
         this.identityGate = identityGate;
         this.timelines = timelines;
         this.roles = roles;
+        this.requestHandler = requestHandler;
         this.snapshots = snapshots;
         this.appendStatistics = appendStatistics;
         this.voterConnections = new VoterConnections(localId, VOTER_LIST_TICKS, this::isConnected);
@@ -212,13 +217,11 @@ final class PeerManager implements PeerSender, AutoCloseable {
 
     /** Called at each Raft tick. */
     void tick() {
-        identityGate.tick(
-                refusal -> transport.send(refusal.message().to(), encode(refusal)), shutdown::fail);
+        identityGate.tick(this::sendNow, shutdown::fail);
         timelines
                 .pollNotice()
                 .filter(notice -> isConnected(notice.to()))
-                .ifPresent(
-                        notice -> transport.send(notice.to(), encode(Envelope.of(notice, false))));
+                .ifPresent(notice -> sendNow(Envelope.of(notice, false)));
         voterConnections.tick(
                 state.membership().members().stream()
                         .filter(member -> !member.learner())
@@ -304,6 +307,11 @@ final class PeerManager implements PeerSender, AutoCloseable {
         byte[] bytes = encode(roles.addTo(voterConnections.addTo(envelope.get())));
         appendStatistics.sent(message, bytes.length);
         unsentMessages.computeIfAbsent(message.to(), to -> new ArrayList<>()).add(bytes);
+    }
+
+    /** Sends a message that is not from Raft. Thread-safe; does not block. */
+    void sendNow(Envelope envelope) {
+        transport.send(envelope.message().to(), encode(envelope));
     }
 
     /** Encodes an outgoing message, with this member's cluster identity and timeline. */
@@ -456,6 +464,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
                 Envelope envelope = RaftMessageCodec.decodeEnvelope(bytes);
                 if (!hasSameIdentity(from, envelope) || !timelines.admit(from, envelope)) return;
                 Message message = envelope.message();
+                if (requestHandler.test(from, message)) return;
                 PeerMessageValidator.validate(message, false);
                 if (message.to() != localId) return;
                 if (!gate.accept(from, envelope)) {

@@ -220,6 +220,7 @@ final class PeerManagerTest {
                         NodeRuntime.system(),
                         () -> {}),
                 new PeerRoles(MemberRole.DEFAULT, () -> ConfState.EMPTY),
+                (_, _) -> false,
                 snapshots,
                 new AppendStatistics(() -> 0),
                 opener);

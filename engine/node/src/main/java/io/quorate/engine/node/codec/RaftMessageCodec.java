@@ -96,12 +96,12 @@ public final class RaftMessageCodec {
                         ? null
                         : SnapshotMetadataCodec.toProto(message.snapshot());
         int snapshotBytes = snapshot == null ? 0 : 1 + computeMessageSizeNoTag(snapshot);
-        int role = envelope.role().encode();
+        long role = envelope.role().encode();
         long timeline = envelope.timelineId();
         long size =
                 encodedSize(message)
                         + snapshotBytes
-                        + (role == 0 ? 0 : 2 + CodedOutputStream.computeUInt32SizeNoTag(role))
+                        + (role == 0 ? 0 : 2 + computeUInt64SizeNoTag(role))
                         + (timeline == 0 ? 0 : 2 + computeUInt64SizeNoTag(timeline))
                         + extensionSize(envelope.identity())
                         + extensionSize(envelope.connectedVoters())
@@ -135,7 +135,7 @@ public final class RaftMessageCodec {
             writeVersion(out, REQUESTED_VERSION, envelope.requestedVersion());
             writeExtension(out, IDENTITY, envelope.identity());
             writeExtension(out, CONNECTED_VOTERS, envelope.connectedVoters());
-            if (role != 0) out.writeUInt32(WireFormat.getTagFieldNumber(ROLE), role);
+            if (role != 0) out.writeUInt64(WireFormat.getTagFieldNumber(ROLE), role);
             if (timeline != 0) out.writeUInt64(WireFormat.getTagFieldNumber(TIMELINE), timeline);
         } catch (IOException e) {
             throw new AssertionError("computed message size is too small", e);
@@ -307,7 +307,7 @@ public final class RaftMessageCodec {
                 case REQUESTED_VERSION -> requestedVersion = in.readUInt32();
                 case IDENTITY -> identity = in.readBytes();
                 case CONNECTED_VOTERS -> connectedVoters = in.readBytes();
-                case ROLE -> role = MemberRole.decode(in.readUInt32());
+                case ROLE -> role = MemberRole.decode(in.readUInt64());
                 case TIMELINE -> timeline = in.readUInt64();
                 default -> in.skipField(tag);
             }

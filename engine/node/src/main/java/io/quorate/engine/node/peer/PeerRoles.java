@@ -11,7 +11,7 @@ import java.util.function.Supplier;
 
 /**
  * Exchanges {@link MemberRole}s with the peers. A member learns the roles of the others while it is
- * the leader, which is the only member that acts on them. Thread-safe.
+ * the leader, and otherwise that of the leader. Thread-safe.
  */
 public final class PeerRoles {
     private final Supplier<ConfState> conf;
@@ -48,7 +48,14 @@ public final class PeerRoles {
     /** Sets what this member advertises. Called by the Raft thread. */
     public void setLocal(int priority, boolean outOfSpace) {
         MemberRole current = local;
-        local = new MemberRole(current.replica(), priority, outOfSpace, current.stateMib());
+        local =
+                new MemberRole(
+                        current.replica(),
+                        priority,
+                        current.servesRequests(),
+                        outOfSpace,
+                        current.stateMib(),
+                        Math.max(quorumMib, 0));
     }
 
     /**
@@ -76,18 +83,15 @@ public final class PeerRoles {
         return local.stateMib() < mib - mib / 10 ? MemoryRank.BELOW_QUORUM : MemoryRank.SUFFICIENT;
     }
 
-    /** Adds this member's role to an outgoing response, and a quorum's share to a heartbeat. */
+    /** Adds this member's role to an outgoing message. */
     public Envelope addTo(Envelope envelope) {
-        if (envelope.message().type() == MessageType.HEARTBEAT) {
-            return envelope.withRole(new MemberRole(false, 0, false, Math.max(quorumMib, 0)));
-        }
         return carriesRole(envelope) ? envelope.withRole(local) : envelope;
     }
 
-    /** Records the role in an incoming response, if its sender is a member. */
+    /** Records the role in an incoming message, if its sender is a member. */
     public void onReceived(long from, Envelope envelope) {
         if (envelope.message().type() == MessageType.HEARTBEAT) {
-            quorumMib = envelope.role().stateMib();
+            quorumMib = envelope.role().quorumMib();
         }
         if (!carriesRole(envelope) || envelope.role().equals(roles.get(from))) return;
         roles.put(from, envelope.role());
@@ -95,8 +99,15 @@ public final class PeerRoles {
     }
 
     private static boolean carriesRole(Envelope envelope) {
-        MessageType type = envelope.message().type();
-        return type == MessageType.HEARTBEAT_RESP || type == MessageType.APP_RESP;
+        return switch (envelope.message().type()) {
+            case APP, APP_RESP, HEARTBEAT, HEARTBEAT_RESP -> true;
+            default -> false;
+        };
+    }
+
+    /** Returns whether a peer is known to serve the requests of {@link TransportPeerClient}. */
+    public boolean servesRequests(long id) {
+        return roles.getOrDefault(id, MemberRole.DEFAULT).servesRequests();
     }
 
     /**

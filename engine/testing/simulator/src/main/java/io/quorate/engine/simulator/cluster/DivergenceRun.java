@@ -1,6 +1,5 @@
 package io.quorate.engine.simulator.cluster;
 
-import java.util.function.BooleanSupplier;
 import static io.quorate.engine.node.witness.WitnessStatus.State.DIVERGED;
 import static io.quorate.engine.node.witness.WitnessStatus.State.PROTECTED;
 import static io.quorate.engine.simulator.cluster.RegisterWorkload.bytes;
@@ -16,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 
 /**
@@ -32,8 +32,8 @@ final class DivergenceRun {
     /** Exceeds the delay of any message, as the time to revert a disk and to boot does. */
     private static final long BOOT_NANOS = 10 * SECOND;
 
-/** A run normally takes a few thousand. */
-private static final long MAX_EVENTS = 200_000;
+    /** A run normally takes a few thousand. */
+    private static final long MAX_EVENTS = 200_000;
 
     private final SimulatedCluster cluster;
     private final SimulatedWitness witness;
@@ -162,13 +162,18 @@ private static final long MAX_EVENTS = 200_000;
     private void pass(long nanos) {
         var elapsed = new CompletableFuture<Void>();
         cluster.scheduler().schedule(nanos, "---- next step", () -> elapsed.complete(null));
-        await(nanos + 1, elapsed::isDone); }
+        await(nanos + 1, elapsed::isDone);
+    }
 
-private boolean await(long timeoutNanos, BooleanSupplier condition) {
-return cluster.runUntil(timeoutNanos, () -> {
-require(cluster.scheduler().eventCount() < MAX_EVENTS, "endless exchange of messages");
-return condition.getAsBoolean();
-});
+    private boolean await(long timeoutNanos, BooleanSupplier condition) {
+        return cluster.runUntil(
+                timeoutNanos,
+                () -> {
+                    require(
+                            cluster.scheduler().eventCount() < MAX_EVENTS,
+                            "endless exchange of messages");
+                    return condition.getAsBoolean();
+                });
     }
 
     private void checkOutcome() {
