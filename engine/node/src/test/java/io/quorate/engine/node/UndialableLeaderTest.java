@@ -13,6 +13,7 @@ import io.quorate.engine.state.model.Member;
 
 import org.junit.jupiter.api.Test;
 
+import java.util.List;
 import java.util.Optional;
 
 /** The members of a {@link TestCluster} share a transport, but cannot send HTTP requests. */
@@ -28,6 +29,24 @@ class UndialableLeaderTest {
             await(follower.kv().propose(new Command.LeaseRevoke(7)));
             assertEquals(0, await(follower.leases().renew(7)));
             assertEquals(Optional.empty(), await(follower.leases().timeToLive(7)));
+        }
+    }
+
+    @Test
+    void deposedLeaderForwardsItsPendingRenewalWithoutWaitingForATimeout() {
+        try (TestCluster cluster = TestCluster.unstarted(3)) {
+            cluster.nanoTime = () -> 0;
+            for (String name : List.of("a", "b", "c")) {
+                cluster.start(name, TestCluster.memoryProvider(), null);
+            }
+            cluster.awaitReady();
+            Replica oldLeader = cluster.leader();
+            await(oldLeader.node.kv().propose(new Command.LeaseGrant(7, 600)));
+            cluster.network.isolate(oldLeader.id());
+            var renewal = oldLeader.node.leases().renew(7);
+            cluster.leaderOtherThan(oldLeader);
+            cluster.network.rejoin(oldLeader.id());
+            assertEquals(600, await(renewal));
         }
     }
 

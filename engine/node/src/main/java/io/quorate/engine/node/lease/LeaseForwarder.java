@@ -32,6 +32,7 @@ public final class LeaseForwarder {
     private final long requestTimeoutNanos;
     private final long electionTimeoutNanos;
     private final Queue<PendingRequest<?>> retryQueue = new ConcurrentLinkedQueue<>();
+    private final Queue<CompletableFuture<?>> localAttempts = new ConcurrentLinkedQueue<>();
     private volatile boolean closed;
 
     /** Null while no request was forwarded to the current leader. Guarded by this. */
@@ -111,6 +112,7 @@ public final class LeaseForwarder {
     /** Retries the queued requests. Called at each Raft tick. */
     public void tick() {
         closeStaleSession();
+        abortLocalAttemptsIfDeposed();
         for (int remaining = retryQueue.size(); remaining > 0; remaining--) {
             PendingRequest<?> request = retryQueue.poll();
             if (request == null) {
@@ -131,12 +133,13 @@ public final class LeaseForwarder {
             request.future.completeExceptionally(EtcdError.STOPPED.exception());
         } else if (leadership.isLeader.getAsBoolean()) {
             long attemptDeadline = nanoTime.getAsLong() + electionTimeoutNanos;
-            request.localHandler
-                    .apply(
+            CompletableFuture<T> attempt =
+                    request.localHandler.apply(
                             attemptDeadline - request.deadline < 0
                                     ? attemptDeadline
-                                    : request.deadline)
-                    .whenComplete((response, thrown) -> onResponse(request, response, thrown));
+                                    : request.deadline);
+            if (!attempt.isDone()) localAttempts.add(attempt);
+            attempt.whenComplete((response, thrown) -> onResponse(request, response, thrown));
         } else {
             Optional<Member> leader = leadership.leader.get();
             if (leader.isEmpty()) {
@@ -147,6 +150,15 @@ public final class LeaseForwarder {
                         .whenComplete((response, thrown) -> onResponse(request, response, thrown));
             }
         }
+    }
+
+    /** Keeps requests from waiting for this member to lead again; they are then retried. */
+    private void abortLocalAttemptsIfDeposed() {
+        for (CompletableFuture<?> attempt : localAttempts) {
+            if (leadership.isLeader.getAsBoolean()) break;
+            attempt.completeExceptionally(EtcdError.TIMEOUT.exception());
+        }
+        localAttempts.removeIf(CompletableFuture::isDone);
     }
 
     private LeaderSession sessionFor(Member leader) {
