@@ -307,17 +307,21 @@ func (w *workload) holdLease(client *clientv3.Client, key string) (check func())
 // there. It returns a function that checks that no abandoned write was sent again.
 func (w *workload) abandonWrites(isolated, other *clientv3.Client) (check func()) {
 	key := *prefix + "abandoned"
-	put := func(client *clientv3.Client, value string) error {
-		return withTimeout(background, abandonTimeout, func(ctx context.Context) error {
-			return errorOf(client.Put(ctx, key, value))
-		})
-	}
-	retry(func(context.Context) (any, error) {
-		if put(isolated, "old") == nil {
+	putOld := func(ctx context.Context) error { return errorOf(isolated.Put(ctx, key, "old")) }
+	electing, elected := context.WithTimeout(background, hangTimeout)
+	defer elected()
+	for electing.Err() == nil {
+		// Concurrently, because a write that was forwarded to the isolated member can take seconds to fail.
+		go func() {
+			if errorOf(other.Put(electing, key, "new")) == nil {
+				elected()
+			}
+		}()
+		if withTimeout(background, abandonTimeout, putOld) == nil {
 			w.report("unsafe", "an isolated member acknowledged a write")
 		}
-		return nil, put(other, "new")
-	})
+		time.Sleep(requestInterval)
+	}
 	fmt.Println("recovered")
 	return func() {
 		if valueOf(retry(func(ctx context.Context) (*clientv3.GetResponse, error) { return isolated.Get(ctx, key) })) != "new" {
