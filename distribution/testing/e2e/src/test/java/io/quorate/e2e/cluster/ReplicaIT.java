@@ -2,6 +2,8 @@ package io.quorate.e2e.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -36,6 +38,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
@@ -219,8 +222,12 @@ final class ReplicaIT {
             assertIsolated(voter, replica);
             assertEquals(503, waiter.join().statusCode());
             assertEquals("", v2Watch.join().body());
-            assertEquals(500, http(replica, "/v2/keys/a", "").join().statusCode());
-            assertEquals(500, http(replica, "/v2/keys/a", "value=1").join().statusCode());
+            for (String body : List.of("", "value=1")) {
+                var reset =
+                        assertThrows(
+                                CompletionException.class, http(replica, "/v2/keys/a", body)::join);
+                assertInstanceOf(IOException.class, reset.getCause());
+            }
 
             assertTrue(mount("-o", "remount,size=1g", disk.toString()));
             Cluster.await(

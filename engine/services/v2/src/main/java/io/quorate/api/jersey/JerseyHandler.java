@@ -9,6 +9,7 @@ import io.quorate.api.http.HttpResponseWriter;
 import org.jspecify.annotations.Nullable;
 
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -17,6 +18,7 @@ import java.util.function.Supplier;
  */
 public final class JerseyHandler implements HttpHandler {
     private final String pathPrefix;
+    private final Predicate<HttpRequest> isRefused;
     private final Function<HttpRequest, BufferedBody.Limit> bodyLimit;
     private final Supplier<ResourceSet> resourcesSupplier;
     private volatile @Nullable JerseyApplication application;
@@ -25,15 +27,18 @@ public final class JerseyHandler implements HttpHandler {
      * Creates a handler.
      *
      * @param pathPrefix the prefix of all handled paths, such as {@code /v2}
+     * @param isRefused tests whether a request is reset instead of answered
      * @param bodyLimit returns the limit for the body of a request; see {@link
      *     RawRequest#isBodyTooLarge}
      * @param resourcesSupplier called once, or again if initialization failed
      */
     public JerseyHandler(
             String pathPrefix,
+            Predicate<HttpRequest> isRefused,
             Function<HttpRequest, BufferedBody.Limit> bodyLimit,
             Supplier<ResourceSet> resourcesSupplier) {
         this.pathPrefix = pathPrefix;
+        this.isRefused = isRefused;
         this.bodyLimit = bodyLimit;
         this.resourcesSupplier = resourcesSupplier;
     }
@@ -53,6 +58,9 @@ public final class JerseyHandler implements HttpHandler {
 
     @Override
     public HttpRequestListener open(HttpRequest request, HttpResponseWriter response) {
+        if (isRefused.test(request)) {
+            return HttpRequestListener.discardingBody(response::resetStream);
+        }
         return new JerseyRequestListener(
                 this::application, request, response, bodyLimit.apply(request));
     }

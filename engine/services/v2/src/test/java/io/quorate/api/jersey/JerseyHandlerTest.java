@@ -138,6 +138,7 @@ class JerseyHandlerTest {
                         Optional.of(
                                 new JerseyHandler(
                                         "/items",
+                                        _ -> false,
                                         request -> new BufferedBody.Limit(5, 1),
                                         this::resources)),
                         Optional.empty(),

@@ -49,6 +49,10 @@ public final class V2Api {
             V2Backend backend, int bcryptCost, CertificateUserMapper certificateUsers) {
         return new JerseyHandler(
                 PATH,
+                // Reads would be stale, and python-etcd leaves a member only if the connection
+                // fails.
+                request ->
+                        backend.isRefusingClients() && request.path().startsWith(KeyRequest.PREFIX),
                 request -> bodyLimit(request, backend),
                 () -> createResources(backend, bcryptCost, certificateUsers));
     }

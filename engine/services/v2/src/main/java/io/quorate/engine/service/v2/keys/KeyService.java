@@ -61,7 +61,6 @@ public final class KeyService {
     }
 
     KeyResponse read(V2RequestContext requestContext, KeyRequest request) {
-        backend.requireCurrentState();
         authorizer.authorizeKey(requestContext, request, false);
         boolean headOnly = requestContext.head().method().equals("HEAD");
         return withRateLimits(
@@ -140,7 +139,6 @@ public final class KeyService {
     }
 
     WatchBody watch(V2RequestContext requestContext, KeyRequest request) {
-        backend.requireCurrentState();
         authorizer.authorizeKey(requestContext, request, false);
         return WatchBody.start(
                 backend, request, authorizer.watchPermissionCheck(requestContext, request));

@@ -107,14 +107,9 @@ public final class V2Backend {
         }
     }
 
-    /**
-     * Checks that this member follows the cluster. v2 reads are local unless a client opts out, so
-     * they would go stale unnoticed.
-     *
-     * @throws KeyException if it is out of space
-     */
-    public void requireCurrentState() {
-        if (node.kv().isRefusingClients()) throw toKeyException(EtcdError.REFUSED.exception());
+    /** See {@link io.quorate.engine.node.Kv#isRefusingClients}. */
+    public boolean isRefusingClients() {
+        return node.kv().isRefusingClients();
     }
 
     /** See {@link io.quorate.engine.node.Kv#whileRefusingClients}. */

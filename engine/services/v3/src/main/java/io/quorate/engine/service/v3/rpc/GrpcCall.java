@@ -12,6 +12,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.quorate.api.http.grpc.server.RefusedStreamException;
 import io.quorate.engine.service.pipeline.Credentials;
 import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.engine.service.tracing.RequestTrace;
@@ -116,7 +117,11 @@ final class GrpcCall<ReqT, RespT> extends SimpleForwardingServerCall<ReqT, RespT
 
     private void failPrecondition(EtcdError error) {
         failedPrecondition = true;
-        close(GrpcStatuses.status(error), new Metadata());
+        Status status = GrpcStatuses.status(error);
+        // After a status, etcd's Go client waits 500 ms, and may pick this member every time.
+        if (error == EtcdError.OUT_OF_SPACE)
+            status = status.withCause(new RefusedStreamException());
+        close(status, new Metadata());
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.quorate.engine.service.v3.rpc;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -163,11 +164,10 @@ class LeaderMonitorTest {
             refusing = true;
             monitor.checkLeader();
             try (WatchClient late = new WatchClient(channel)) {
-                for (Status status :
-                        List.of(
-                                keepAlive.closed.join(),
-                                open.awaitCloseStatus(),
-                                late.awaitCloseStatus())) {
+                Status refusal = late.awaitCloseStatus();
+                assertEquals(Status.Code.UNAVAILABLE, refusal.getCode());
+                assertTrue(refusal.toString().contains("REFUSED_STREAM"), refusal::toString);
+                for (Status status : List.of(keepAlive.closed.join(), open.awaitCloseStatus())) {
                     assertEquals(Status.Code.UNAVAILABLE, status.getCode());
                     assertEquals(EtcdError.OUT_OF_SPACE.message(), status.getDescription());
                 }
