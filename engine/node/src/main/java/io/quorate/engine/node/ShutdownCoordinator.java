@@ -119,6 +119,8 @@ final class ShutdownCoordinator implements FailureHandler {
             case StorageException.CorruptionException _, LostEntriesException _ when automatic ->
                     "the data is corrupt or has been rolled back; restart this member, and the"
                             + " cluster replaces it";
+            case LostEntriesException _ ->
+                    "the data directory lacks entries that this member has acknowledged, as an older copy does; see \"Replace a member\" in docs/operations/membership.md";
             case StorageException.CorruptionException e ->
                     "data corruption detected; replace this member, or restore the cluster from a backup";
             case StorageException e ->

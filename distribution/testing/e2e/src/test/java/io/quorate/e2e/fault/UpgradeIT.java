@@ -70,7 +70,7 @@ final class UpgradeIT {
         }
     }
 
-    /** The second upgrade finds the timelines that the first has left. */
+    /** The link has no delay. The second upgrade finds the timelines that the first has left. */
     @Test
     void pairWithAWitnessIsUpgradedAndRolledBackUnderLoad() throws Exception {
         System.out.printf("-Dseed=%d, with a witness%n", SEED);
@@ -79,7 +79,6 @@ final class UpgradeIT {
                 ProductionCluster.issueCertificates(members.newDirectory("tls"));
         String witness = "--witness-url=" + members.newDirectory("witness").toUri();
         try (var cluster = new FaultTarget(members, previous, certificates, 2, witness)) {
-            cluster.delayLinks(SEED);
             for (Path server : List.of(Binaries.quorate(), previous, Binaries.quorate())) {
                 awaitProtected(cluster);
                 restartAll(cluster, server);

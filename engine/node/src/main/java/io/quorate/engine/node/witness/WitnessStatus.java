@@ -15,7 +15,7 @@ public record WitnessStatus(State state, String description, String error) {
         INACTIVE,
         /** Both members work, but the failure of one may stop the cluster. */
         UNPROTECTED,
-        /** Both members work, and either can continue without the other. */
+        /** Both members work, and this one can continue without the other. */
         PROTECTED,
         /** This member continues without its peer. New writes are on one disk. */
         ALONE,

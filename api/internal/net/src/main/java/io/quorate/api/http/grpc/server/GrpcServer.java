@@ -36,6 +36,9 @@ public final class GrpcServer {
     private final AtomicBoolean stallCheckScheduled = new AtomicBoolean();
     private volatile boolean stopping;
 
+    /** The time of the ticker until which new connections wait. */
+    private volatile long holdUntil;
+
     /**
      * Creates a server.
      *
@@ -58,6 +61,7 @@ public final class GrpcServer {
         this.executor = executor;
         this.timer = timer;
         this.ticker = ticker;
+        this.holdUntil = ticker.nanoTime();
     }
 
     /** Opens a connection that serves only gRPC. */
@@ -66,7 +70,8 @@ public final class GrpcServer {
     }
 
     /**
-     * Opens a connection. The calling thread writes the initial SETTINGS to the sink.
+     * Opens a connection. The calling thread writes the initial SETTINGS to the sink. It first
+     * blocks for up to a second after a {@link ClientEvictedException}.
      *
      * @param attributes returned to handlers by {@code ServerCall.getAttributes()}
      * @param httpHandler handles requests other than gRPC; those that it does not accept get status
@@ -74,6 +79,7 @@ public final class GrpcServer {
      */
     public GrpcServerConnection open(
             ByteSink sink, Attributes attributes, HttpHandler httpHandler) {
+        awaitEndOfHold();
         GrpcServerConnection connection =
                 new GrpcServerConnection(this, sink, attributes, httpHandler);
         connections.add(connection);
@@ -82,6 +88,20 @@ public final class GrpcServer {
         }
         scheduleStallCheck();
         return connection;
+    }
+
+    /** Implements {@link ClientEvictedException}. */
+    void evict(GrpcServerConnection connection) {
+        holdUntil = ticker.nanoTime() + ClientEvictedException.HOLD_TIME.toNanos();
+        connection.stop();
+    }
+
+    private void awaitEndOfHold() {
+        try {
+            TimeUnit.NANOSECONDS.sleep(holdUntil - ticker.nanoTime());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     private void scheduleStallCheck() {

@@ -23,7 +23,6 @@ import io.quorate.api.http.http2.Http2Writer;
 import io.quorate.api.http.http2.OutboundStream;
 import io.quorate.api.http.http2.SendBatch;
 import io.quorate.api.http.http2.frame.Http2ConnectionException;
-import io.quorate.api.http.http2.frame.Http2ErrorCode;
 import io.quorate.api.http.memory.RequestMemory;
 import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.memory.StallDetector;
@@ -709,12 +708,8 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
             }
         }
         discardInput();
-        if (status.getCause() instanceof RefusedStreamException) {
-            if (connection.writer().abort(outboundStream, Http2ErrorCode.REFUSED_STREAM)) {
-                onFinished();
-                connection.writer().flush();
-            }
-            return;
+        if (status.getCause() instanceof ClientEvictedException) {
+            connection.server().evict(connection);
         }
         if (method.getType().serverSendsOneMessage() && status.isOk() && !messageSent) {
             // The client would wait for the missing message. grpc-java also reports INTERNAL.

@@ -656,6 +656,20 @@ final class GrpcServerConnectionTest {
     }
 
     @Test
+    void evictedClientGetsGoAwayAndTheStatus() {
+        RawHttp2Client client = connect();
+        client.headers(1, TestService.STREAM).send();
+        service.call.close(
+                Status.UNAVAILABLE.withCause(new ClientEvictedException()), new Metadata());
+        client.runTasks();
+        var frames = client.takeFrames();
+        assertEquals(
+                Http2ErrorCode.NO_ERROR,
+                client.singleFrame(frames, Http2Frames.GOAWAY).errorCode());
+        assertEquals("14", grpcStatus(frames));
+    }
+
+    @Test
     void remainingCallsAreCancelledAfterGracePeriod() {
         RawHttp2Client client = connect();
         client.headers(1, TestService.STREAM).send();

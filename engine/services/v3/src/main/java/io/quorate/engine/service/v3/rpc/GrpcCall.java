@@ -12,11 +12,9 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.quorate.api.http.grpc.server.RefusedStreamException;
 import io.quorate.engine.service.pipeline.Credentials;
 import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.engine.service.tracing.RequestTrace;
-import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.service.v3.response.StreamedResponse;
 import io.quorate.engine.state.model.EtcdError;
 
@@ -117,11 +115,7 @@ final class GrpcCall<ReqT, RespT> extends SimpleForwardingServerCall<ReqT, RespT
 
     private void failPrecondition(EtcdError error) {
         failedPrecondition = true;
-        Status status = GrpcStatuses.status(error);
-        // After a status, etcd's Go client waits 500 ms, and may pick this member every time.
-        if (error == EtcdError.OUT_OF_SPACE)
-            status = status.withCause(new RefusedStreamException());
-        close(status, new Metadata());
+        close(LeaderMonitor.closeStatus(rpc.method, error), new Metadata());
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
+import io.quorate.api.http.grpc.server.ClientEvictedException;
 import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.api.proto.WatchGrpc;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
@@ -72,6 +73,16 @@ public final class LeaderMonitor {
     static boolean isSubscription(MethodDescriptor<?, ?> method) {
         return method.getFullMethodName().equals(WATCH)
                 || method.getFullMethodName().equals(KEEP_ALIVE);
+    }
+
+    /**
+     * Returns the status that ends a call. A lease cannot wait for a lucky retry, unlike a watch.
+     */
+    static Status closeStatus(MethodDescriptor<?, ?> method, EtcdError error) {
+        Status status = GrpcStatuses.status(error);
+        return error == EtcdError.OUT_OF_SPACE && method.getFullMethodName().equals(KEEP_ALIVE)
+                ? status.withCause(new ClientEvictedException())
+                : status;
     }
 
     boolean isRefusingClients() {
@@ -164,7 +175,7 @@ public final class LeaderMonitor {
 
         /** Closes the call. The handler is notified through its listener's {@code onComplete}. */
         synchronized void closeWith(EtcdError error) {
-            close(GrpcStatuses.status(error), new Metadata());
+            close(closeStatus(getMethodDescriptor(), error), new Metadata());
         }
 
         @Override

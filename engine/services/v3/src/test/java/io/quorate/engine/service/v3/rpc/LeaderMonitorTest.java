@@ -2,7 +2,7 @@ package io.quorate.engine.service.v3.rpc;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -10,6 +10,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
+import io.quorate.api.http.grpc.server.ClientEvictedException;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.api.proto.LeaseKeepAliveRequest;
@@ -163,11 +164,13 @@ class LeaderMonitorTest {
             open.expect("0 created @1");
             refusing = true;
             monitor.checkLeader();
+            assertInstanceOf(ClientEvictedException.class, keepAlive.closed.join().getCause());
             try (WatchClient late = new WatchClient(channel)) {
-                Status refusal = late.awaitCloseStatus();
-                assertEquals(Status.Code.UNAVAILABLE, refusal.getCode());
-                assertTrue(refusal.toString().contains("REFUSED_STREAM"), refusal::toString);
-                for (Status status : List.of(keepAlive.closed.join(), open.awaitCloseStatus())) {
+                for (Status status :
+                        List.of(
+                                keepAlive.closed.join(),
+                                open.awaitCloseStatus(),
+                                late.awaitCloseStatus())) {
                     assertEquals(Status.Code.UNAVAILABLE, status.getCode());
                     assertEquals(EtcdError.OUT_OF_SPACE.message(), status.getDescription());
                 }
