@@ -25,6 +25,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
@@ -76,7 +77,8 @@ public final class TimelineGate {
 
     private final AtomicBoolean saving = new AtomicBoolean();
     private volatile Timeline saved;
-    private volatile boolean saveFailed;
+    private volatile @Nullable StorageException saveFailure;
+    private final AtomicLong saveCount = new AtomicLong();
 
     /** The timeline in a peer's last message. */
     private record Contact(long peerId, long timelineId) {}
@@ -183,11 +185,19 @@ public final class TimelineGate {
     public void update(RawNode raft) {
         if (isInUse()) {
             otherVoterId = voterPair().map(VoterPair::peerId).orElse(0L);
+            if (unsharedForkTerm != Long.MAX_VALUE && !saving.get()) undoForkWithoutSpace();
             startOrEndTracking();
             Timeline other = received.getAndSet(null);
             if (other != null && !current.diverged()) compare(raft, other);
         }
         save();
+    }
+
+    /** Nobody knows of an unsaved fork, which would keep the peer out until there is space. */
+    private void undoForkWithoutSpace() {
+        if (saveFailure instanceof StorageException.NoSpaceException && !current.diverged()) {
+            current = saved;
+        }
     }
 
     private void startOrEndTracking() {
@@ -256,7 +266,12 @@ public final class TimelineGate {
 
     /** Starts to write the timeline if it has changed. The next update retries a failure. */
     private void save() {
-        if (isSaved() || !saving.compareAndSet(false, true)) return;
+        if (!isSaved()) rewrite();
+    }
+
+    /** Starts to write the timeline, unless a write is in progress. Called by the Raft thread. */
+    void rewrite() {
+        if (!saving.compareAndSet(false, true)) return;
         Timeline next = current;
         runtime.workers().executeLong("timeline", () -> write(next));
     }
@@ -265,19 +280,20 @@ public final class TimelineGate {
         try {
             store.write(next.encode());
             saved = next;
-            saveFailed = false;
+            saveFailure = null;
+            saveCount.incrementAndGet();
         } catch (StorageException e) {
-            if (!saveFailed) {
+            if (saveFailure == null) {
                 LOG.log(
                         WARNING,
                         "failed to save the timeline; retrying",
                         LogFields.of("error", String.valueOf(e.getMessage())));
             }
-            saveFailed = true;
+            saveFailure = e;
         } finally {
             saving.set(false);
         }
-        if (!saveFailed) requestUpdate.run();
+        if (saveFailure == null) requestUpdate.run();
     }
 
     /** Returns the applied configuration, if a witness applies to it. */
@@ -295,7 +311,12 @@ public final class TimelineGate {
 
     /** Returns whether a write is in progress, and the previous one has succeeded. */
     boolean isSaving() {
-        return !isSaved() && !saveFailed;
+        return saving.get() && saveFailure == null;
+    }
+
+    /** Returns the number of writes that have succeeded. */
+    long saveCount() {
+        return saveCount.get();
     }
 
     /** Returns whether the other voter is known to keep a timeline. */

@@ -26,7 +26,7 @@ final class WitnessReporter {
             new WitnessStatus(
                     State.DIVERGED,
                     "a disk or the witness has gone back in time, or the witness is not atomic. Each member keeps its data;"
-                            + " choose one, start it once with --force-new-cluster, and replace the other. See \"The members have diverged\" in docs/operations/two-hosts.md",
+                            + " if no member serves, choose one, start it once with --force-new-cluster, and replace the other. See \"The members have diverged\" in docs/operations/two-hosts.md",
                     "");
 
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");

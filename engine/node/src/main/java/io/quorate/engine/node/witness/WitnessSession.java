@@ -75,6 +75,10 @@ final class WitnessSession {
     private OptionalLong claimedTimeline = OptionalLong.empty();
 
     private boolean claimOverwritten;
+
+    /** The saves of the timeline that are too old to show that the disk has room for a fork. */
+    private long staleSaveCount;
+
     private long ticks;
     private long lastWriteTick;
 
@@ -104,6 +108,7 @@ final class WitnessSession {
         this.electionTicks = electionTicks;
         this.client = client;
         this.timelines = timelines;
+        this.staleSaveCount = timelines.saveCount();
         this.host = host;
         this.random = random;
     }
@@ -111,9 +116,8 @@ final class WitnessSession {
     void tick(RawNode raft) {
         peer.tick(raft.status());
         // After a restart, the commit index shows whether the peer has forked from an older copy.
-        if (++ticks % electionTicks == 0) {
-            var _ = host.saveCommit();
-        }
+        var _ = host.saveCommit();
+        ticks++;
         ticksSinceCall = Math.min(ticksSinceCall + 1, OVERDUE_TIMEOUTS * electionTicks);
     }
 
@@ -176,6 +180,7 @@ final class WitnessSession {
     private void startCall(RawNode raft) {
         boolean peerJustFailed = peerKeptUp && !peer.keepsUp();
         peerKeptUp = peer.keepsUp();
+        if (peerKeptUp || claimed) staleSaveCount = timelines.saveCount();
         WitnessRecord known = record;
         if (known != null) {
             Optional<WitnessRecord.State> next = nextState(raft, known);
@@ -186,7 +191,7 @@ final class WitnessSession {
         }
         int pauseTicks =
                 known != null ? electionTicks : error.isEmpty() ? 1 : electionTicks / 4 + 1;
-        if (ticksSinceCall >= pauseTicks || peerJustFailed) read();
+        if (ticksSinceCall >= pauseTicks || (peerJustFailed && !timelines.isSaving())) read();
     }
 
     /** Implements the table of this class. */
@@ -198,7 +203,8 @@ final class WitnessSession {
         if (!peer.keepsUp()) {
             boolean mayClaim = !claimed && (isHolder || known.state() == FREE);
             return Optional.of(HELD)
-                    .filter(_ -> mayClaim && raft.hasEntry(known.position()) && raft.canActAlone());
+                    .filter(_ -> mayClaim && raft.hasEntry(known.position()))
+                    .filter(_ -> raft.canActAlone() && canFork());
         }
         if (!timelines.isShared()) return Optional.empty();
         if (known.state() == ABSENT || known.is(ENROLLING, pair.peerId())) {
@@ -217,6 +223,16 @@ final class WitnessSession {
                         ? hasPassedBarrier(raft, known)
                         : isHolder && leader == pair.peerId();
         return Optional.of(FREE).filter(_ -> mayFree);
+    }
+
+    /**
+     * Returns whether the timeline can be saved, and starts to find that out. A preallocated log
+     * hides a full disk.
+     */
+    private boolean canFork() {
+        if (!timelines.isTracked() || timelines.saveCount() > staleSaveCount) return true;
+        timelines.rewrite();
+        return false;
     }
 
     private boolean isOutdated(RawNode raft, WitnessRecord known) {
@@ -327,7 +343,7 @@ final class WitnessSession {
         return status(
                 degraded,
                 isClaimable
-                        ? "this member is stalled, or a membership change or a snapshot is pending; start member %x"
+                        ? "this member is stalled or out of space, or a membership change or a snapshot is pending; start member %x"
                         : "member %x may have writes that this member lacks; start it, or restore the link. Only if it can never run again, see \"A member is waiting\" in docs/operations/two-hosts.md");
     }
 

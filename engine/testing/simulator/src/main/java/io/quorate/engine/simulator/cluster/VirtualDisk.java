@@ -170,6 +170,9 @@ final class VirtualDisk implements IdentityStore {
         identity = newIdentity;
     }
 
+    /** Whether the disk has no space left, except that which the log has preallocated. */
+    boolean rejectsNewFiles;
+
     IdentityStore timelineStore() {
         return new IdentityStore() {
             @Override
@@ -179,7 +182,8 @@ final class VirtualDisk implements IdentityStore {
 
             @Override
             public void write(ByteString value) {
-                if (scheduler.now() < fullUntil && !value.isEmpty()) throw noSpace();
+                if ((rejectsNewFiles || scheduler.now() < fullUntil) && !value.isEmpty())
+                    throw noSpace();
                 timeline = value;
             }
         };

@@ -237,6 +237,29 @@ class WitnessTest extends ScriptedClusterTest {
     }
 
     @Test
+    void memberWithoutSpaceForAForkLeavesTheWitnessToItsPeer() {
+        startProtected(1);
+        leader.disk().rejectsNewFiles = true;
+        cluster.network().cut(leader.id(), follower.id());
+        cluster.network().cut(follower.id(), leader.id());
+        await(2_000, () -> cluster.leader() == follower);
+        complete(200, put(follower));
+    }
+
+    @Test
+    void diskThatFillsDuringAClaimDoesNotKeepThePeerOut() {
+        startProtected(1);
+        leader.crash();
+        await(2_000, () -> witness.claimCount() == 1);
+        follower.disk().rejectsNewFiles = true;
+        run(3_000);
+        assertEquals(WAITING, stateOf(follower));
+        leader.start();
+        awaitProtected();
+        complete(200, put(leader));
+    }
+
+    @Test
     void copyFromBeforeTheLastRefreshWaitsForItsPeer() {
         startProtected(1);
         VirtualDisk snapshot = follower.snapshotDisk();
@@ -260,7 +283,7 @@ class WitnessTest extends ScriptedClusterTest {
         Machine intact = seed % 2 == 0 ? follower : leader;
         VirtualDisk snapshot = reverted.snapshotDisk();
         complete(200, put(leader));
-        run(1_200);
+        run(250);
 
         startOnlyFrom(reverted, snapshot);
         assertEquals(ALONE, stateOf(reverted));

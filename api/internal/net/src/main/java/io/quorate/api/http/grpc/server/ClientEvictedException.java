@@ -11,8 +11,8 @@ import java.time.Duration;
  * every retry if the client makes other calls in between.
  */
 public final class ClientEvictedException extends Exception {
-    /** Twice the time after which etcd's Go client reopens a keep-alive stream. */
-    static final Duration HOLD_TIME = Duration.ofSeconds(1);
+    /** Covers the 500 ms and the login after which etcd's Go client reopens a keep-alive stream. */
+    static final Duration HOLD_TIME = Duration.ofSeconds(3);
 
     private static final long serialVersionUID = 1;
 

@@ -71,7 +71,7 @@ public final class GrpcServer {
 
     /**
      * Opens a connection. The calling thread writes the initial SETTINGS to the sink. It first
-     * blocks for up to a second after a {@link ClientEvictedException}.
+     * blocks for up to three seconds after a {@link ClientEvictedException}.
      *
      * @param attributes returned to handlers by {@code ServerCall.getAttributes()}
      * @param httpHandler handles requests other than gRPC; those that it does not accept get status
