@@ -4,6 +4,7 @@ import static io.quorate.engine.node.codec.Envelope.NO_TIMELINE;
 
 import static java.lang.System.Logger.Level.ERROR;
 import static java.lang.System.Logger.Level.WARNING;
+import static java.util.Objects.requireNonNullElse;
 
 import com.google.protobuf.ByteString;
 
@@ -287,7 +288,7 @@ public final class TimelineGate {
                 LOG.log(
                         WARNING,
                         "failed to save the timeline; retrying",
-                        LogFields.of("error", String.valueOf(e.getMessage())));
+                        LogFields.of("error", requireNonNullElse(e.getCause(), e).toString()));
             }
             saveFailure = e;
         } finally {

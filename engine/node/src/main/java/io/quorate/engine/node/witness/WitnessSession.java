@@ -47,6 +47,9 @@ final class WitnessSession {
     /** A call that takes longer than this many election timeouts is reported as a failure. */
     private static final int OVERDUE_TIMEOUTS = 2;
 
+    /** The same for the first call, which may include the test of the store. */
+    private static final int FIRST_OVERDUE_TIMEOUTS = 10;
+
     /**
      * The election timeouts between updates of the position within a term. A store may keep each.
      */
@@ -85,6 +88,7 @@ final class WitnessSession {
     private @Nullable Barrier barrier;
     private @Nullable Call call;
     private int ticksSinceCall;
+    private int overdueTimeouts = FIRST_OVERDUE_TIMEOUTS;
     private boolean peerKeptUp = true;
     private String error = "";
 
@@ -118,7 +122,7 @@ final class WitnessSession {
         // After a restart, the commit index shows whether the peer has forked from an older copy.
         var _ = host.saveCommit();
         ticks++;
-        ticksSinceCall = Math.min(ticksSinceCall + 1, OVERDUE_TIMEOUTS * electionTicks);
+        ticksSinceCall = Math.min(ticksSinceCall + 1, overdueTimeouts * electionTicks);
     }
 
     /** Takes the next step. Returns the status, unless it depends on a call in progress. */
@@ -126,7 +130,7 @@ final class WitnessSession {
         if (call != null && call.result.isDone()) finish(call);
         updateQuorum(raft);
         if (call == null) startCall(raft);
-        if (call != null && ticksSinceCall >= OVERDUE_TIMEOUTS * electionTicks) {
+        if (call != null && ticksSinceCall >= overdueTimeouts * electionTicks) {
             error = "the store does not respond";
         }
         boolean undecided =
@@ -144,6 +148,7 @@ final class WitnessSession {
     private void finish(Call finished) {
         call = null;
         ticksSinceCall = 0;
+        overdueTimeouts = OVERDUE_TIMEOUTS;
         if (finished.result.isCompletedExceptionally()) {
             Throwable cause = finished.result.exceptionNow();
             error = requireNonNullElse(cause.getMessage(), cause.toString());
