@@ -169,8 +169,9 @@ public final class TimelineGate {
     public Optional<Message> pollNotice() {
         Timeline own = current.diverged() ? current : saved;
         boolean awaitsPeer = own.generation() > 0 && own.peerId() == otherVoterId && !isShared();
-        if (!(noticeDue.getAndSet(false) || awaitsPeer) || own.peerId() == 0)
+        if (!(noticeDue.getAndSet(false) || awaitsPeer) || own.peerId() == 0) {
             return Optional.empty();
+        }
         long to = own.peerId();
         long from = identities.memberId();
         byte[] context = own.encode().toByteArray();

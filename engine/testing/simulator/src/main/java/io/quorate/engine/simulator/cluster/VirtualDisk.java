@@ -182,8 +182,9 @@ final class VirtualDisk implements IdentityStore {
 
             @Override
             public void write(ByteString value) {
-                if ((rejectsNewFiles || scheduler.now() < fullUntil) && !value.isEmpty())
+                if ((rejectsNewFiles || scheduler.now() < fullUntil) && !value.isEmpty()) {
                     throw noSpace();
+                }
                 timeline = value;
             }
         };
