@@ -1,7 +1,6 @@
 package io.quorate.engine.node.membership;
 
 import io.quorate.engine.node.peer.TransportFactory;
-import io.quorate.engine.node.witness.WitnessClient;
 
 import java.util.Optional;
 

@@ -2,6 +2,7 @@ package io.quorate.engine.node.witness;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.quorate.engine.node.membership.WitnessClient;
 import io.quorate.spi.witness.WitnessStore;
 import io.quorate.spi.witness.WitnessStore.Versioned;
 

@@ -1,6 +1,7 @@
 package io.quorate.engine.node.witness;
 
 import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.engine.node.membership.WitnessClient;
 import io.quorate.engine.raft.RawNode;
 import io.quorate.engine.raft.protocol.Message;
 

@@ -8,6 +8,7 @@ import static io.quorate.engine.node.witness.WitnessRecord.State.HELD;
 
 import static java.util.Objects.requireNonNullElse;
 
+import io.quorate.engine.node.membership.WitnessClient;
 import io.quorate.engine.node.witness.WitnessStatus.State;
 import io.quorate.engine.raft.ProposalDroppedException;
 import io.quorate.engine.raft.RawNode;

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.engine.node.membership.WitnessClient;
 import io.quorate.spi.witness.WitnessStore;
 
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package io.quorate.engine.simulator.cluster;
 
 import io.quorate.engine.node.Cluster;
-import io.quorate.engine.node.witness.WitnessClient;
+import io.quorate.engine.node.membership.WitnessClient;
 import io.quorate.engine.node.witness.WitnessStatus;
 import io.quorate.engine.node.witness.WitnessStatus.State;
 import io.quorate.engine.simulator.trace.InvariantViolationError;

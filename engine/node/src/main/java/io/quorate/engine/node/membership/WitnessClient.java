@@ -1,4 +1,4 @@
-package io.quorate.engine.node.witness;
+package io.quorate.engine.node.membership;
 
 import io.quorate.spi.witness.WitnessStore;
 import io.quorate.spi.witness.WitnessStore.Versioned;
