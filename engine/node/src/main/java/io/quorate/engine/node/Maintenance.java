@@ -40,8 +40,8 @@ public final class Maintenance {
     }
 
     /**
-     * Returns the active alarms. A member that is out of space adds a NOSPACE alarm of its own,
-     * which is not replicated and ends with its cause.
+     * Returns the active alarms. A member that is out of space adds a local NOSPACE alarm, which is
+     * not replicated and ends with its cause.
      */
     public List<Alarm> alarms() {
         return node.localSpace.alarms();

@@ -195,7 +195,7 @@ public final class TimelineGate {
         save();
     }
 
-    /** Nobody knows of an unsaved fork, which would keep the peer out until there is space. */
+    /** Discards an unsaved fork. It was never sent, and would block the peer's messages. */
     private void undoForkWithoutSpace() {
         if (saveFailure instanceof StorageException.NoSpaceException && !current.diverged()) {
             current = saved;
