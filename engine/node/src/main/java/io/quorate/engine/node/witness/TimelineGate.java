@@ -161,8 +161,7 @@ public final class TimelineGate {
     }
 
     private void receive(Timeline other) {
-        received.set(other);
-        requestUpdate.run();
+        if (received.getAndSet(other) == null) requestUpdate.run();
     }
 
     /** Returns the notice to send at this tick, if any. It never has an unsaved fork. */
