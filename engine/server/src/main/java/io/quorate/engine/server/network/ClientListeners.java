@@ -199,7 +199,8 @@ public final class ClientListeners implements AutoCloseable {
                     endpoints.add(
                             GrpcEndpoint.install(
                                     listener, grpcServices, handler, connectionSettings()));
-                    GatedConnectionSelector.install(listener, servingGate);
+                    GatedConnectionSelector.install(
+                            listener, servingGate, services::whileRefusingClients);
                 });
     }
 

@@ -108,6 +108,11 @@ public final class ClientServices {
         return new TokenAuthenticator(node.auth());
     }
 
+    /** See {@link io.quorate.engine.node.Kv#whileRefusingClients}. */
+    Runnable whileRefusingClients(Runnable listener) {
+        return node.kv().whileRefusingClients(listener);
+    }
+
     /** Adds the routes of a client listener. */
     void addClientRoutes(HttpRouting.Builder routing) {
         // The registry comes first, because at the root path it serves its own /health.

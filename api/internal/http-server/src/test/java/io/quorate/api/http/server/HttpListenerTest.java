@@ -13,6 +13,7 @@ import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
 import io.quorate.api.http.http2.frame.Http2Frames;
 import io.quorate.api.http.memory.ServerMemory;
+import io.quorate.api.http.server.accept.GatedConnectionSelector;
 import io.quorate.api.http.server.http2.GrpcEndpoint;
 import io.quorate.api.http.server.http2.Http2ConnectionSelector;
 import io.quorate.api.tls.SelfSignedCertificates;
@@ -43,6 +44,8 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
@@ -78,6 +81,36 @@ final class HttpListenerTest {
                                             config -> {}));
             assertEquals(
                     "listen tcp " + address + ": bind: address already in use", error.getMessage());
+        }
+    }
+
+    /** A member that starts on a full disk must not keep clients from trying another one. */
+    @Test
+    void connectionThatWaitsForReadinessIsClosedWhenTheServerRefusesClients() throws IOException {
+        var refusal = new CompletableFuture<Runnable>();
+        var unregistered = new CompletableFuture<Void>();
+        UnaryOperator<Runnable> whileRefusing =
+                action -> {
+                    refusal.complete(action);
+                    return () -> unregistered.complete(null);
+                };
+        try (HttpListener listener =
+                        HttpListener.start(
+                                MemberUrl.parse("http://127.0.0.1:0"),
+                                HttpRouting.builder(),
+                                Optional.empty(),
+                                false,
+                                config ->
+                                        GatedConnectionSelector.install(
+                                                config, new CompletableFuture<>(), whileRefusing));
+                Socket socket = new Socket("127.0.0.1", listener.port())) {
+            socket.getOutputStream()
+                    .write(
+                            "GET /version HTTP/1.1\r\nHost: a\r\n\r\n"
+                                    .getBytes(StandardCharsets.US_ASCII));
+            refusal.join().run();
+            assertEquals(-1, socket.getInputStream().read());
+            assertTrue(unregistered.isDone());
         }
     }
 

@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Future;
+import java.util.function.UnaryOperator;
 
 /**
  * Accepts connections before the server is ready, but leaves their data in the socket until then.
@@ -24,22 +25,33 @@ import java.util.concurrent.Future;
 public final class GatedConnectionSelector implements ServerConnectionSelector {
     private final ServerConnectionSelector delegate;
     private final CompletableFuture<?> ready;
+    private final UnaryOperator<Runnable> whileRefusing;
 
-    private GatedConnectionSelector(ServerConnectionSelector delegate, CompletableFuture<?> ready) {
+    private GatedConnectionSelector(
+            ServerConnectionSelector delegate,
+            CompletableFuture<?> ready,
+            UnaryOperator<Runnable> whileRefusing) {
         this.delegate = delegate;
         this.ready = ready;
+        this.whileRefusing = whileRefusing;
     }
 
     /**
      * Wraps all selectors that have been added to the listener so far.
      *
      * @param ready completes when the server is ready. If it fails, waiting connections are closed
+     * @param whileRefusing registers an action that closes a waiting connection, for when the
+     *     server cannot become ready soon, and returns an action that removes it
      */
-    public static void install(WebServerConfig.Builder listener, CompletableFuture<?> ready) {
+    public static void install(
+            WebServerConfig.Builder listener,
+            CompletableFuture<?> ready,
+            UnaryOperator<Runnable> whileRefusing) {
         List<ServerConnectionSelector> selectors = List.copyOf(listener.connectionSelectors());
         listener.clearConnectionSelectors();
         for (ServerConnectionSelector selector : selectors) {
-            listener.addConnectionSelector(new GatedConnectionSelector(selector, ready));
+            listener.addConnectionSelector(
+                    new GatedConnectionSelector(selector, ready, whileRefusing));
         }
     }
 
@@ -79,10 +91,13 @@ public final class GatedConnectionSelector implements ServerConnectionSelector {
 
         @Override
         public void handle(Limit limit) throws InterruptedException {
+            Runnable unregister = whileRefusing.apply(() -> closed.complete(null));
             try {
                 CompletableFuture.anyOf(ready, closed).join();
             } catch (CompletionException e) {
                 throw new CloseConnectionException("the server failed to start", e);
+            } finally {
+                unregister.run();
             }
             ServerConnection currentConnection = delegate.connection(context);
             connection = currentConnection;
