@@ -88,7 +88,7 @@ public final class ManagedServer implements Server {
             MembershipSource source,
             Consumer<Node> beforeServing) {
         AutomationConfig.checkStorage(config, plugins);
-        DataDirectory.requireNotMemberDir(config.dataDir());
+        DataDirectory.requireNoMisplacedData(config.dataDir());
 
         if (config.get(REPLICA)) requireReplicaSupport(source);
         // Reports a bad password file now, and not when the cluster has formed.

@@ -65,9 +65,9 @@ public final class DataDirectory {
         MemberLayout layout = MemberLayout.of(config);
         Path dataDir = config.dataDir();
         requireSeparateLogDir(dataDir, layout.configuredLogDir());
-        requireNotMemberDir(dataDir);
         Set<String> names = listNames(dataDir);
         requireComplete(dataDir);
+        requireNoMisplacedData(dataDir);
         boolean hasMember = names.contains(MEMBER_DIR);
         for (String name : names) {
             if (Set.of(MEMBER_DIR, PROXY_DIR, AUTOMATION_DIR).contains(name)) {
@@ -193,20 +193,42 @@ public final class DataDirectory {
     }
 
     /**
-     * Rejects the {@code member} directory of Quorate or etcd, which would look like an empty data
-     * directory.
+     * Rejects a path that is one level below or above a data directory of Quorate or etcd, and
+     * would look like an empty one.
      *
-     * @throws ConfigException if it holds a member's files, and has no member of its own
+     * @throws ConfigException if it has no member of its own, but it or a subdirectory holds a
+     *     member's data
      */
-    public static void requireNotMemberDir(Path dataDir) {
-        Path snapDir = dataDir.resolve(MemberLayout.SNAP_DIR);
-        // A restored member has no descriptor until its first start.
-        boolean holdsMemberFiles =
-                Files.isRegularFile(dataDir.resolve(MemberLayout.DESCRIPTOR_FILE))
-                        || Files.isRegularFile(snapDir.resolve(MemberLayout.ETCD_DATABASE))
-                        || (Files.isDirectory(snapDir)
-                                && Files.isDirectory(dataDir.resolve(MemberLayout.STATE_DIR)));
-        if (!holdsMemberFiles || Files.exists(dataDir.resolve(MEMBER_DIR))) return;
+    public static void requireNoMisplacedData(Path dataDir) {
+        requireNotMemberDir(dataDir);
+        if (holdsMemberFiles(dataDir.resolve(MEMBER_DIR))
+                || Files.exists(dataDir.resolve(AUTOMATION_DIR))) {
+            return;
+        }
+        for (String name : listNames(dataDir)) {
+            Path subdirectory = dataDir.resolve(name);
+            // A conversion and a restore stage their results in these.
+            if (name.equals(MEMBER_DIR) || name.equals(INCOMPLETE_MEMBER_DIR)) continue;
+            if (!holdsMemberFiles(subdirectory.resolve(MEMBER_DIR))) continue;
+            throw new ConfigException(
+                    "%1$s has no member, but its subdirectory %2$s holds a member's data; to use that data, set --data-dir or ETCD_DATA_DIR to %2$s. To start without it, move it out of %1$s"
+                            .formatted(dataDir, subdirectory));
+        }
+    }
+
+    private static boolean holdsMemberFiles(Path directory) {
+        Path snapDir = directory.resolve(MemberLayout.SNAP_DIR);
+        // A restored member has no descriptor until its first start, and etcd 2 has no database.
+        return Files.isRegularFile(directory.resolve(MemberLayout.DESCRIPTOR_FILE))
+                || Files.isRegularFile(snapDir.resolve(MemberLayout.ETCD_DATABASE))
+                || (Files.isDirectory(snapDir)
+                        && Stream.of(MemberLayout.STATE_DIR, MemberLayout.DEFAULT_WAL_DIR)
+                                .map(directory::resolve)
+                                .anyMatch(Files::isDirectory));
+    }
+
+    private static void requireNotMemberDir(Path dataDir) {
+        if (!holdsMemberFiles(dataDir) || Files.exists(dataDir.resolve(MEMBER_DIR))) return;
         Path path = MemberLayout.canonical(dataDir);
         throw new ConfigException(
                 dataDir

@@ -117,6 +117,27 @@ class DataDirectoryFormatTest {
         assertTrue(e.getMessage().endsWith("move its files to " + copy + "/member"), e::toString);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"descriptor", "snap/db", "state/data", "wal/segment"})
+    void parentOfADataDirectoryIsRejectedUnlessItHasItsOwnMember(String file) throws Exception {
+        Path nested = directory.resolve("default");
+        Path memberDir = MemberLayout.of(nested).memberDir();
+        Files.createDirectories(memberDir.resolve("snap"));
+        Files.createDirectories(memberDir.resolve(file).getParent());
+        Files.createFile(memberDir.resolve(file));
+
+        assertRejected("ETCD_DATA_DIR to " + nested);
+        assertEquals(Set.of("default"), DataDirectory.listNames(directory));
+        Files.createDirectory(MemberLayout.of(directory).memberDir());
+        assertRejected("ETCD_DATA_DIR to " + nested);
+
+        // Runbooks for etcd rename the member directory in order to start without it.
+        Path renamed = Files.move(memberDir, directory.resolve("member.old"));
+        new LiveMember(directory, "file").close();
+        Files.move(renamed, memberDir);
+        new LiveMember(directory, "file").close();
+    }
+
     private void assertRejected(String expected) {
         String message =
                 assertThrows(ConfigException.class, () -> new LiveMember(directory, "file").close())
