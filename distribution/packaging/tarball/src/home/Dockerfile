@@ -20,13 +20,11 @@ RUN echo 'etcd:x:65532:65532::/var/lib/etcd:/bin/sh' >>/etc/passwd && echo 'etcd
 
 COPY . $INSTALLATION
 
-# The AOT caches are valid only for this runtime, and must not depend on the CPU or the memory of the build machine.
-# A program whose training run fails starts without a cache.
+# The AOT caches are valid only for this runtime. A program whose training run fails starts without a cache.
 RUN chmod -R a+rX "$INSTALLATION" && ln -s "$INSTALLATION"/bin/etcd* /usr/local/bin && \
     if [ -d "$INSTALLATION/runtime" ]; then touch "$INSTALLATION/runtime/pinned"; fi && \
     etcd --version && \
-    export QUORATE_AOT=record QUORATE_JAVA_OPTS='-XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching -XX:MaxRAM=8g' && \
-    for program in "$INSTALLATION"/bin/etcd*; do "$program" || true; done
+    for program in "$INSTALLATION"/bin/etcd*; do QUORATE_AOT=record "$program" || true; done
 
 # As in etcd's image, the default user is root, which kubeadm requires. Elsewhere, run it as 65532:65532.
 ENV LANG=C.UTF-8

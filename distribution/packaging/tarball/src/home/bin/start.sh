@@ -13,6 +13,7 @@
 # JAVA_HOME          the preferred JDK; ignored by the image and the packages, whose runtime is pinned
 # QUORATE_JAVA_OPTS  additional JVM options, which override those of the scripts
 # QUORATE_AOT        "record" records the AOT cache if it is missing or stale, and exits; "off" ignores the cache
+# QUORATE_COMMAND    set by a self-extracting command to its own path, for messages
 #
 # A normal start never records: the training run opens ports that the configuration does not name.
 # With a current cache the script forks only twice, because each process adds to the start-up time.
@@ -22,9 +23,12 @@ jvm="-XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0 $jvm -XX:-UsePer
 # By default, an exiting JVM waits 300 ms for threads in system calls, with its sockets open but not served.
 jvm="-XX:UserThreadWaitAttemptsAtExit=0 $jvm"
 options_file=
+command=${QUORATE_COMMAND-}
+unset QUORATE_COMMAND
 jdk=${JAVA_HOME-}
 [ ! -e "$home/runtime/pinned" ] || jdk=
-user_cache=${XDG_CACHE_HOME:-${HOME:-/nonexistent}/.cache}/quorate$home
+user_caches=${XDG_CACHE_HOME:-${HOME:-/nonexistent}/.cache}/quorate
+user_cache=$user_caches$home
 path=
 for module in $modules; do
   for jar in "$home/lib/$module-"*.jar; do path=$path${path:+:}$jar; done
@@ -36,6 +40,7 @@ java_major() {
 }
 
 find_java() {
+  noexec_remedy=${command:+run \"$command --help\" once as root}
   for candidate in "${jdk:-/nonexistent}/bin/java" "$home/runtime/bin/java" "$(command -v java || echo /nonexistent)" \
       /usr/lib/jvm/*25*/bin/java /usr/lib/jvm/*/bin/java /opt/java/*/bin/java; do
     [ -x "$candidate" ] || continue
@@ -44,7 +49,12 @@ find_java() {
     [ -n "$major" ] || major=$(java_major "$candidate")
     [ "${major:-0}" -ge 25 ] 2>/dev/null && { echo "$resolved"; return 0; }
   done
-  echo "$tool: no JDK 25 or newer found; install one and set JAVA_HOME to it, or use the tarball that includes a runtime" >&2
+  if [ -d "$home/runtime" ] && [ ! -x "$home/runtime/bin/java" ]; then
+    echo "$tool: cannot execute $home/runtime/bin/java: its file system is mounted with noexec, or this user lacks" \
+      "permission; ${noexec_remedy:-install to another directory}, or install JDK 25" >&2
+  else
+    echo "$tool: no JDK 25 or newer found; install one and set JAVA_HOME to it, or use the tarball that includes a runtime" >&2
+  fi
   return 1
 }
 
@@ -69,6 +79,7 @@ compute_fingerprint() {
 select_cache() {
   cache=$1/$tool.aot stamp=$1/$tool.aot.stamp
   [ -r "$cache" ] || return 1
+  unused_cache=stale
   { IFS= read -r java && IFS= read -r stamped_jdk && IFS= read -r stamped_fingerprint; } 2>/dev/null <"$stamp" || return 1
   [ -x "$java" ] || return 1
   # A JAVA_HOME that is too old selects another JDK.
@@ -89,8 +100,16 @@ is_cache_current() {
   done
 }
 
-# Records the AOT cache for this directory and JDK in the foreground. The stamp is written last, so an interrupted
-# recording is never used.
+# Deletes this user's caches of installations that no longer exist.
+delete_orphaned_caches() {
+  find "$user_caches/" -name "$tool.aot" 2>/dev/null | while IFS= read -r file; do
+    installation=${file#"$user_caches"}
+    [ -d "${installation%/*}" ] || rm -f "$file.stamp" "$file"
+  done
+}
+
+# Records the AOT cache for this directory and JDK in the foreground. The stamp is written after the cache has been
+# synced, so a recording that is interrupted, even by a power failure, is never used.
 record_cache() {
   [ -n "$warmup" ] || return 0
   # Every user who can run the installation must be able to read its cache.
@@ -104,6 +123,7 @@ record_cache() {
   fi
   cache=$directory/$tool.aot stamp=$directory/$tool.aot.stamp
   rm -f "$stamp" "$cache"
+  delete_orphaned_caches
   # Computed first, so that a jar that changes during the training run invalidates the cache.
   if ! compute_fingerprint; then
     echo "$tool: cannot record the AOT cache: cksum is not installed, or cannot read the jars in $home/lib" >&2
@@ -118,10 +138,13 @@ record_cache() {
       com.sun.crypto.provider sun.security.provider; do
     exclusions="$exclusions -XX:CompileCommand=exclude,$prefix*::*"
   done
+  # A cache must not depend on the CPU or the memory of the machine that records it. Machine code in a cache has also
+  # crashed Temurin 25.0.3.
+  portable='-XX:-AOTAdapterCaching -XX:-AOTStubCaching -XX:MaxRAM=8g'
   # Records without C2. Otherwise every start would repeat its compilations immediately, competing with the member for
   # CPU.
-  if ! "$java" -XX:TieredStopAtLevel=2 $exclusions ${options_file:+"$options_file"} $jvm ${QUORATE_JAVA_OPTS-} \
-      -XX:AOTCacheOutput="$cache" -p "$path" -m "$warmup" >"$cache.log" 2>&1; then
+  if ! "$java" -XX:TieredStopAtLevel=2 $exclusions ${options_file:+"$options_file"} $jvm $portable ${QUORATE_JAVA_OPTS-} \
+      -XX:AOTCacheOutput="$cache" -p "$path" -m "$warmup" >"$cache.log" 2>&1 || ! sync "$cache" 2>>"$cache.log"; then
     rm -f "$cache"
     echo "$tool: cannot record the AOT cache, see $cache.log; $tool also works without it" >&2
     exit 1
@@ -149,7 +172,7 @@ isolate_environment() {
       ;;
   esac
   # ZGC has no compressed object pointers and cannot map a cache that was recorded with them.
-  case ${QUORATE_JAVA_OPTS-} in *-XX:+UseZGC*) cached= ;; esac
+  case ${QUORATE_JAVA_OPTS-} in *-XX:+UseZGC*) cached= unused_cache=off ;; esac
 }
 
 # Replaces the shell with the JVM. Its command line begins with the program's name, which is how pidof and pgrep -f find
@@ -170,8 +193,9 @@ exec_java() {
   exec "$@"
 }
 
+# The property quorate.aot tells AotCacheStatus the path of the cache, or why none is used.
 start() {
-  cached=yes
+  cached=yes unused_cache=missing
   if ! select_cache "$home/lib" && ! select_user_cache; then
     cached=
     java=$(find_java) || exit 1
@@ -183,12 +207,12 @@ start() {
       [ -n "$cached" ] || record_cache
       exit 0
       ;;
-    off) ;;
-    '') [ -z "$cached" ] || exec_java "-XX:AOTCache=$cache" $jvm ${QUORATE_JAVA_OPTS-} -p "$path" "$@" ;;
+    off) unused_cache=off ;;
+    '') [ -z "$cached" ] || exec_java "-XX:AOTCache=$cache" "-Dquorate.aot=$cache" $jvm ${QUORATE_JAVA_OPTS-} -p "$path" "$@" ;;
     *)
       echo "$tool: invalid QUORATE_AOT \"$QUORATE_AOT\"; use \"record\" or \"off\", or unset it" >&2
       exit 1
       ;;
   esac
-  exec_java $jvm ${QUORATE_JAVA_OPTS-} -p "$path" "$@"
+  exec_java $jvm -Dquorate.aot=$unused_cache "-Dquorate.command=${command:-$home/bin/$tool}" ${QUORATE_JAVA_OPTS-} -p "$path" "$@"
 }

@@ -15,13 +15,6 @@ final class AotCaches {
     private static final String MOUNT_SCRIPT =
             "mount --bind \"$0/opt\" /opt && exec env -i PATH=/usr/bin:/bin \"$@\"";
 
-    /**
-     * The caches are used on other machines, so they must not contain CPU-specific code or depend
-     * on the host's memory size.
-     */
-    private static final String PORTABLE_JAVA_OPTS =
-            "QUORATE_JAVA_OPTS=-XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching -XX:MaxRAM=8g";
-
     private AotCaches() {}
 
     /** Records the caches if possible, and leaves the root with normalized modes and timestamps. */
@@ -35,7 +28,6 @@ final class AotCaches {
                 runInNamespace(
                         staging,
                         "QUORATE_AOT=record",
-                        PORTABLE_JAVA_OPTS,
                         staging.recipe().installationPath() + "/bin/" + command);
             } catch (PackagingException e) {
                 Path logFile = staging.home().resolve("lib/" + command + ".aot.log");

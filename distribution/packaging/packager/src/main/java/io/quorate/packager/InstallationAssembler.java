@@ -111,8 +111,16 @@ final class InstallationAssembler {
     }
 
     private void applyBranding() throws IOException {
+        for (String unit : LinuxPackages.UNITS) {
+            Path file = home.resolve("conf").resolve(unit);
+            Files.writeString(
+                    file,
+                    Files.readString(file)
+                            .replaceAll(
+                                    "(?m)^((?:ExecStart|RequiresMountsFor)=.*?)/opt/[^/\\s]+",
+                                    "$1" + recipe.installationPath()));
+        }
         Path unitFile = home.resolve("conf/etcd.service");
-        replaceLine(unitFile, "ExecStart=", recipe.installationPath() + "/bin/etcd");
         if (recipe.product().isPresent()) {
             replaceLine(unitFile, "Description=", recipe.displayName().replace("%", "%%"));
         }

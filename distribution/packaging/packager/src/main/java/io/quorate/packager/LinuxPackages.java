@@ -18,6 +18,9 @@ import java.util.regex.Pattern;
  * resources.
  */
 final class LinuxPackages {
+    /** The systemd units in the {@code conf} directory of an installation. */
+    static final List<String> UNITS = List.of("etcd.service", "etcd-aot.service");
+
     private static final String CONFIG_FILE = "/etc/etcd/etcd.conf";
     private static final Pattern PLACEHOLDER = Pattern.compile("@([a-z.-]+)@");
 
@@ -85,9 +88,11 @@ final class LinuxPackages {
                 staging.root().resolve("opt").toString(),
                 root.toString());
         linkCommands(staging, root.resolve("usr/bin"));
-        FileTrees.copy(
-                staging.home().resolve("conf/etcd.service"),
-                root.resolve("usr/lib/systemd/system/etcd.service"));
+        for (String unit : UNITS) {
+            FileTrees.copy(
+                    staging.home().resolve("conf/" + unit),
+                    root.resolve("usr/lib/systemd/system/" + unit));
+        }
         Path configFile = FileTrees.resolveUnder(root, CONFIG_FILE);
         FileTrees.copy(staging.home().resolve("conf/etcd.conf"), configFile);
         FileTrees.normalizeModesAndTimestamps(root);

@@ -4,6 +4,7 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.quorate.api.common.DurableFiles;
+import io.quorate.api.proto.EtcdRelease;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -98,7 +99,9 @@ final class Packager {
         }
         if (formats.contains(PackageFormat.BINARIES)) {
             Path binaries = SelfExtractingCommands.write(staging);
-            writeSbom(writeTarball(staging, binaries, platform + "-binaries"), sbom);
+            // Installation scripts derive the name of etcd's archive and of its directory.
+            String name = "etcd-v" + EtcdRelease.VERSION + platform;
+            writeSbom(writeTarball(staging, binaries, name, ""), sbom);
         }
         if (!formats.contains(PackageFormat.DEB) && !formats.contains(PackageFormat.RPM)) return;
 
@@ -116,18 +119,18 @@ final class Packager {
         for (String command : staging.commands()) {
             Files.createSymbolicLink(home.resolve(command), Path.of("bin", command));
         }
-        Path file = writeTarball(staging, home, suffix);
+        Path file = writeTarball(staging, home, staging.releaseName(), suffix);
         for (String command : staging.commands()) Files.delete(home.resolve(command));
         return file;
     }
 
-    private static Path writeTarball(StagingArea staging, Path directory, String suffix)
-            throws IOException {
-        Path file =
-                staging.artifactsDirectory().resolve(staging.releaseName() + suffix + ".tar.gz");
+    /** Writes {@code name + suffix + ".tar.gz"}, whose top directory is {@code name}. */
+    private static Path writeTarball(
+            StagingArea staging, Path directory, String name, String suffix) throws IOException {
+        Path file = staging.artifactsDirectory().resolve(name + suffix + ".tar.gz");
         FileTrees.normalizeModesAndTimestamps(directory);
         // The S flag leaves the targets of symbolic links unchanged.
-        String transform = "--transform=s,^\\.," + staging.releaseName() + ",S";
+        String transform = "--transform=s,^\\.," + name + ",S";
         ExternalTools.tar(file, directory, "--use-compress-program=gzip -n", transform, ".");
         return file;
     }

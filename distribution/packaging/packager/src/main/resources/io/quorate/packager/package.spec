@@ -42,6 +42,6 @@ cp --archive --link "%{payload}/." "%{buildroot}"
 %defattr(-,root,root,-)
 /opt/@name@
 /usr/bin/*
-/usr/lib/systemd/system/etcd.service
+/usr/lib/systemd/system/etcd*.service
 %dir /etc/etcd
 %config(noreplace) /etc/etcd/etcd.conf

@@ -10,6 +10,9 @@ while [ -h "$self" ]; do
 done
 directory=${self%/*}
 release=@RELEASE@
+# Whoever can write to the directory can also replace this file, unless the directory is shared, as /tmp is.
+shared=
+[ -k "$directory/" ] || shared=$directory/.quorate
 
 case ${self##*/} in
   *etcdctl*) program=etcdctl ;;
@@ -27,7 +30,22 @@ run_from() {
   script=$1/bin/$program
   shift
   # Also works on a file system that is mounted with noexec.
-  exec /bin/sh "$script" "$@"
+  QUORATE_COMMAND=$self exec /bin/sh "$script" "$@"
+}
+
+# Copies the operator's plugins to the new installation $1, from the release in $2 or $shared whose plugins were changed
+# last. Plugins that came with a release are as old as its scripts.
+inherit_plugins() {
+  previous=$(ls -dt "$2"/*/plugins ${shared:+"$shared"/*/plugins} 2>/dev/null | head -n 1)
+  for plugin in "${previous:-/nonexistent}"/*; do
+    [ -d "$plugin" ] && [ "$plugin" -nt "$previous/../bin/start.sh" ] || continue
+    [ -e "$1/plugins/${plugin##*/}" ] || cp -R "$plugin" "$1/plugins" || return 1
+  done
+}
+
+# Succeeds if programs can run in the directory $1, which they cannot on a file system that is mounted with noexec.
+allows_execution() {
+  [ -x "$1/probe" ] || { touch "$1/probe" && chmod u+x "$1/probe" && [ -x "$1/probe" ]; } 2>/dev/null
 }
 
 # Extracts the installation to $1/$release. It appears atomically and durably, and the first concurrent run wins.
@@ -38,26 +56,29 @@ extract_to() (
   trap 'exit 1' HUP INT TERM
   mkdir "$staging/$release" &&
     tail -n +@ARCHIVE_LINE@ "$self" | tar -xzpf - -C "$staging/$release" &&
+    inherit_plugins "$staging/$release" "$1" &&
     # systemd-tmpfiles does not expire files that have the sticky bit.
     { chmod -R +t "$staging" 2>/dev/null || true; } &&
     find "$staging" -exec sync {} + &&
     mv "$staging/$release" "$1" 2>/dev/null || true
 )
 
-# Whoever can write to this directory can also replace this file, unless the directory is shared, as /tmp is.
-if [ ! -k "$directory/" ]; then
-  run_from "$directory/.quorate/$release" "$@"
-  extract_to "$directory/.quorate"
-  run_from "$directory/.quorate/$release" "$@"
+if [ -n "$shared" ]; then
+  run_from "$shared/$release" "$@"
+  extract_to "$shared"
+  run_from "$shared/$release" "$@"
 fi
-# Not the home directory, which for the etcd user is often the data directory.
-for parent in ${TMPDIR:+"$TMPDIR"} /var/tmp /tmp; do
-  private=$parent/quorate-$(id -u)
-  [ -e "$private" ] || mkdir -m 700 "$private" 2>/dev/null || true
-  [ ! -h "$private" ] && [ -O "$private" ] || continue
-  run_from "$private/$release" "$@"
-  extract_to "$private"
-  run_from "$private/$release" "$@"
+# The home directory is last, because that of the etcd user is often the data directory. A directory that does not allow
+# execution works only with a JDK of the host.
+for is_suitable in allows_execution true; do
+  for parent in ${TMPDIR:+"$TMPDIR"} /var/tmp /tmp ${HOME:+"$HOME"}; do
+    private=$parent/quorate-$(id -u)
+    [ -e "$private" ] || mkdir -m 700 "$private" 2>/dev/null || true
+    [ ! -h "$private" ] && [ -O "$private" ] && $is_suitable "$private" || continue
+    run_from "$private/$release" "$@"
+    extract_to "$private"
+    run_from "$private/$release" "$@"
+  done
 done
 echo "$program: cannot extract the installation to $directory/.quorate or to a temporary directory;" \
   "check the free space, and run \"$self --help\" once as a user who can write to $directory" >&2

@@ -23,11 +23,13 @@ class PreinstIT {
     @ParameterizedTest
     @CsvSource({
         "install, etcd-server, deinstall ok config-files, 1",
+        "install, etcd-server, install ok installed, 1",
         "install, etcd-server, purge ok not-installed, 0",
+        "install, etcd-client, install ok installed, 1",
         "install, etcd-client, deinstall ok config-files, 0",
         "upgrade, etcd-server, deinstall ok config-files, 0"
     })
-    void installFailsWhileEtcdServerAwaitsPurge(
+    void installFailsWhileDebiansPackagesRemain(
             String action, String packageName, String status, int expectedExitCode)
             throws Exception {
         Files.writeString(
@@ -41,6 +43,9 @@ class PreinstIT {
         Process preinst = builder.start();
         String stderr = preinst.errorReader().readAllAsString();
         assertEquals(expectedExitCode, preinst.waitFor(), stderr);
-        assertEquals(expectedExitCode != 0, stderr.contains("apt-get purge etcd-server"), stderr);
+        assertEquals(
+                expectedExitCode != 0,
+                stderr.contains("because the package " + packageName),
+                stderr);
     }
 }

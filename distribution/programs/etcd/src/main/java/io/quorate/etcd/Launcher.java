@@ -228,6 +228,7 @@ public final class Launcher {
     }
 
     private int runServer(ServerConfig config) {
+        AotCacheStatus.log(log);
         var hookAdded = new CompletableFuture<Void>();
         Server server;
         try {

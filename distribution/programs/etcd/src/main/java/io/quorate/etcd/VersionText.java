@@ -9,11 +9,11 @@ import java.io.UncheckedIOException;
 import java.util.Locale;
 import java.util.Properties;
 
-/** The output of {@code etcd --version}: four lines that external tools split at the colon. */
+/** The output of {@code etcd --version}: lines that external tools split at the colon. */
 final class VersionText {
     private VersionText() {}
 
-    /** Returns etcd's four lines, followed by the product labels of a custom distribution. */
+    /** Returns etcd's four lines, the Quorate release and the labels of a custom distribution. */
     static String of(DistributionConfig distribution) {
         StringBuilder text = new StringBuilder(standardVersionLines());
         for (String label : distribution.labels()) text.append(label).append('\n');
@@ -26,13 +26,15 @@ final class VersionText {
         Git SHA: %s
         Go Version: none (Java %s)
         Go OS/Arch: %s/%s
+        Quorate Release: %s
         """
                 .formatted(
                         ServerVersion.ETCD,
                         gitSha(),
                         System.getProperty("java.version"),
                         goOsName(),
-                        goArchName());
+                        goArchName(),
+                        ServerVersion.release());
     }
 
     /** Returns the Git commit of this build, or {@code unknown} if it was not recorded. */

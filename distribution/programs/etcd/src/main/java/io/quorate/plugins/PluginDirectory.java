@@ -1,5 +1,7 @@
 package io.quorate.plugins;
 
+import static java.util.Objects.requireNonNull;
+
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.DurableFiles;
 import io.quorate.engine.server.plugin.PluginRegistry;
@@ -12,6 +14,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -27,6 +31,10 @@ import java.util.stream.Stream;
 final class PluginDirectory {
     private static final String INSTALL_STAGING_DIRECTORY = ".coming";
     private static final String REMOVAL_STAGING_DIRECTORY = ".going";
+    private static final Set<PosixFilePermission> DIRECTORY_MODE =
+            PosixFilePermissions.fromString("rwxr-xr-x");
+    private static final Set<PosixFilePermission> FILE_MODE =
+            PosixFilePermissions.fromString("rw-r--r--");
 
     private final Path directory;
 
@@ -64,7 +72,7 @@ final class PluginDirectory {
      * @throws ConfigException if the jars are not a valid plugin for this server
      */
     InstallResult install(PluginSource source, String nameOrEmpty) throws IOException {
-        DurableFiles.createDirectories(directory);
+        createReadableDirectories(directory);
         try (Transaction transaction = new Transaction()) {
             Path stagingDirectory =
                     Files.createDirectories(transaction.installStaging().resolve("plugin"));
@@ -90,8 +98,26 @@ final class PluginDirectory {
             }
             rejectDuplicates(plugins);
             Checksums.write(stagingDirectory);
+            makeReadable(stagingDirectory);
             DurableFiles.publish(stagingDirectory, target);
             return new InstallResult(target, plugins, signers, staged.shadowedJars());
+        }
+    }
+
+    private static void createReadableDirectories(Path path) throws IOException {
+        if (Files.isDirectory(path)) return;
+        createReadableDirectories(requireNonNull(path.getParent()));
+        DurableFiles.createDirectories(path);
+        Files.setPosixFilePermissions(path, DIRECTORY_MODE);
+    }
+
+    /** Overrides the umask and the modes of the source, because a member runs as another user. */
+    private static void makeReadable(Path plugin) throws IOException {
+        try (Stream<Path> tree = Files.walk(plugin)) {
+            for (Path path : tree.toList()) {
+                Files.setPosixFilePermissions(
+                        path, Files.isDirectory(path) ? DIRECTORY_MODE : FILE_MODE);
+            }
         }
     }
 

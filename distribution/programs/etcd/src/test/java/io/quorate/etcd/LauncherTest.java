@@ -68,15 +68,16 @@ class LauncherTest {
     @Tag("FL-31")
     @Tag("SD-63")
     @Tag("DG-05")
-    void versionPrintsFourParsableLines() {
+    void versionPrintsEtcdsLinesAndTheRelease() {
         assertEquals(0, run("--version"));
         List<String> lines = text(out).lines().toList();
-        assertEquals(4, lines.size());
+        assertEquals(5, lines.size());
         assertEquals("etcd Version: " + ServerVersion.ETCD, lines.get(0));
         assertTrue(ServerVersion.ETCD.matches("3\\.7\\.\\d+"), ServerVersion.ETCD);
         assertTrue(lines.get(1).startsWith("Git SHA: "));
         assertTrue(lines.get(2).startsWith("Go Version: "));
         assertTrue(lines.get(3).matches("Go OS/Arch: \\w+/\\w+"));
+        assertEquals("Quorate Release: " + ServerVersion.release(), lines.get(4));
     }
 
     @Test

@@ -11,7 +11,7 @@ import java.util.Optional;
  * Settings that a distribution's vendor has chosen for all of its programs. They are stored in
  * {@value #FILE} as {@code Label: text} and {@code --flag=value} lines. Immutable.
  *
- * @param labels lines that {@code etcd --version} prints after etcd's four standard lines
+ * @param labels lines that {@code etcd --version} prints after its standard lines
  * @param defaults default values for the flags of {@code etcd}
  */
 public record DistributionConfig(List<String> labels, List<Default> defaults) {

@@ -161,11 +161,12 @@ class ModulesIT {
                         .lines()
                         .toList();
         assertEquals(0, etcd.waitFor());
-        assertEquals(4, lines.size(), lines.toString());
+        assertEquals(5, lines.size(), lines.toString());
         assertTrue(lines.get(0).startsWith("etcd Version: 3.7."), lines.get(0));
         assertTrue(lines.get(1).startsWith("Git SHA: "), lines.get(1));
         assertTrue(lines.get(2).startsWith("Go Version: "), lines.get(2));
         assertTrue(lines.get(3).startsWith("Go OS/Arch: linux/"), lines.get(3));
+        assertEquals("Quorate Release: " + ReleaseArtifacts.VERSION, lines.get(4));
     }
 
     @Test

@@ -39,7 +39,7 @@ final class DeploymentScriptsIT {
         String script =
                 """
                 "$1/bin/quorate-pack" "$1/../../quorate.yml" --formats binaries --into . >&2
-                ls *-binaries.tar.gz
+                ls *.tar.gz
                 """;
         binariesTarball =
                 output.resolve(ReleaseArtifacts.sh(output, script, Binaries.home()).strip());
@@ -113,6 +113,37 @@ final class DeploymentScriptsIT {
                         .toList());
     }
 
+    /** Kubespray derives the directory from the version, and autobase from the archive's name. */
+    @Test
+    void archiveHasTheNameAndTheLayoutOfEtcds() {
+        String script =
+                """
+                "$2" --version >version
+                name=etcd-v$(sed -n 's/^etcd Version: //p' version)-$(sed -n 's,^Go OS/Arch: \\(.*\\)/,\\1-,p' version)
+                { basename "$1"; tar -tzf "$1"; } | sed "s/^$name/NAME/"
+                """;
+        assertEquals(
+                "NAME.tar.gz\nNAME/\nNAME/LICENSE\nNAME/etcd\nNAME/etcdctl\nNAME/etcdutl\n",
+                ReleaseArtifacts.sh(directory, script, binariesTarball, Binaries.quorate()));
+    }
+
+    @Test
+    void newReleaseKeepsTheOperatorsPluginsButNotThoseOfTheOldRelease() throws IOException {
+        unpackTarball();
+        String script =
+                """
+                cp unpacked/etcd bin/
+                bin/etcd plugins install "$1"/../../../../plugins/oidc/target/plugin/oidc >&2
+                mv bin/.quorate/* bin/.quorate/old
+                mkdir bin/.quorate/old/plugins/bundled
+                touch -r bin/.quorate/old/bin/start.sh bin/.quorate/old/plugins/bundled
+                bin/etcd plugins verify >&2
+                cd bin/.quorate/quorate-*/plugins
+                ls -d */
+                """;
+        assertEquals("oidc/\n", ReleaseArtifacts.sh(directory, script, Binaries.home()));
+    }
+
     private void unpackTarball() throws IOException {
         ReleaseArtifacts.sh(
                 directory,
@@ -138,7 +169,7 @@ final class DeploymentScriptsIT {
                 ReleaseArtifacts.trySh(
                         directory, "mkdir copy; cp \"$1\" copy; copy/etcd", Binaries.quorate());
         assertEquals(1, result.exitCode());
-        assertTrue(result.stderr().contains("binaries.tar.gz"), result::stderr);
+        assertTrue(result.stderr().contains("etcd-v*.tar.gz"), result::stderr);
     }
 
     @Test

@@ -16,7 +16,7 @@ import java.nio.file.Path;
 
 /**
  * Inspects the Linux packages and the tarball with the bundled runtime of the staged release.
- * {@code src/test/sh/clean-debian.sh} installs the packages under a real systemd.
+ * {@code .ci/nightly hosts} installs the packages under a real systemd.
  */
 @Tag("nightly")
 class PackagesIT {
@@ -53,7 +53,7 @@ class PackagesIT {
                 User=etcd
                 EnvironmentFile=-/etc/default/etcd
                 EnvironmentFile=-/etc/etcd/etcd.conf
-                ExecStart=/opt/quorate/bin/etcd
+                ExecStart=/opt/quorate/bin/etcd $DAEMON_ARGS
                 """,
                 ReleaseArtifacts.sh(
                         directory,

@@ -15,6 +15,7 @@ import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
+import io.quorate.e2e.framework.ReleaseArtifacts;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -103,6 +104,22 @@ class PluginsIT {
         cluster.anyMemberExcept(killedMember).stop();
         cluster.put("mixed", "yes");
         cluster.awaitSameHash();
+    }
+
+    @Test
+    void everyUserCanReadAPluginWhateverTheUmaskAndTheModeOfItsSource() throws Exception {
+        Path work = members.newDirectory("work");
+        Path jar = StartupErrorIT.buildPluginWithMissingNativeLibrary(work.resolve("acme"));
+        String script =
+                """
+                umask 077
+                chmod 600 "$2"
+                "$1" plugins --plugins-dir=new/plugins install "$2" >&2
+                stat -c %a new new/plugins new/plugins/acme new/plugins/acme/*
+                """;
+        assertEquals(
+                "755\n755\n755\n644\n644\n",
+                ReleaseArtifacts.sh(work, script, Binaries.quorate(), jar));
     }
 
     @Test

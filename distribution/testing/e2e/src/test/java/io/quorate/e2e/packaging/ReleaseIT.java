@@ -55,7 +55,7 @@ class ReleaseIT {
                 find . -type f ! -name 'SHA256SUMS*' | cut -c 3- | LC_ALL=C sort >"$1/files"
                 cut -c 67- SHA256SUMS | diff - "$1/files"
                 for file in $(find maven -name '*.jar' -o -name '*.pom'); do gpg --verify "$file.asc" "$file"; done
-                for file in *-with-runtime.tar.gz *-binaries.tar.gz *.deb *.rpm *.zip; do [ -s "$file.cdx.json" ]; done
+                for file in *-with-runtime.tar.gz etcd-v*.tar.gz *.deb *.rpm *.zip; do [ -s "$file.cdx.json" ]; done
                 """;
         ReleaseArtifacts.sh(release.directory(), script.formatted(commands.group(1)), directory);
     }

@@ -71,6 +71,9 @@ final class StartScriptIT {
                 home,
                 member.endpoint());
 
+        assertTrue(
+                member.log().contains("QUORATE_AOT=record " + home.toRealPath() + "/bin/etcd"),
+                member::log);
         assertEquals(List.of(member.pid()), pidsWithEnvironmentMarker(marker));
         assertEquals(Set.of(member.clientPort(), member.peerPort()), listeningPorts(member.pid()));
         member.kill();
@@ -240,6 +243,35 @@ final class StartScriptIT {
                 -XX:AOTCache=HOME/lib/etcd.aot
                 """,
                 shell(script, Map.of(), Binaries.home(), home).replace(home.toString(), "HOME"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"etcd, --version", "etcdctl, version"})
+    void aotCacheHasNoMachineCode(String program, String argument) {
+        String script =
+                """
+                QUORATE_AOT=record "$1"
+                QUORATE_AOT= QUORATE_JAVA_OPTS=-Xlog:aot "$1" "$2" | sed -n 's/.* Mapped static .*(\\(.*\\))/\\1/p'
+                """;
+        List<String> regions =
+                shell(script, Map.of(), Binaries.home().resolve("bin/" + program), argument)
+                        .lines()
+                        .toList();
+
+        assertTrue(regions.contains("ReadOnly"), regions::toString);
+        assertFalse(regions.contains("Code"), regions::toString);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "'', '', using the AOT cache",
+        "off, '', disabled by QUORATE_AOT",
+        "'', -XX:ObjectAlignmentInBytes=16, the JVM has rejected"
+    })
+    void memberLogsWhetherItUsesTheAotCache(String mode, String options, String expected) {
+        Member member = members.create("aot", Binaries.quorate()).withProductionJit();
+        member.withEnv("QUORATE_AOT", mode).withEnv("QUORATE_JAVA_OPTS", options).start();
+        assertTrue(member.log().contains(expected), member::log);
     }
 
     @Test

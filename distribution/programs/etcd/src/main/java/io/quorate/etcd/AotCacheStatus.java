@@ -1,0 +1,52 @@
+package io.quorate.etcd;
+
+import io.quorate.etcd.logging.Log;
+
+/** Reports whether the member runs with an AOT cache, from the properties of {@code start.sh}. */
+final class AotCacheStatus {
+    private static final String WITHOUT_CACHE = "running without an AOT cache";
+
+    private AotCacheStatus() {}
+
+    /** Logs one line, unless the JVM was started without the script. */
+    static void log(Log log) {
+        String cache = System.getProperty("quorate.aot");
+        if (cache == null) return;
+        switch (cache) {
+            case "off" -> log.info(WITHOUT_CACHE, "reason", "disabled by QUORATE_AOT or ZGC");
+            case "missing" ->
+                    log.info(
+                            WITHOUT_CACHE,
+                            "reason",
+                            "none has been recorded",
+                            "hint",
+                            howToRecord());
+            case "stale" ->
+                    log.warn(
+                            WITHOUT_CACHE,
+                            "reason",
+                            "the JDK or the installation has changed",
+                            "hint",
+                            howToRecord());
+            default -> logSelected(log, cache);
+        }
+    }
+
+    private static void logSelected(Log log, String path) {
+        if (System.getProperty("java.vm.info", "").contains("sharing")) {
+            log.info("using the AOT cache", "path", path);
+        } else {
+            log.warn(
+                    WITHOUT_CACHE,
+                    "reason",
+                    "the JVM has rejected " + path,
+                    "hint",
+                    "delete that file, and record it with the member's QUORATE_JAVA_OPTS");
+        }
+    }
+
+    private static String howToRecord() {
+        return "etcd-aot.service records one for the next start; without that unit, run as the owner of the installation: QUORATE_AOT=record "
+                + System.getProperty("quorate.command");
+    }
+}
