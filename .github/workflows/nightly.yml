@@ -17,7 +17,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [tests, models, versions, upstream, witness, soak, fuzz]
+        part: [tests, models, versions, upstream, hosts, witness, soak, fuzz]
     runs-on: ubuntu-24.04
     # As in test.yml.
     container:
