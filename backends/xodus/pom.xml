@@ -19,6 +19,10 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
+      <artifactId>quorate-spi-toolkit</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
       <artifactId>quorate-backends-xodus-shaded</artifactId>
     </dependency>
     <dependency>

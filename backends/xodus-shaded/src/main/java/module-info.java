@@ -14,6 +14,8 @@ module io.quorate.xodus {
     exports jetbrains.exodus.env;
     exports jetbrains.exodus.io;
     exports jetbrains.exodus.log;
+    exports jetbrains.exodus.tree;
+    exports jetbrains.exodus.tree.btree;
 
     uses jetbrains.exodus.io.DataReaderWriterProvider;
 }

@@ -7,6 +7,7 @@ import org.jspecify.annotations.NullMarked;
 module io.quorate.backend.xodus {
     requires static transitive org.jspecify;
     requires io.quorate.spi.storage;
+    requires io.quorate.spi.toolkit;
     requires io.quorate.xodus;
 
     provides io.quorate.spi.storage.StorageProvider with

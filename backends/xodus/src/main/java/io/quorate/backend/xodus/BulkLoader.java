@@ -1,6 +1,7 @@
 package io.quorate.backend.xodus;
 
 import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.WriteBatch;
 
 import jetbrains.exodus.ByteIterable;
 
@@ -34,14 +35,20 @@ final class BulkLoader {
     void put(ByteIterable key, byte[] value) {
         batch.add(new Entry(key, value));
         batchBytes += key.getLength() + value.length;
-        if (batchBytes >= BATCH_BYTES || batch.size() >= BATCH_ENTRIES) flush(LogPosition.NONE);
+        if (batchBytes >= BATCH_BYTES || batch.size() >= BATCH_ENTRIES) apply(new WriteBatch());
     }
 
-    private void flush(LogPosition position) {
+    /** Applies changes to keys that are lower than all that remain to be added. */
+    void apply(WriteBatch changes) {
+        flush(changes, LogPosition.NONE);
+    }
+
+    private void flush(WriteBatch changes, LogPosition position) {
         StateMetadata[] newMetadata = new StateMetadata[1];
         database.update(transaction -> {
             StateWriter writer = new StateWriter(database, transaction, metadata);
             for (Entry entry : batch) writer.append(entry.key, entry.value);
+            writer.apply(changes);
             newMetadata[0] = writer.finish(position);
         });
         metadata = newMetadata[0];
@@ -51,7 +58,7 @@ final class BulkLoader {
 
     /** Writes the remaining entries and syncs the environment, which is not yet the active one. */
     StateMetadata finish(LogPosition position) {
-        flush(position);
+        flush(new WriteBatch(), position);
         database.sync();
         return metadata;
     }

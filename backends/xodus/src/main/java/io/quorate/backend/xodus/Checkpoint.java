@@ -12,19 +12,19 @@ import java.util.zip.CRC32C;
 
 /**
  * The durable end of a Xodus log, with the checksum of its last file up to that point; stored in a
- * {@code .mark} file. By default, Xodus opens the last valid root that it finds, and so silently
- * falls back to an older one if the newest is corrupt. With a checkpoint, either all acknowledged
- * transactions are present or the open fails.
+ * {@code .mark} file, or in the <em>trailer</em> of that last file. By default, Xodus opens the
+ * last valid root that it finds, and so silently falls back to an older one if the newest is
+ * corrupt. With a checkpoint, either all acknowledged transactions are present or the open fails.
  *
- * <p>The file has two slots that are written alternately. Each slot holds two copies in separate
- * sectors. A torn write can affect only the slot being written, which leaves the previous
- * checkpoint intact, and a corrupt copy leaves the other copy in its slot.
+ * <p>Each of these {@link Area areas} has two slots that are written alternately. Each slot holds
+ * two copies in separate sectors. A torn write can affect only the slot being written, which leaves
+ * the previous checkpoint intact, and a corrupt copy leaves the other copy in its slot.
  *
  * <p>The second copy <em>confirms</em> a checkpoint: it is written only after the data that the
  * checkpoint covers is durable. The first copy may be written earlier, so a checkpoint that has
  * only its first copy is <em>tentative</em>, and its data may be torn.
  *
- * @param sequence the number of this checkpoint, starting at 1
+ * @param sequence the number of this checkpoint in its area, starting at 1
  * @param fileBytes the size of the environment's log files, which never changes
  * @param pageBytes the page size, which never changes
  * @param highAddress the durable end of the log, in bytes from its beginning
@@ -32,6 +32,8 @@ import java.util.zip.CRC32C;
  * @param fullFileCount the number of complete files before that one. Garbage collection leaves gaps
  *     between file addresses, so only this count reveals a missing file. It follows the record with
  *     its own checksum, and is 0 in checkpoints that were written without it
+ * @param hasTrailer whether later checkpoints may be in the trailer of the last file. Stored as the
+ *     sign of the page size, so that builds that do not read trailers reject the checkpoint
  */
 record Checkpoint(
         long sequence,
@@ -39,7 +41,8 @@ record Checkpoint(
         int pageBytes,
         long highAddress,
         int tailCrc,
-        int fullFileCount) {
+        int fullFileCount,
+        boolean hasTrailer) {
     static final int FILE_BYTES = 2048;
     private static final int SECTOR_BYTES = 512;
     private static final int RECORD_BYTES = 8 + 8 + 8 + 4 + 8 + 4;
@@ -47,7 +50,7 @@ record Checkpoint(
     private static final long MAGIC = 0x7175_6f72_786f_6431L;
 
     /**
-     * The content of a checkpoint file.
+     * The content of an area.
      *
      * @param latest the valid checkpoint with the highest sequence number
      * @param confirmed whether the second copy of {@code latest} is valid
@@ -56,12 +59,69 @@ record Checkpoint(
      */
     record Slots(Checkpoint latest, boolean confirmed, @Nullable Checkpoint previous) {}
 
-    Checkpoint next(long newHighAddress, int newTailCrc, int newFullFileCount) {
-        return new Checkpoint(
-                sequence + 1, fileBytes, pageBytes, newHighAddress, newTailCrc, newFullFileCount);
+    /** The {@link #FILE_BYTES} of a file that hold checkpoints. No method syncs the file. */
+    record Area(FileIo.Channel channel, Path path, long offset) {
+        /** Replaces all content with one confirmed checkpoint. */
+        void initialize(Checkpoint checkpoint) throws IOException {
+            ByteBuffer bytes = ByteBuffer.allocate(FILE_BYTES);
+            channel.write(
+                    bytes.put((int) checkpoint.slotOffset(), checkpoint.encodeSlot().array()),
+                    offset);
+        }
+
+        /** Writes both copies. The data must be durable. */
+        void writeConfirmed(Checkpoint checkpoint) throws IOException {
+            channel.write(checkpoint.encodeSlot(), offset + checkpoint.slotOffset());
+        }
+
+        /** Replaces the predecessor of a durable checkpoint with two more copies of the latter. */
+        void overwritePrevious(Checkpoint checkpoint) throws IOException {
+            channel.write(
+                    checkpoint.encodeSlot(), offset + FILE_BYTES / 2 - checkpoint.slotOffset());
+        }
+
+        /** Writes the first copy, which makes the checkpoint tentative. */
+        void writeTentative(Checkpoint checkpoint) throws IOException {
+            channel.write(
+                    checkpoint.encodeSlot().limit(SECTOR_BYTES), offset + checkpoint.slotOffset());
+        }
+
+        /**
+         * Writes the second copy. The data must be durable. Does nothing if the disk is full, which
+         * can fail an overwrite on a copy-on-write file system: the checkpoint is durable without
+         * it.
+         */
+        void tryConfirm(Checkpoint checkpoint) throws IOException {
+            try {
+                channel.write(
+                        checkpoint.encodeSlot().limit(SECTOR_BYTES),
+                        offset + checkpoint.slotOffset() + SECTOR_BYTES);
+            } catch (FileIo.DiskFullException e) {
+                // The next checkpoint or the next recovery confirms it.
+            }
+        }
+
+        /** Erases a tentative checkpoint, so that the previous one is the latest. */
+        void eraseTentative(Checkpoint checkpoint) throws IOException {
+            channel.write(ByteBuffer.allocate(SECTOR_BYTES), offset + checkpoint.slotOffset());
+        }
+
+        /**
+         * Reads the checkpoints.
+         *
+         * @throws StorageException.CorruptionException if there is no valid checkpoint, or if the
+         *     file is truncated and may have lost the latest one
+         */
+        Slots read() throws IOException {
+            ByteBuffer bytes = ByteBuffer.allocate(FILE_BYTES);
+            while (bytes.hasRemaining() && channel.read(bytes, offset + bytes.position()) > 0) {
+                continue;
+            }
+            return decodeSlots(bytes, path);
+        }
     }
 
-    /** Returns the file offset of this checkpoint's slot. */
+    /** Returns the offset of this checkpoint's slot in its area. */
     long slotOffset() {
         return (sequence & 1) * 2 * SECTOR_BYTES;
     }
@@ -71,7 +131,10 @@ record Checkpoint(
         ByteBuffer slot = ByteBuffer.allocate(2 * SECTOR_BYTES);
         for (int copy = 0; copy < 2; copy++) {
             slot.position(copy * SECTOR_BYTES);
-            slot.putLong(MAGIC).putLong(sequence).putLong(fileBytes).putInt(pageBytes);
+            slot.putLong(MAGIC)
+                    .putLong(sequence)
+                    .putLong(fileBytes)
+                    .putInt(hasTrailer ? -pageBytes : pageBytes);
             slot.putLong(highAddress).putInt(tailCrc);
             slot.putInt(crc(slot.array(), copy * SECTOR_BYTES, RECORD_BYTES));
             slot.putInt(fullFileCount);
@@ -80,30 +143,7 @@ record Checkpoint(
         return slot.rewind();
     }
 
-    /** Writes the first copy, which makes this checkpoint tentative. Does not sync. */
-    void writeTentative(FileIo.Channel channel) throws IOException {
-        channel.write(encodeSlot().slice(0, SECTOR_BYTES), slotOffset());
-    }
-
-    /** Writes the second copy. The data must be durable. Does not sync. */
-    void writeConfirmation(FileIo.Channel channel) throws IOException {
-        channel.write(encodeSlot().slice(SECTOR_BYTES, SECTOR_BYTES), slotOffset() + SECTOR_BYTES);
-    }
-
-    /** Erases this tentative checkpoint, so that the previous one is the latest. Does not sync. */
-    void eraseTentative(FileIo.Channel channel) throws IOException {
-        channel.write(ByteBuffer.allocate(SECTOR_BYTES), slotOffset());
-    }
-
-    /**
-     * Reads the checkpoints of a file.
-     *
-     * @throws StorageException.CorruptionException if there is no valid checkpoint, or if the file
-     *     is truncated and may have lost the latest one
-     */
-    static Slots read(FileIo.Channel channel, Path path) throws IOException {
-        ByteBuffer bytes = ByteBuffer.allocate(FILE_BYTES);
-        while (bytes.hasRemaining() && channel.read(bytes, bytes.position()) > 0) continue;
+    private static Slots decodeSlots(ByteBuffer bytes, Path path) {
         Checkpoint latest = null;
         for (int offset = 0; offset < FILE_BYTES; offset += SECTOR_BYTES) {
             Checkpoint checkpoint = decode(bytes.array(), offset);
@@ -143,7 +183,14 @@ record Checkpoint(
         if (copy.getInt() != crc(bytes, offset, RECORD_BYTES)) return null;
         int fullFileCount = copy.getInt();
         if (copy.getInt() != crc(bytes, offset, EXTENDED_RECORD_BYTES)) fullFileCount = 0;
-        return new Checkpoint(sequence, fileBytes, pageBytes, highAddress, tailCrc, fullFileCount);
+        return new Checkpoint(
+                sequence,
+                fileBytes,
+                Math.abs(pageBytes),
+                highAddress,
+                tailCrc,
+                fullFileCount,
+                pageBytes < 0);
     }
 
     private static int crc(byte[] bytes, int offset, int length) {

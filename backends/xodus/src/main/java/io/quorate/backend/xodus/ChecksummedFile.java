@@ -17,7 +17,8 @@ import java.util.zip.CRC32C;
  * A Xodus log file with a checksum for each page. While the file grows, the checksums are kept on
  * the heap. Once it is full, they are written after the last page and read from there through a
  * {@link ChecksumCache}, so that memory usage does not grow with the data. Bytes on disk beyond
- * {@link #length()} are stale.
+ * {@link #length()} are stale. A file of the Raft log ends with a trailer for {@link Checkpoint
+ * checkpoints}, and is sparse until it is full.
  *
  * <p>Appends go to a heap buffer, which {@link #flush} writes to disk, so an append cannot fail.
  * This is necessary because Xodus 2.0.1 cannot recover from a write that fails on a full disk.
@@ -26,7 +27,16 @@ import java.util.zip.CRC32C;
  */
 final class ChecksummedFile {
     /** A write buffer up to this size is reused while the file grows. */
-    private static final int MAX_RETAINED_BUFFER_BYTES = 128 << 10;
+    private static final int MAX_RETAINED_BUFFER_BYTES = 256 << 10;
+
+    private static final int BLOCK_BYTES = 4 << 10;
+    private static final int MAX_READ_BYTES = 64 << 10;
+
+    /** One step of the preallocation. */
+    private static final ByteBuffer ZEROS = ByteBuffer.allocate(256 << 10);
+
+    /** For larger commits, writing each block twice costs more than allocating it. */
+    static final int MAX_PREALLOCATED_COMMIT_BYTES = 16 << 10;
 
     private static final AtomicLong NEXT_ID = new AtomicLong();
 
@@ -51,6 +61,7 @@ final class ChecksummedFile {
 
     private boolean sealed; // whether the checksums are on disk; confined to the flushing thread
 
+    private long allocatedBytes; // confined to the flushing thread
     private boolean truncated; // set only while opening the file
 
     private ChecksummedFile(FileIo io, Path path, long fileBytes, int pageBytes) {
@@ -75,7 +86,7 @@ final class ChecksummedFile {
         file.length = fileBytes;
         file.flushedBytes = fileBytes;
         file.sealed = true;
-        file.truncated = file.channel.size() < file.sealedFileBytes();
+        file.truncated = file.channel.size() < sealedFileBytes(fileBytes, pageBytes);
         return file;
     }
 
@@ -108,13 +119,13 @@ final class ChecksummedFile {
         }
         if (tailCrc() != tailCrc) throw corruptionError("[0, " + newLength + ")");
         sealed = isFull();
-        if (sealed && channel().size() < sealedFileBytes()) {
+        if (sealed && channel().size() < sealedFileBytes(fileBytes, pageBytes)) {
             throw corruptionError("its checksum table");
         }
     }
 
     /** Returns the size of a full file, including its checksum table. */
-    private long sealedFileBytes() {
+    private static long sealedFileBytes(long fileBytes, int pageBytes) {
         return fileBytes + 4 * (fileBytes / pageBytes) + 4;
     }
 
@@ -219,6 +230,38 @@ final class ChecksummedFile {
         channel().write(table.rewind(), fileBytes);
     }
 
+    /** Returns the trailer of a file, which is in the first block after the checksum table. */
+    static Checkpoint.Area trailer(
+            FileIo.Channel channel, Path path, long fileBytes, int pageBytes) {
+        long offset =
+                Math.ceilDiv(sealedFileBytes(fileBytes, pageBytes), BLOCK_BYTES) * BLOCK_BYTES;
+        return new Checkpoint.Area(channel, path, offset);
+    }
+
+    Checkpoint.Area trailer() {
+        return trailer(channel(), path, fileBytes, pageBytes);
+    }
+
+    /**
+     * Writes zeros ahead of the data if the next commit may need them, so that most syncs allocate
+     * no blocks and need not commit the file system's journal. Must be serialized with flushes.
+     */
+    void preallocate() throws IOException {
+        long end;
+        synchronized (this) {
+            end = flushedBytes;
+        }
+        long start = Math.max(end, allocatedBytes);
+        if (start == fileBytes || start - end > MAX_PREALLOCATED_COMMIT_BYTES) return;
+        int count = (int) Math.min(ZEROS.capacity(), fileBytes - start);
+        try {
+            channel().write(ZEROS.slice(0, count), start);
+            allocatedBytes = start + count;
+        } catch (FileIo.DiskFullException e) {
+            // The data may still fit.
+        }
+    }
+
     void sync() throws IOException {
         channel().sync(false);
     }
@@ -252,26 +295,36 @@ final class ChecksummedFile {
         while (bytesCopied < bytesToRead) {
             long fileOffset = position + bytesCopied;
             int pageOffset = (int) (fileOffset % pageBytes);
-            int copyLength = Math.min(bytesToRead - bytesCopied, pageBytes - pageOffset);
-            if (copyLength == pageBytes) {
-                readPage(output, offset + bytesCopied, fileOffset, checksums);
+            long start = fileOffset - pageOffset;
+            int wantedBytes =
+                    Math.ceilDiv(pageOffset + bytesToRead - bytesCopied, pageBytes) * pageBytes;
+            long completeBytes = (length - start) / pageBytes * pageBytes;
+            int spanBytes =
+                    Math.clamp(Math.min(wantedBytes, completeBytes), pageBytes, MAX_READ_BYTES);
+            int copyLength = Math.min(bytesToRead - bytesCopied, spanBytes - pageOffset);
+            if (copyLength == spanBytes) {
+                readPages(output, offset + bytesCopied, start, spanBytes, checksums);
             } else {
-                byte[] page = new byte[pageBytes];
-                readPage(page, 0, fileOffset - pageOffset, checksums);
-                System.arraycopy(page, pageOffset, output, offset + bytesCopied, copyLength);
+                byte[] pages = new byte[spanBytes];
+                readPages(pages, 0, start, spanBytes, checksums);
+                System.arraycopy(pages, pageOffset, output, offset + bytesCopied, copyLength);
             }
             bytesCopied += copyLength;
         }
         return bytesCopied;
     }
 
-    private void readPage(byte[] output, int offset, long position, ChecksumCache checksums)
+    /** Reads complete pages with one system call, or only the last page. */
+    private void readPages(
+            byte[] output, int offset, long position, int spanBytes, ChecksumCache checksums)
             throws IOException {
         int pageIndex = (int) (position / pageBytes);
-        if (position + pageBytes <= length) {
-            int expectedCrc = pageCrc(pageIndex, checksums);
-            readFully(output, offset, position, pageBytes);
-            verifyChecksum(output, offset, pageBytes, expectedCrc, position);
+        if (position + spanBytes <= length) {
+            readFully(output, offset, position, spanBytes);
+            for (int done = 0; done < spanBytes; done += pageBytes) {
+                int expectedCrc = pageCrc(pageIndex++, checksums);
+                verifyChecksum(output, offset + done, pageBytes, expectedCrc, position + done);
+            }
             return;
         }
         synchronized (this) { // the last, incomplete page

@@ -1,7 +1,6 @@
 package io.quorate.backend.xodus;
 
 import io.quorate.spi.storage.FileIo;
-import io.quorate.spi.storage.IoThread;
 import io.quorate.spi.storage.StorageException;
 
 import jetbrains.exodus.io.Block;
@@ -12,16 +11,13 @@ import jetbrains.exodus.io.RemoveBlockType;
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
@@ -48,21 +44,25 @@ import java.util.concurrent.locks.ReentrantLock;
  */
 final class ChecksummedLogFiles implements DataReader, DataWriter {
     /** Buffered bytes above which a flush starts before the transaction ends. */
-    private static final long MAX_BUFFERED_BYTES = 1 << 20;
+    private static final long MAX_BUFFERED_BYTES = 128 << 10;
 
     private final FileIo io;
     private final Path directory;
     private final String prefix;
-    private final FileIo.Channel checkpointChannel;
+    private final Checkpoint.Area markerFile;
     private final FailureLatch failureLatch;
     private final ChecksumCache checksums;
     private final ConcurrentSkipListMap<Long, ChecksummedFile> files =
             new ConcurrentSkipListMap<>();
 
+    /** The latest checkpoint, wherever it is stored. */
     private volatile Checkpoint checkpoint;
 
-    /** Whether the second copy of {@link #checkpoint} may not be durable yet. */
-    private volatile boolean confirmationPending;
+    /** The latest checkpoint in {@link #markerFile}. It names the same last file. */
+    private volatile Checkpoint marker;
+
+    /** The latest sequence number in the trailer, if the marker has one. */
+    private volatile long trailerSequence;
 
     // Guarded by Xodus' commit lock.
     private @Nullable ChecksummedFile currentFile; // null when no file is open for appending
@@ -97,14 +97,15 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
             FileIo io,
             Path directory,
             String prefix,
-            FileIo.Channel checkpointChannel,
+            Checkpoint.Area markerFile,
             Checkpoint checkpoint,
             XodusSettings settings,
             FailureLatch failureLatch) {
         this.io = io;
         this.directory = directory;
         this.prefix = prefix;
-        this.checkpointChannel = checkpointChannel;
+        this.markerFile = markerFile;
+        this.marker = checkpoint;
         this.checkpoint = checkpoint;
         this.failureLatch = failureLatch;
         this.checksums = new ChecksumCache(settings.checksumCacheBytes());
@@ -134,13 +135,13 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
         FileIo.Channel channel = io.open(checkpointPath(directory, prefix), FileIo.Mode.CREATE_NEW);
         try {
             Checkpoint firstCheckpoint =
-                    new Checkpoint(1, settings.fileBytes(), settings.pageBytes(), 0, 0, 0);
-            channel.preallocate(Checkpoint.FILE_BYTES);
-            channel.write(firstCheckpoint.encodeSlot(), firstCheckpoint.slotOffset());
+                    new Checkpoint(1, settings.fileBytes(), settings.pageBytes(), 0, 0, 0, false);
+            var markerFile = new Checkpoint.Area(channel, checkpointPath(directory, prefix), 0);
+            markerFile.initialize(firstCheckpoint);
             channel.sync(true);
             io.syncDirectory(directory);
             return new ChecksummedLogFiles(
-                    io, directory, prefix, channel, firstCheckpoint, settings, failureLatch);
+                    io, directory, prefix, markerFile, firstCheckpoint, settings, failureLatch);
         } catch (IOException | RuntimeException e) {
             channel.close();
             throw e;
@@ -163,13 +164,18 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
         FileIo.Channel channel = io.open(checkpointPath, FileIo.Mode.READ_WRITE);
         ChecksummedLogFiles files = null;
         try {
-            Checkpoint.Slots slots = Checkpoint.read(channel, checkpointPath);
-            // A killed process may have left the checkpoint in the page cache only.
-            channel.sync(false);
+            var markerFile = new Checkpoint.Area(channel, checkpointPath, 0);
+            Checkpoint.Slots slots = markerFile.read();
             files =
                     new ChecksummedLogFiles(
-                            io, directory, prefix, channel, slots.latest(), settings, failureLatch);
-            if (!slots.confirmed()) files.recoverTentativeCheckpoint(slots.previous());
+                            io,
+                            directory,
+                            prefix,
+                            markerFile,
+                            slots.latest(),
+                            settings,
+                            failureLatch);
+            files.recoverCheckpoint(slots);
             files.openLogFiles();
             return files;
         } catch (IOException | RuntimeException e) {
@@ -179,24 +185,47 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
         }
     }
 
-    /**
-     * Confirms the tentative checkpoint if its data is complete, and otherwise reverts to the
-     * previous one. Only the last file can be torn: the other files and all directory entries were
-     * synced before the checkpoint was written.
-     */
-    private void recoverTentativeCheckpoint(@Nullable Checkpoint previous) throws IOException {
-        requireTailExists(checkpoint);
-        try {
-            verifyAndSyncTail(checkpoint);
-        } catch (StorageException.CorruptionException e) {
-            if (previous == null) throw e;
-            requireTailExists(previous);
-            verifyAndSyncTail(previous);
-            // Later writes reuse the discarded addresses, and could match the checksum again.
-            checkpoint.eraseTentative(checkpointChannel);
-            checkpoint = previous;
+    private void recoverCheckpoint(Checkpoint.Slots markers) throws IOException {
+        marker = recover(markerFile, markers);
+        checkpoint = marker;
+        if (!marker.hasTrailer()) return;
+        requireTailExists(marker);
+        Path path = path(tailAddress(marker.highAddress()));
+        try (FileIo.Channel channel = io.open(path, FileIo.Mode.READ_WRITE)) {
+            var trailer =
+                    ChecksummedFile.trailer(channel, path, marker.fileBytes(), marker.pageBytes());
+            Checkpoint latest = recover(trailer, trailer.read());
+            trailerSequence = latest.sequence();
+            if (latest.highAddress() > marker.highAddress()) checkpoint = latest;
         }
-        confirmDurably();
+    }
+
+    /**
+     * Returns the latest checkpoint of an area, durably confirmed. If that is tentative and its
+     * data is incomplete, reverts to the previous one. Only the last file can be torn: the other
+     * files and all directory entries were synced before the checkpoint was written.
+     */
+    private Checkpoint recover(Checkpoint.Area area, Checkpoint.Slots slots) throws IOException {
+        Checkpoint latest = slots.latest();
+        if (!slots.confirmed()) {
+            requireTailExists(latest);
+            try {
+                verifyAndSyncTail(latest);
+            } catch (StorageException.CorruptionException e) {
+                Checkpoint previous = slots.previous();
+                // A marker with a trailer is written after its data is durable.
+                if (previous == null || latest.hasTrailer()) throw e;
+                requireTailExists(previous);
+                verifyAndSyncTail(previous);
+                // Later writes reuse the discarded addresses, and could match the checksum again.
+                area.eraseTentative(latest);
+                latest = previous;
+            }
+            area.tryConfirm(latest);
+        }
+        // A killed process may also have left a confirmed checkpoint in the page cache only.
+        area.channel().sync(false);
+        return latest;
     }
 
     private void requireTailExists(Checkpoint candidate) throws IOException {
@@ -316,12 +345,11 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
      * and the calling thread must not be interrupted.
      *
      * @param triggerSync makes Xodus call {@link #sync()} between two transactions
-     * @param checkpointSyncer syncs the checkpoint file while the caller syncs the data, on a
-     *     thread that is never interrupted. If it is null, or if there are files to delete, the two
-     *     fsyncs run in sequence, and the checkpoint's confirmation is also durable on return
+     * @param useTrailer whether to write checkpoints to the trailer of the last file, which saves
+     *     an fsync, but leaves their confirmation to the next one
      * @throws StorageException.NoSpaceException if the disk is full; a later call retries
      */
-    void makeDurable(Runnable triggerSync, @Nullable Executor checkpointSyncer) {
+    void makeDurable(Runnable triggerSync, boolean useTrailer) {
         requireUsable();
         LogCapture capturedState;
         synchronized (checkpointLock) {
@@ -337,99 +365,100 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
         try {
             dropUnflushed(capturedState.garbageFiles);
             flushAll();
-            // The previous checkpoint needs the garbage files, so it must not remain a fallback.
-            Executor syncer = capturedState.garbageFiles.isEmpty() ? checkpointSyncer : null;
-            if (capturedState.highAddress != checkpoint.highAddress()
-                    || capturedState.fullFileCount != checkpoint.fullFileCount()) {
-                ChecksummedFile tail = Objects.requireNonNull(capturedState.tail);
-                Checkpoint nextCheckpoint =
-                        checkpoint.next(
-                                capturedState.highAddress,
-                                capturedState.tailCrc,
-                                capturedState.fullFileCount);
-                if (syncer == null) commitSequentially(nextCheckpoint, tail);
-                else commitConcurrently(nextCheckpoint, tail, syncer);
-            } else if (syncer == null && confirmationPending) {
-                confirmDurably();
-            }
-            deleteGarbage(capturedState.garbageFiles);
+            commit(capturedState, useTrailer);
         } catch (IOException e) {
             throw toStorageException("cannot sync the Xodus environment in " + directory, e);
         }
     }
 
-    private void commitSequentially(Checkpoint next, ChecksummedFile tail) throws IOException {
+    private void commit(LogCapture state, boolean useTrailer) throws IOException {
+        long newBytes = state.highAddress - checkpoint.highAddress();
+        boolean sameFiles =
+                state.garbageFiles.isEmpty() && state.fullFileCount == checkpoint.fullFileCount();
+        if (newBytes == 0 && sameFiles && (useTrailer || !marker.hasTrailer())) return;
+
+        ChecksummedFile tail = Objects.requireNonNull(state.tail);
+        if (useTrailer && newBytes <= ChecksummedFile.MAX_PREALLOCATED_COMMIT_BYTES) {
+            preallocate(tail);
+        }
+        boolean hasTrailer =
+                marker.hasTrailer()
+                        && tailAddress(marker.highAddress()) == tailAddress(state.highAddress);
+        if (useTrailer && hasTrailer && sameFiles) {
+            commitToTrailer(toCheckpoint(state, trailerSequence + 1, false), tail);
+            return;
+        }
+        if (useTrailer && !hasTrailer) {
+            // Recovery ignores it until the marker refers to it.
+            tail.trailer().initialize(toCheckpoint(state, 1, false));
+        }
+        commitToMarkerFile(toCheckpoint(state, marker.sequence() + 1, useTrailer), tail);
+        if (!hasTrailer) trailerSequence = 1;
+        deleteGarbage(state.garbageFiles);
+        if (useTrailer) overwritePreviousMarker();
+    }
+
+    private Checkpoint toCheckpoint(LogCapture state, long sequence, boolean hasTrailer) {
+        return new Checkpoint(
+                sequence,
+                marker.fileBytes(),
+                marker.pageBytes(),
+                state.highAddress,
+                state.tailCrc,
+                state.fullFileCount,
+                hasTrailer);
+    }
+
+    private void preallocate(ChecksummedFile tail) throws IOException {
+        flushLock.lock();
+        try {
+            tail.preallocate();
+        } finally {
+            flushLock.unlock();
+        }
+    }
+
+    private void commitToMarkerFile(Checkpoint next, ChecksummedFile tail) throws IOException {
         tail.sync();
-        checkpointChannel.write(next.encodeSlot(), next.slotOffset());
-        checkpointChannel.sync(false);
+        markerFile.writeConfirmed(next);
+        markerFile.channel().sync(false);
+        marker = next;
         checkpoint = next;
-        confirmationPending = false;
     }
 
     /**
-     * Syncs the data and a tentative checkpoint at the same time. The confirmation that follows
-     * becomes durable with the next checkpoint.
+     * If the marker's slot were lost, the previous marker would hide all commits of the last file.
      */
-    private void commitConcurrently(Checkpoint next, ChecksummedFile tail, Executor syncer)
-            throws IOException {
-        next.writeTentative(checkpointChannel);
+    private void overwritePreviousMarker() throws IOException {
         try {
-            syncConcurrently(tail, syncer);
+            markerFile.overwritePrevious(marker);
+        } catch (FileIo.DiskFullException e) {
+            // The commit is durable, and the marker has two copies.
+        }
+    }
+
+    /**
+     * Syncs the data together with a tentative checkpoint. The confirmation that follows becomes
+     * durable with the next checkpoint.
+     */
+    private void commitToTrailer(Checkpoint next, ChecksummedFile tail) throws IOException {
+        Checkpoint.Area trailer = tail.trailer();
+        trailer.writeTentative(next);
+        try {
+            tail.sync();
         } catch (IOException e) {
             // After a failed fsync, the page cache can hold data that will never reach the disk.
             // The next open must not accept the checkpoint on the basis of that data.
             try {
-                next.eraseTentative(checkpointChannel);
+                trailer.eraseTentative(next);
             } catch (IOException eraseFailure) {
                 e.addSuppressed(eraseFailure);
             }
             throw e;
         }
         checkpoint = next;
-        confirmationPending = true;
-        tryWriteConfirmation();
-    }
-
-    /** Syncs a data file and the checkpoint file. Waits for both, even if one of them fails. */
-    private void syncConcurrently(ChecksummedFile tail, Executor syncer) throws IOException {
-        CompletableFuture<Void> checkpointSync =
-                CompletableFuture.runAsync(this::syncCheckpointFile, syncer);
-        try {
-            tail.sync();
-        } finally {
-            checkpointSync.exceptionally(_ -> null).join();
-        }
-        try {
-            IoThread.await(checkpointSync);
-        } catch (UncheckedIOException e) {
-            throw Objects.requireNonNull(e.getCause());
-        }
-    }
-
-    private void syncCheckpointFile() {
-        try {
-            checkpointChannel.sync(false);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    private void confirmDurably() throws IOException {
-        confirmationPending = !tryWriteConfirmation();
-        checkpointChannel.sync(false);
-    }
-
-    /**
-     * Returns false if the disk is full, which can fail an overwrite on a copy-on-write file
-     * system. The checkpoint is durable without its confirmation.
-     */
-    private boolean tryWriteConfirmation() throws IOException {
-        try {
-            checkpoint.writeConfirmation(checkpointChannel);
-            return true;
-        } catch (FileIo.DiskFullException e) {
-            return false;
-        }
+        trailerSequence = next.sequence();
+        trailer.tryConfirm(next);
     }
 
     /**
@@ -550,6 +579,19 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
         long sum = 0;
         for (ChecksummedFile file : unflushedFiles) sum += file.unflushedBytes();
         return sum;
+    }
+
+    /** Reads and verifies bytes of one file, which an open transaction must keep from deletion. */
+    byte[] read(long address, int count) {
+        long position = address % checkpoint.fileBytes();
+        ChecksummedFile file = files.get(address - position);
+        byte[] bytes = new byte[count];
+        if (file == null
+                || new FileBlock(address - position, file).read(bytes, position, 0, count)
+                        < count) {
+            throw corruptionError(path(address - position) + " is missing or truncated");
+        }
+        return bytes;
     }
 
     // ---- DataReader and DataWriter, called by Xodus ----
@@ -713,7 +755,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
             synchronized (garbageFiles) {
                 for (ChecksummedFile file : garbageFiles) file.close();
             }
-            checkpointChannel.close();
+            markerFile.channel().close();
         } catch (IOException e) {
             throw toStorageException("cannot close the Xodus environment in " + directory, e);
         }

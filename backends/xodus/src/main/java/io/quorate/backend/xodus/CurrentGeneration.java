@@ -120,7 +120,7 @@ final class CurrentGeneration {
             hasDataFiles |= isDataFile(path);
             if (!path.getFileName().toString().endsWith(".mark")) continue;
             try (FileIo.Channel channel = io.open(path, FileIo.Mode.READ)) {
-                Checkpoint latest = Checkpoint.read(channel, path).latest();
+                Checkpoint latest = new Checkpoint.Area(channel, path, 0).read().latest();
                 checkpointCount = Math.max(checkpointCount, latest.sequence());
             } catch (StorageException.CorruptionException e) {
                 // The first write of the checkpoint file was torn. That write precedes all data

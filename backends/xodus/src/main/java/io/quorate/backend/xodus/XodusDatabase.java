@@ -10,7 +10,9 @@ import jetbrains.exodus.env.EnvironmentImpl;
 import jetbrains.exodus.env.Environments;
 import jetbrains.exodus.env.Store;
 import jetbrains.exodus.env.StoreConfig;
+import jetbrains.exodus.env.StoreImpl;
 import jetbrains.exodus.env.Transaction;
+import jetbrains.exodus.env.TransactionBase;
 import jetbrains.exodus.io.DataReaderWriterProvider;
 import jetbrains.exodus.log.LogConfig;
 
@@ -19,7 +21,6 @@ import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -36,6 +37,9 @@ final class XodusDatabase implements AutoCloseable {
     /** The interval at which the owner calls {@link #collectGarbage}. */
     static final int GC_INTERVAL_MILLIS = 1000;
 
+    /** Values of this size bypass the page cache, in which they would displace the tree. */
+    private static final int UNCACHED_VALUE_BYTES = 1024;
+
     private final FileIo io;
     private final Path directory;
     private final long generation;
@@ -45,6 +49,7 @@ final class XodusDatabase implements AutoCloseable {
     private final Store dataStore;
     private final Store metaStore;
     private final ChunkedValues chunkedValues;
+    private final TreeIndex index;
     private volatile boolean closed;
 
     private XodusDatabase(
@@ -59,7 +64,8 @@ final class XodusDatabase implements AutoCloseable {
         this.generation = generation;
         this.files = files;
         this.environment = environment;
-        cacheBytes = settings.cacheBytes();
+        cacheBytes = settings.pageCacheBytes() + settings.checksumCacheBytes();
+        index = new TreeIndex(environment.getLog(), settings.indexBytes());
         // On a full disk, the records that garbage collection moves would accumulate on the heap.
         files.setDiskFullListener(() -> environment.getEnvironmentConfig().setGcEnabled(false));
         Store[] stores = new Store[3];
@@ -149,7 +155,10 @@ final class XodusDatabase implements AutoCloseable {
     /** File and page sizes are fixed when an environment is created. */
     private static XodusSettings withStoredGeometry(XodusSettings settings, Checkpoint checkpoint) {
         return new XodusSettings(
-                checkpoint.fileBytes(), checkpoint.pageBytes(), settings.cacheBytes());
+                settings.part(),
+                checkpoint.fileBytes(),
+                checkpoint.pageBytes(),
+                settings.cacheBytes());
     }
 
     private static EnvironmentConfig config(XodusSettings settings, boolean hasData) {
@@ -161,7 +170,9 @@ final class XodusDatabase implements AutoCloseable {
                 .setLogFileSize(settings.fileBytes() / 1024)
                 .setLogCachePageSize(settings.pageBytes())
                 .setLogCacheShared(false)
-                .setMemoryUsage(settings.cacheBytes() - settings.checksumCacheBytes())
+                .setMemoryUsage(settings.pageCacheBytes())
+                .setTreeMaxPageSize(settings.nodeRecords())
+                .setGcMinUtilization(settings.minUtilizationPercent())
                 .setLogDurableWrite(false)
                 .setLogClearInvalid(false)
                 .setLogSyncPeriod(Integer.MAX_VALUE)
@@ -197,6 +208,18 @@ final class XodusDatabase implements AutoCloseable {
 
     ChunkedValues chunkedValues() {
         return chunkedValues;
+    }
+
+    /** Returns the value of a key of the data store in a read transaction, or null. */
+    byte @Nullable [] get(Transaction transaction, ByteIterable key) {
+        long root = ((TransactionBase) transaction).getTree((StoreImpl) dataStore).getRootAddress();
+        TreeIndex.Entry entry = index.find(root, toByteArray(key));
+        if (entry == null) return null;
+        if (entry.valueBytes() < UNCACHED_VALUE_BYTES) {
+            return chunkedValues.decode(transaction, index.value(entry));
+        }
+        // Too long for a reference to chunks, so the value follows the tag byte.
+        return files.read(entry.valueAddress() + 1, entry.valueBytes() - 1);
     }
 
     /**
@@ -243,25 +266,20 @@ final class XodusDatabase implements AutoCloseable {
      * fsyncs in sequence. Must be called from a single thread that is never interrupted.
      */
     void sync() {
-        files.makeDurable(environment::flushAndSync, null);
+        files.makeDurable(environment::flushAndSync, /* useTrailer= */ false);
     }
 
     /**
-     * Like {@link #sync}, but takes the time of one fsync. The checkpoint's confirmation is durable
-     * only after the next sync.
-     *
-     * @param checkpointSyncer runs the fsync of the checkpoint file, and is never interrupted
+     * Like {@link #sync}, but with one fsync, unless it starts or deletes a file. The checkpoint's
+     * confirmation is durable only after the next sync.
      */
-    void syncConcurrently(Executor checkpointSyncer) {
-        files.makeDurable(environment::flushAndSync, checkpointSyncer);
+    void syncWithTrailer() {
+        files.makeDurable(environment::flushAndSync, /* useTrailer= */ true);
     }
 
-    /**
-     * Returns the sequence number of the last checkpoint. It increases with each {@link #sync} that
-     * had data to sync.
-     */
-    long checkpointSequence() {
-        return files.checkpoint().sequence();
+    /** Returns the durable end of the log. It increases with each sync that had data to sync. */
+    long durableAddress() {
+        return files.checkpoint().highAddress();
     }
 
     /** Returns the size of a data file, which was fixed when the environment was created. */
@@ -316,9 +334,11 @@ final class XodusDatabase implements AutoCloseable {
         environment.gc();
     }
 
-    /** Returns the size of the page cache and the write buffers. */
+    /** Returns the size of the caches and the write buffers. */
     long memoryBytes() {
-        return Math.min(cacheBytes, files.sizeOnDisk()) + files.unflushedBytes();
+        return Math.min(cacheBytes, files.sizeOnDisk())
+                + index.memoryBytes()
+                + files.unflushedBytes();
     }
 
     @Override

@@ -21,15 +21,13 @@ import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 
 /**
  * A {@link RaftLog} in a Xodus environment. An append updates the in-memory metadata immediately. A
  * writer thread takes all queued batches, writes them in one transaction, syncs it with a
  * checkpoint and completes their futures (group commit). Entries that are not in Xodus yet are read
- * from the heap. A second thread syncs the checkpoint while the writer syncs the data, so that an
- * append takes the time of one fsync.
+ * from the heap. The checkpoint is in the data file, so an append takes one fsync.
  *
  * <p>If the disk is full, the metadata reverts to the last sync and all queued batches fail. If the
  * sync itself ran out of space, the environment is reopened at its last checkpoint, because Xodus
@@ -52,8 +50,6 @@ final class XodusRaftLog implements RaftLog {
     private final AutoCloseable directoryLock;
     private final FailureLatch failureLatch;
     private final IoThread writer = new IoThread("quorate-log-write");
-    private final IoThread syncer = new IoThread("quorate-log-sync");
-    private final Executor checkpointSyncer;
 
     /** The read lock is held to read the environment, and the write lock to reopen it. */
     private final ReentrantReadWriteLock environmentLock = new ReentrantReadWriteLock();
@@ -97,10 +93,9 @@ final class XodusRaftLog implements RaftLog {
             XodusSettings settings,
             AutoCloseable directoryLock,
             FailureLatch failureLatch,
-            XodusDatabase database,
-            boolean concurrentSyncs) {
+            XodusDatabase database) {
         this.env = env;
-        this.checkpointSyncer = concurrentSyncs ? syncer::execute : Runnable::run;
+
         this.maxGroupBytes = Math.clamp(env.memoryBudgetBytes() / 4, 64L << 10, 32L << 20);
         this.settings = settings;
         this.directoryLock = directoryLock;
@@ -109,20 +104,14 @@ final class XodusRaftLog implements RaftLog {
         loadMetadata();
     }
 
-    /**
-     * Opens and recovers the log in a directory, or creates a new one.
-     *
-     * @param concurrentSyncs see {@link XodusStorageProvider#XodusStorageProvider(boolean)}
-     */
-    static XodusRaftLog open(StorageEnv env, boolean concurrentSyncs) {
+    /** Opens and recovers the log in a directory, or creates a new one. */
+    static XodusRaftLog open(StorageEnv env) {
         XodusSettings settings = XodusSettings.forLog(env);
         AutoCloseable directoryLock = DirectoryLock.acquire(env);
         boolean opened = false;
         IoThread openerThread = new IoThread("quorate-log-open");
         try {
-            XodusRaftLog log =
-                    openerThread.call(
-                            () -> openLocked(env, settings, directoryLock, concurrentSyncs));
+            XodusRaftLog log = openerThread.call(() -> openLocked(env, settings, directoryLock));
             opened = true;
             GcTimer.start(log.writer, log::reclaimSpace);
             return log;
@@ -133,17 +122,13 @@ final class XodusRaftLog implements RaftLog {
     }
 
     private static XodusRaftLog openLocked(
-            StorageEnv env,
-            XodusSettings settings,
-            AutoCloseable directoryLock,
-            boolean concurrentSyncs) {
+            StorageEnv env, XodusSettings settings, AutoCloseable directoryLock) {
         FailureLatch failureLatch = new FailureLatch(env);
         try {
             XodusDatabase database =
                     CurrentGeneration.openCurrent(
                             env, StorageProvider.Part.LOG, settings, failureLatch);
-            return new XodusRaftLog(
-                    env, settings, directoryLock, failureLatch, database, concurrentSyncs);
+            return new XodusRaftLog(env, settings, directoryLock, failureLatch, database);
         } catch (IOException e) {
             throw StorageException.of("cannot open the log in " + env.directory(), e);
         }
@@ -414,7 +399,7 @@ final class XodusRaftLog implements RaftLog {
 
     private void syncOrReopen() {
         try {
-            database.syncConcurrently(checkpointSyncer);
+            database.syncWithTrailer();
         } catch (StorageException.NoSpaceException e) {
             if (!reopenAtLastCheckpoint()) throw e;
         }
@@ -504,7 +489,7 @@ final class XodusRaftLog implements RaftLog {
     private boolean reopenAtLastCheckpoint() {
         environmentLock.writeLock().lock();
         try {
-            long checkpointSequence = database.checkpointSequence();
+            long durableAddress = database.durableAddress();
             database.close();
             database =
                     CurrentGeneration.openCurrent(
@@ -517,7 +502,7 @@ final class XodusRaftLog implements RaftLog {
             transaction.abort();
             firstStoredIndex = recoveredMetadata.baseIndex() + 1;
             lastStoredIndex = recoveredMetadata.lastIndex();
-            return openedDatabase.checkpointSequence() > checkpointSequence;
+            return openedDatabase.durableAddress() > durableAddress;
         } catch (IOException | StorageException e) {
             throw markReopenFailed(e);
         } finally {
@@ -659,7 +644,7 @@ final class XodusRaftLog implements RaftLog {
         }
         writer.call(this::syncBeforeClose);
         writer.shutdown();
-        syncer.shutdown();
+
         environmentLock.writeLock().lock();
         try {
             database.close();
@@ -670,8 +655,8 @@ final class XodusRaftLog implements RaftLog {
     }
 
     /**
-     * Syncs the confirmation of the last checkpoint and the deletion of compacted entries. The
-     * entries may reappear after a crash, but should not after a clean close.
+     * Moves the last checkpoint to the checkpoint file, and syncs the deletion of compacted
+     * entries. The entries may reappear after a crash, but should not after a clean close.
      */
     private Void syncBeforeClose() {
         try {

@@ -37,13 +37,7 @@ final class XodusReadView implements ReadView {
 
     @Override
     public byte @Nullable [] get(Keyspace keyspace, byte[] key) {
-        return read(() -> {
-            ByteIterable storedValue =
-                    database()
-                            .dataStore()
-                            .get(transaction(), StateWriter.toXodusKey(keyspace, key));
-            return storedValue == null ? null : decode(storedValue);
-        });
+        return read(() -> database().get(transaction(), StateWriter.toXodusKey(keyspace, key)));
     }
 
     private XodusDatabase database() {

@@ -2,25 +2,32 @@ package io.quorate.backend.xodus;
 
 import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.storage.StorageEnv;
+import io.quorate.spi.storage.StorageProvider.Part;
 
 /**
  * The settings of a Raft log or state store, which are documented in the module's README.
  *
+ * @param part the store that the settings are for
  * @param fileBytes the size of a Xodus log file, which is also the unit of garbage collection
  * @param pageBytes the unit of reading, checksumming and caching; a power of two
- * @param cacheBytes the capacity of the caches of pages and of their checksums
+ * @param cacheBytes the capacity of the caches of pages, of their checksums and of tree nodes
  */
-record XodusSettings(long fileBytes, int pageBytes, long cacheBytes) {
+record XodusSettings(Part part, long fileBytes, int pageBytes, long cacheBytes) {
     private static final long KIB = 1 << 10;
     private static final long MIB = 1 << 20;
 
     /** The log is read sequentially, so its pages are larger. */
     static XodusSettings forLog(StorageEnv env) {
-        return parse(env.settings(), env.memoryBudgetBytes(), 16 * MIB, 16 * KIB);
+        return parse(Part.LOG, env.settings(), env.memoryBudgetBytes(), 4 * MIB, 16 * KIB);
     }
 
     static XodusSettings forState(StorageEnv env) {
-        return parse(env.settings(), env.memoryBudgetBytes(), 128 * MIB, 4 * KIB);
+        return parse(Part.STATE, env.settings(), env.memoryBudgetBytes(), 32 * MIB, 4 * KIB);
+    }
+
+    /** Returns the capacity of the buffer for lazy commits. */
+    static long bufferBytes(StorageEnv env) {
+        return Math.clamp(env.memoryBudgetBytes() / 8, 64 * KIB, 4 * MIB);
     }
 
     /**
@@ -29,7 +36,11 @@ record XodusSettings(long fileBytes, int pageBytes, long cacheBytes) {
      * the live records of a whole file in memory.
      */
     private static XodusSettings parse(
-            Settings settings, long budgetBytes, long maxDefaultCacheBytes, long defaultPageBytes) {
+            Part part,
+            Settings settings,
+            long budgetBytes,
+            long maxDefaultCacheBytes,
+            long defaultPageBytes) {
         long defaultCacheBytes = Math.clamp(budgetBytes / 3, 64 * KIB, maxDefaultCacheBytes);
         long defaultFileBytes = Math.clamp(Long.highestOneBit(budgetBytes / 4), 2 * MIB, 16 * MIB);
         long fileBytes = settings.getByteSize("file-bytes", defaultFileBytes, 64 * KIB, 1024 * MIB);
@@ -50,7 +61,7 @@ record XodusSettings(long fileBytes, int pageBytes, long cacheBytes) {
                             + " and "
                             + fileBytes);
         }
-        return new XodusSettings(fileBytes, pageBytes, configuredCacheBytes);
+        return new XodusSettings(part, fileBytes, pageBytes, configuredCacheBytes);
     }
 
     /** Returns whether the file and page sizes are valid. */
@@ -61,6 +72,27 @@ record XodusSettings(long fileBytes, int pageBytes, long cacheBytes) {
                 && fileBytes > 0
                 && fileBytes <= 1024 * MIB
                 && fileBytes % (64 * KIB) == 0;
+    }
+
+    /** Returns the part of the cache that holds the nodes of the {@link TreeIndex}. */
+    long indexBytes() {
+        return cacheBytes - pageCacheBytes() - checksumCacheBytes();
+    }
+
+    long pageCacheBytes() {
+        return part == Part.LOG ? cacheBytes - checksumCacheBytes() : cacheBytes / 2;
+    }
+
+    /** Returns the records per tree node. Each append rewrites a path, so the log's are small. */
+    int nodeRecords() {
+        return part == Part.LOG ? 32 : TreeIndex.NODE_RECORDS;
+    }
+
+    /**
+     * Returns the live share of a file below which it is collected. Log entries soon die anyway.
+     */
+    int minUtilizationPercent() {
+        return part == Part.LOG ? 25 : 50;
     }
 
     /** Returns the part of the cache that holds page checksums. */

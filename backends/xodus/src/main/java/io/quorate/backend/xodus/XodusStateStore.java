@@ -11,8 +11,6 @@ import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.WriteBatch;
 
-import jetbrains.exodus.ByteIterable;
-import jetbrains.exodus.env.Cursor;
 import jetbrains.exodus.env.Transaction;
 
 import org.jspecify.annotations.Nullable;
@@ -51,6 +49,11 @@ final class XodusStateStore implements StateStore {
     private volatile StateMetadata metadata;
     private volatile LogPosition durableApplied;
     private volatile boolean closed;
+
+    /** Held for the whole of a defragmentation. */
+    private final Object defragmentationLock = new Object();
+
+    private @Nullable Defragmentation defragmentation; // confined to the writer thread
 
     // Guarded by lock, which is never held during I/O.
     private final Object lock = new Object();
@@ -219,6 +222,7 @@ final class XodusStateStore implements StateStore {
             newMetadata[0] = stateWriter.finish(position);
         });
         publishMetadata(newMetadata[0]);
+        if (defragmentation != null) defragmentation.onCommit(batch);
         return null;
     }
 
@@ -403,6 +407,7 @@ final class XodusStateStore implements StateStore {
                     ? database.markFailed(exception)
                     : exception;
         }
+        defragmentation = null;
         DatabaseRef oldRef;
         synchronized (lock) {
             oldRef = currentRef;
@@ -434,58 +439,38 @@ final class XodusStateStore implements StateStore {
         return sum;
     }
 
-    /** Copies the live data into a new environment. Blocks commits, but not views. */
+    /** Copies the live data into a new environment. Commits wait for at most one step of that. */
     @Override
     public void defragment() {
+        synchronized (defragmentationLock) {
+            requireUsable();
+            BulkLoader target = new BulkLoader(syncer.call(this::createDatabase));
+            try {
+                writer.call(() -> defragmentation = new Defragmentation(currentDatabase(), target));
+                while (!writer.call(() -> continueDefragmentation(target))) continue;
+            } finally {
+                writer.call(() -> defragmentation = null);
+                // This also waits until the old environment is deleted, so that the caller sees the
+                // freed space.
+                syncer.call(() -> discardUnlessActivated(target));
+            }
+        }
+    }
+
+    /** Returns whether the defragmentation has ended, which a snapshot install also causes. */
+    private boolean continueDefragmentation(BulkLoader target) {
         requireUsable();
-        writer.call(this::defragmentOnWriterThread);
-        // Wait until the sync thread has deleted the old environment, so that the caller sees the
-        // freed space.
-        syncer.call(() -> null);
+        if (defragmentation == null) return true;
+        if (!defragmentation.step()) return false;
+        switchOnWriterThread(target.database(), target.finish(metadata.applied()));
+        return true;
     }
 
-    private Void defragmentOnWriterThread() {
-        DatabaseRef ref;
-        synchronized (lock) {
-            ref = currentRef;
-            ref.retain(); // keep the environment alive during the copy
-        }
-        try {
-            return copyToNewEnvironment(ref.database);
-        } finally {
-            ref.release();
-        }
-    }
-
-    private Void copyToNewEnvironment(XodusDatabase source) {
-        BulkLoader loader = new BulkLoader(createDatabase());
-        boolean success = false;
-        try {
-            switchOnWriterThread(loader.database(), copyRecords(source, loader));
-            success = true;
-        } finally {
-            if (!success) loader.discard();
+    private Void discardUnlessActivated(BulkLoader target) {
+        if (databaseRefs.stream().noneMatch(ref -> ref.database == target.database())) {
+            target.discard();
         }
         return null;
-    }
-
-    private StateMetadata copyRecords(XodusDatabase source, BulkLoader loader) {
-        Transaction transaction = source.beginReadTransaction();
-        try (Cursor cursor = source.dataStore().openCursor(transaction)) {
-            while (XodusDatabase.callXodus(cursor::getNext)) {
-                ByteIterable key =
-                        XodusDatabase.toByteIterable(XodusDatabase.toByteArray(cursor.getKey()));
-                byte[] value =
-                        XodusDatabase.callXodus(() ->
-                                source.chunkedValues().decode(transaction, cursor.getValue()));
-                loader.put(key, value);
-            }
-            return loader.finish(metadata.applied());
-        } catch (StorageException e) {
-            throw source.onReadFailure(e);
-        } finally {
-            transaction.abort();
-        }
     }
 
     @Override
@@ -515,7 +500,10 @@ final class XodusStateStore implements StateStore {
             if (closed) return;
             closed = true;
         }
-        writer.shutdown();
+        // A defragmentation ends at its next step.
+        synchronized (defragmentationLock) {
+            writer.shutdown();
+        }
         try {
             syncer.call(() -> {
                 for (DatabaseRef ref : databaseRefs) ref.database.close();

@@ -4,6 +4,7 @@ import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageEnv;
 import io.quorate.spi.storage.StorageProvider;
+import io.quorate.spi.toolkit.BufferedStateStore;
 
 import java.util.Set;
 
@@ -20,23 +21,8 @@ public final class XodusStorageProvider implements StorageProvider {
     private static final int MAX_KEY_BYTES = 32 << 10;
     private static final int MAX_VALUE_BYTES = 128 << 20;
 
-    private final boolean concurrentSyncs;
-
     /** Creates the provider. Called by {@link java.util.ServiceLoader}. */
-    public XodusStorageProvider() {
-        this(true);
-    }
-
-    /**
-     * Creates a provider for tests.
-     *
-     * @param concurrentSyncs false to run both fsyncs of a log append on the writer thread, which
-     *     makes the order of disk operations reproducible. Both writes still precede both fsyncs,
-     *     so a power loss can leave the same states
-     */
-    XodusStorageProvider(boolean concurrentSyncs) {
-        this.concurrentSyncs = concurrentSyncs;
-    }
+    public XodusStorageProvider() {}
 
     @Override
     public String name() {
@@ -70,11 +56,11 @@ public final class XodusStorageProvider implements StorageProvider {
 
     @Override
     public RaftLog openLog(StorageEnv env) {
-        return XodusRaftLog.open(env, concurrentSyncs);
+        return XodusRaftLog.open(env);
     }
 
     @Override
     public StateStore openState(StorageEnv env) {
-        return XodusStateStore.open(env);
+        return new BufferedStateStore(XodusStateStore.open(env), XodusSettings.bufferBytes(env));
     }
 }

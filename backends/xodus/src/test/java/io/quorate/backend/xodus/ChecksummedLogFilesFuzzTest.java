@@ -6,6 +6,7 @@ import io.quorate.fuzz.FuzzInputs;
 import io.quorate.fuzz.FuzzTarget;
 import io.quorate.spi.storage.FileIo;
 import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.storage.StorageProvider.Part;
 import io.quorate.spi.storage.tck.SimulatedDisk;
 import io.quorate.spi.storage.tck.TestStorageEnv;
 
@@ -43,7 +44,8 @@ class ChecksummedLogFilesFuzzTest {
                         in.getInt(),
                         in.getLong(),
                         in.getInt(),
-                        in.getInt());
+                        in.getInt(),
+                        /* hasTrailer= */ false);
         var disk = new SimulatedDisk();
         try (FileIo.Channel checkpointFile =
                         disk.open(DIRECTORY.resolve("a.mark"), FileIo.Mode.CREATE_NEW);
@@ -54,7 +56,7 @@ class ChecksummedLogFilesFuzzTest {
         }
         var failureLatch =
                 new FailureLatch(TestStorageEnv.forDirectory(DIRECTORY).withFileIo(disk));
-        XodusSettings settings = new XodusSettings(FILE_BYTES, PAGE_BYTES, 1 << 20);
+        XodusSettings settings = new XodusSettings(Part.STATE, FILE_BYTES, PAGE_BYTES, 1 << 20);
         ChecksummedLogFiles files =
                 ChecksummedLogFiles.open(disk, DIRECTORY, "a", settings, failureLatch);
         files.verify();

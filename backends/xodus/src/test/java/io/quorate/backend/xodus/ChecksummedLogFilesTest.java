@@ -3,6 +3,7 @@ package io.quorate.backend.xodus;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.quorate.spi.storage.StorageProvider.Part;
 import io.quorate.spi.storage.tck.SimulatedDisk;
 import io.quorate.spi.storage.tck.SimulatedDisk.Operation;
 import io.quorate.spi.storage.tck.TestStorageEnv;
@@ -22,7 +23,7 @@ class ChecksummedLogFilesTest {
     private static final Path DIRECTORY = Path.of("/state");
     private static final int FILE_BYTES = 64 << 10;
 
-    private final XodusSettings settings = new XodusSettings(FILE_BYTES, 1024, 1 << 20);
+    private final XodusSettings settings = new XodusSettings(Part.STATE, FILE_BYTES, 1024, 1 << 20);
     private final SimulatedDisk disk = new SimulatedDisk();
     private final FailureLatch failureLatch =
             new FailureLatch(TestStorageEnv.forDirectory(DIRECTORY));
@@ -36,7 +37,7 @@ class ChecksummedLogFilesTest {
         files.close();
         files.openOrCreateBlock(FILE_BYTES, 0);
         files.write(new byte[10], 0, 10);
-        files.makeDurable(files::sync, null);
+        files.makeDurable(files::sync, false);
 
         files.makeDurable(
                 () -> {
@@ -47,10 +48,10 @@ class ChecksummedLogFilesTest {
                     files.write(new byte[10], 0, 10);
                     files.removeBlock(0, RemoveBlockType.Delete);
                 },
-                null);
+                false);
         assertEquals(List.of(0L, (long) FILE_BYTES), recoveredFileAddresses(disk.copy()));
 
-        files.makeDurable(files::sync, null);
+        files.makeDurable(files::sync, false);
         assertFalse(files.hasGarbage());
         assertEquals(List.of((long) FILE_BYTES), recoveredFileAddresses(disk.crash(new Random(1))));
     }
@@ -62,7 +63,7 @@ class ChecksummedLogFilesTest {
         files.openOrCreateBlock(0, 0);
         files.write(new byte[FILE_BYTES], 0, FILE_BYTES);
         files.close();
-        files.makeDurable(files::sync, Runnable::run);
+        files.makeDurable(files::sync, true);
         files.openOrCreateBlock(FILE_BYTES, 0);
         files.write(new byte[10], 0, 10);
         files.removeBlock(0, RemoveBlockType.Delete);
@@ -71,7 +72,7 @@ class ChecksummedLogFilesTest {
             if (operation == Operation.DELETE) unsyncedBytesAtDeletion.add(disk.unsyncedBytes());
         });
 
-        files.makeDurable(files::sync, Runnable::run);
+        files.makeDurable(files::sync, true);
 
         assertEquals(List.of(0), unsyncedBytesAtDeletion);
     }
@@ -83,7 +84,7 @@ class ChecksummedLogFilesTest {
         files.openOrCreateBlock(0, 0);
         for (int i = 0; i < 2; i++) {
             files.write(new byte[10], 0, 10);
-            files.makeDurable(files::sync, Runnable::run);
+            files.makeDurable(files::sync, true);
         }
         SimulatedDisk restarted = disk.crashWithTornWrite(0);
         restarted.flipBit(DIRECTORY.resolve("a-0000000000000000.xd"), 15, 0);

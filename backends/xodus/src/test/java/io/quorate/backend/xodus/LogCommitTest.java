@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.spi.storage.FileIo;
 import io.quorate.spi.storage.HardState;
@@ -20,7 +21,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -28,49 +28,33 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 
-/** Tests the concurrent fsyncs of a log append, and recovery from a tentative checkpoint. */
+/** Tests the fsync of a log append, and recovery from a tentative checkpoint. */
 class LogCommitTest {
     private static final Path DIRECTORY = Path.of("/log");
     private static final Path CHECKPOINT_FILE = DIRECTORY.resolve("00000001.mark");
     private static final int SECTOR_BYTES = 512;
+    private static final int FILE_SECTORS = 128;
     private static final int ENTRY_BYTES = 700;
 
     private final SimulatedDisk disk = new SimulatedDisk();
+    private final TreeMap<Path, byte[]> contentAtLastFsync = new TreeMap<>();
 
-    /** No fsync may finish before the other has started, so a sequence of two would fail. */
     @Test
-    void appendWaitsForOneRoundOfConcurrentFsyncs() {
+    void appendTakesOneFsyncAndExtendsNoFile() {
         try (RaftLog log = open(disk)) {
+            append(log);
             for (int i = 0; i < 10; i++) {
-                AtomicInteger startedSyncs = new AtomicInteger();
+                List<Operation> operations = new CopyOnWriteArrayList<>();
                 disk.injectFaults((operation, _) -> {
-                    if (operation.isSync()) awaitSecondSync(startedSyncs);
+                    if (operation.isSync() || operation.allocates()) operations.add(operation);
                 });
                 append(log);
-                assertEquals(2, startedSyncs.get());
+                assertEquals(List.of(Operation.SYNC), operations);
             }
-            disk.injectFaults((_, _) -> {});
-        }
-    }
-
-    /** Called with the disk's monitor held, which waiting releases. */
-    private void awaitSecondSync(AtomicInteger startedSyncs) throws IOException {
-        startedSyncs.incrementAndGet();
-        disk.notifyAll();
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-        try {
-            while (startedSyncs.get() < 2) {
-                long remainingNanos = deadline - System.nanoTime();
-                if (remainingNanos <= 0) throw new IOException("no concurrent fsync was started");
-                TimeUnit.NANOSECONDS.timedWait(disk, remainingNanos);
-            }
-        } catch (InterruptedException e) {
-            throw new InterruptedIOException();
         }
     }
 
@@ -87,57 +71,82 @@ class LogCommitTest {
     }
 
     /**
-     * Loses power during the fsyncs of an append. Tries every subset of the unsynced sectors (the
-     * data, the tentative checkpoint and the previous confirmation) with both lengths of the file.
+     * Loses power during the last fsync of an append, with every subset of the unsynced sectors:
+     * the data, the tentative checkpoint and the previous confirmation, or the marker of a new
+     * file.
      */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void powerLossKeepsAppendOnlyIfDataAndCheckpointPersisted(boolean startsNewFile)
             throws IOException {
-        TreeMap<Path, byte[]> durable;
-        TreeMap<Path, byte[]> written;
+        Images images;
         long lastIndex;
         try (RaftLog log = open(disk)) {
-            written = appendAndCaptureBeforeFsyncs(log);
+            for (int i = 0; i < 2; i++) appendAndCaptureBeforeFsync(log);
+            int fileCount = disk.files().size();
             do {
-                durable = written;
-                written = appendAndCaptureBeforeFsyncs(log);
-            } while (startsNewFile && written.size() == durable.size());
+                images = appendAndCaptureBeforeFsync(log);
+            } while (startsNewFile && disk.files().size() == fileCount);
             lastIndex = log.lastIndex();
         }
-        Path tail = lastDataFile(written);
-        durable.putIfAbsent(tail, new byte[0]);
-        int checkpointSector = (int) slots(diskOf(written)).latest().slotOffset() / SECTOR_BYTES;
-        List<Integer> markSectors = changedSectors(durable, written, CHECKPOINT_FILE);
-        List<Integer> dataSectors = changedSectors(durable, written, tail);
-        assertEquals(2, markSectors.size());
-        for (List<Integer> keptMarkSectors : subsets(markSectors)) {
-            for (List<Integer> keptDataSectors : subsets(dataSectors)) {
-                for (int length : List.of(durable.get(tail).length, written.get(tail).length)) {
-                    TreeMap<Path, byte[]> image = new TreeMap<>(written);
-                    image.put(
-                            CHECKPOINT_FILE,
-                            merge(durable, written, CHECKPOINT_FILE, keptMarkSectors));
-                    image.put(
-                            tail,
-                            Arrays.copyOf(merge(durable, written, tail, keptDataSectors), length));
-                    boolean complete =
-                            keptMarkSectors.contains(checkpointSector)
-                                    && Arrays.equals(image.get(tail), written.get(tail));
-                    assertRecovers(diskOf(image), complete ? lastIndex : lastIndex - 1);
-                }
-            }
+        Path file = startsNewFile ? CHECKPOINT_FILE : lastDataFile(images.written);
+        List<Integer> sectors = changedSectors(images.durable, images.written, file);
+        // The trailer's previous confirmation is the only sector that the append does not need.
+        List<Integer> needed =
+                sectors.stream()
+                        .filter(sector -> sector < FILE_SECTORS || sector % 2 == 0)
+                        .toList();
+        assertEquals(startsNewFile ? 2 : needed.size() + 1, sectors.size());
+        for (List<Integer> kept : subsets(sectors)) {
+            TreeMap<Path, byte[]> image = new TreeMap<>(images.durable);
+            image.put(file, merge(images.durable, images.written, file, kept));
+            boolean complete = startsNewFile ? !kept.isEmpty() : kept.containsAll(needed);
+            assertRecovers(diskOf(image), complete ? lastIndex : lastIndex - 1);
         }
     }
 
+    @Test
+    void lossOfTheTrailerOrOfOneMarkerSlotDropsNoAppend() throws IOException {
+        TreeMap<Path, byte[]> intact;
+        try (RaftLog log = open(disk)) {
+            for (int i = 0; i < 80; i++) append(log);
+            intact = imageOf(disk.afterKill());
+        }
+        for (int slot = 0; slot < 2; slot++) {
+            TreeMap<Path, byte[]> image = imageOf(diskOf(intact));
+            Arrays.fill(image.get(CHECKPOINT_FILE), slot * 1024, (slot + 1) * 1024, (byte) 0);
+            assertRecovers(diskOf(image), 80);
+        }
+        Path tail = lastDataFile(intact);
+        byte[] truncated = Arrays.copyOf(intact.get(tail), FILE_SECTORS * SECTOR_BYTES);
+        for (byte[] content :
+                List.of(truncated, Arrays.copyOf(truncated, intact.get(tail).length))) {
+            intact.put(tail, content);
+            assertThrows(StorageException.CorruptionException.class, () -> open(diskOf(intact)));
+        }
+    }
+
+    /** Builds that do not read trailers reject a marker that has one. */
+    @Test
+    void cleanCloseMovesTheCheckpointToTheMarkerFile() throws IOException {
+        Checkpoint last;
+        try (RaftLog log = open(disk)) {
+            append(log);
+            append(log);
+            assertTrue(markers(disk).latest().hasTrailer());
+            last = slots(disk).latest();
+        }
+        assertFalse(markers(disk).latest().hasTrailer());
+        assertEquals(last.highAddress(), markers(disk).latest().highAddress());
+    }
+
     /** The page cache still holds the data after a failed fsync, but the disk may never get it. */
-    @ParameterizedTest
-    @ValueSource(strings = {".xd", ".mark"})
-    void failureOfEitherFsyncIsFatalAndDiscardsAppend(String failingFile) {
+    @Test
+    void failedFsyncIsFatalAndDiscardsAppend() {
         try (RaftLog log = open(disk)) {
             append(log);
             disk.injectFaults((operation, path) -> {
-                if (operation.isSync() && path.toString().endsWith(failingFile)) {
+                if (operation.isSync()) {
                     throw new IOException("Input/output error (simulated)");
                 }
             });
@@ -154,8 +163,10 @@ class LogCommitTest {
         TreeMap<Path, byte[]> durable;
         TreeMap<Path, byte[]> written;
         try (RaftLog log = open(disk)) {
-            durable = appendAndCaptureBeforeFsyncs(log);
-            written = appendAndCaptureBeforeFsyncs(log);
+            appendAndCaptureBeforeFsync(log);
+            Images images = appendAndCaptureBeforeFsync(log);
+            durable = images.durable;
+            written = images.written;
         }
         SimulatedDisk restarted = diskOf(durable);
         for (var file : written.entrySet()) {
@@ -173,6 +184,7 @@ class LogCommitTest {
     void corruptionOfLastAppendIsDetectedAfterKill() throws IOException {
         try (RaftLog log = open(disk)) {
             append(log);
+            append(log);
             assertDetectsCorruption(disk.afterKill(), 1);
         }
     }
@@ -180,6 +192,7 @@ class LogCommitTest {
     @Test
     void corruptionOfLastAppendIsDetectedAfterCloseAndPowerLoss() throws IOException {
         try (RaftLog log = open(disk)) {
+            append(log);
             append(log);
         }
         assertDetectsCorruption(loseUnsyncedWrites(disk), 1);
@@ -198,17 +211,48 @@ class LogCommitTest {
         assertDetectsCorruption(loseLastConfirmation(), 2 * ENTRY_BYTES);
     }
 
-    /** The fixture was written by a build that synced the data and the checkpoint in sequence. */
+    /** Builds without trailers wrote their tentative checkpoints to the marker file. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void tentativeMarkerOfAnEarlierBuildIsRecovered(boolean torn) throws IOException {
+        TreeMap<Path, byte[]> image = readFixture();
+        Checkpoint latest = markers(diskOf(image)).latest();
+        image.get(CHECKPOINT_FILE)[(int) latest.slotOffset() + SECTOR_BYTES] = 0;
+        if (torn) {
+            image.compute(lastDataFile(image), (_, data) -> Arrays.copyOf(data, data.length - 1));
+        }
+        assertRecovers(diskOf(image), torn ? 79 : 80);
+    }
+
     @Test
     void logWithoutTentativeCheckpointsOpens() throws IOException {
+        assertRecovers(diskOf(readFixture()), 80);
+        assertDetectsCorruption(diskOf(readFixture()), 1);
+    }
+
+    @Test
+    void logWithTheLargerTreeNodesOfAnEarlierBuildGrowsAndShrinks() throws IOException {
+        SimulatedDisk upgraded = diskOf(readFixture());
+        for (int base = 7; base < 200; base += 30) {
+            try (RaftLog log = open(upgraded)) {
+                log.compact(base);
+                for (int i = 0; i < 25; i++) append(log);
+                for (LogEntry entry : log.read(base + 1, log.lastIndex() + 1, Long.MAX_VALUE)) {
+                    assertArrayEquals(payload(entry.index()), entry.data());
+                }
+            }
+        }
+    }
+
+    /** The fixture was written by a build that synced the data and the checkpoint in sequence. */
+    private TreeMap<Path, byte[]> readFixture() throws IOException {
         TreeMap<Path, byte[]> image = new TreeMap<>();
         try (var zip = new ZipInputStream(getClass().getResourceAsStream("/sequential-log.zip"))) {
             for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
                 image.put(DIRECTORY.resolve(entry.getName()), zip.readAllBytes());
             }
         }
-        assertRecovers(diskOf(image), 80);
-        assertDetectsCorruption(diskOf(image), 1);
+        return image;
     }
 
     private static RaftLog open(SimulatedDisk disk) {
@@ -257,8 +301,9 @@ class LogCommitTest {
     private static void assertDetectsCorruption(SimulatedDisk disk, int bytesFromEnd)
             throws IOException {
         Path tail = lastDataFile(imageOf(disk));
-        disk.flipBit(tail, disk.files().get(tail) - bytesFromEnd, 0);
         Checkpoint.Slots before = slots(disk);
+        int end = (int) (before.latest().highAddress() % before.latest().fileBytes());
+        disk.flipBit(tail, end - bytesFromEnd, 0);
         for (int attempt = 0; attempt < 2; attempt++) {
             assertThrows(StorageException.CorruptionException.class, () -> open(disk).close());
         }
@@ -280,16 +325,21 @@ class LogCommitTest {
         return disk.crashWithTornWrite(0);
     }
 
-    /** Returns the files as they were when the checkpoint had been written, before the fsyncs. */
-    private TreeMap<Path, byte[]> appendAndCaptureBeforeFsyncs(RaftLog log) throws IOException {
-        SimulatedDisk[] captured = new SimulatedDisk[1];
+    private record Images(TreeMap<Path, byte[]> durable, TreeMap<Path, byte[]> written) {}
+
+    /** Returns the files as they were before the last fsync of an append. */
+    private Images appendAndCaptureBeforeFsync(RaftLog log) throws IOException {
+        Images[] captured = new Images[1];
         disk.injectFaults((operation, path) -> {
-            if (operation == Operation.SYNC && path.equals(CHECKPOINT_FILE)) {
-                captured[0] = disk.copy();
-            }
+            if (operation != Operation.SYNC) return;
+            TreeMap<Path, byte[]> written = imageOf(disk.copy());
+            TreeMap<Path, byte[]> durable = new TreeMap<>(written);
+            durable.putAll(contentAtLastFsync);
+            captured[0] = new Images(durable, written);
+            contentAtLastFsync.put(path, written.get(path));
         });
         append(log);
-        return imageOf(captured[0]);
+        return captured[0];
     }
 
     private static List<Integer> changedSectors(
@@ -338,9 +388,20 @@ class LogCommitTest {
                 .getLast();
     }
 
+    /** Returns the content of the area that takes the checkpoints. */
     private static Checkpoint.Slots slots(SimulatedDisk disk) throws IOException {
+        Checkpoint marker = markers(disk).latest();
+        if (!marker.hasTrailer()) return markers(disk);
+        Path tail = lastDataFile(imageOf(disk));
+        try (FileIo.Channel channel = disk.open(tail, FileIo.Mode.READ)) {
+            return ChecksummedFile.trailer(channel, tail, marker.fileBytes(), marker.pageBytes())
+                    .read();
+        }
+    }
+
+    private static Checkpoint.Slots markers(SimulatedDisk disk) throws IOException {
         try (FileIo.Channel channel = disk.open(CHECKPOINT_FILE, FileIo.Mode.READ)) {
-            return Checkpoint.read(channel, CHECKPOINT_FILE);
+            return new Checkpoint.Area(channel, CHECKPOINT_FILE, 0).read();
         }
     }
 

@@ -36,7 +36,7 @@ class LogCompactionTest {
             // append small.
             log.append(entries(ENTRY_COUNT, 1), new HardState(1, 1, ENTRY_COUNT)).join();
             DiskOperationBlocker writeBlocker =
-                    new DiskOperationBlocker(disk, operation -> operation == Operation.EXTEND);
+                    new DiskOperationBlocker(disk, operation -> operation == Operation.OVERWRITE);
             log.compact(ENTRY_COUNT);
             writeBlocker.awaitBlocked();
             CompletableFuture<SimulatedDisk> diskCopyFuture =

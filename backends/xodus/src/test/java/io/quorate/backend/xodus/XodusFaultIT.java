@@ -8,8 +8,7 @@ import java.util.Map;
 class XodusFaultIT extends FaultContract {
     @Override
     protected StorageProvider provider() {
-        // A seed must determine which fsync fails. LogCommitTest covers their concurrency.
-        return new XodusStorageProvider(/* concurrentSyncs= */ false);
+        return new XodusStorageProvider();
     }
 
     @Override

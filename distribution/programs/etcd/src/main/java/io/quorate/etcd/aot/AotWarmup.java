@@ -84,17 +84,23 @@ public final class AotWarmup {
                 members.stream()
                         .map(peer -> peer.name + "=" + peer.peerUrl)
                         .collect(Collectors.joining(","));
+
+        boolean hasXodus = ModuleLayer.boot().findModule("io.quorate.backend.xodus").isPresent();
         List<String> flags =
-                List.of(
-                        "--name=" + member.name,
-                        "--data-dir=" + directory.resolve(member.name),
-                        "--listen-client-urls=" + member.plainUrl + "," + member.secureUrl,
-                        "--cert-file=" + certificateFiles.certificate(),
-                        "--key-file=" + certificateFiles.key(),
-                        "--advertise-client-urls=" + member.plainUrl,
-                        "--listen-peer-urls=" + member.peerUrl,
-                        "--initial-advertise-peer-urls=" + member.peerUrl,
-                        "--initial-cluster=" + initialCluster);
+                new ArrayList<>(
+                        List.of(
+                                "--name=" + member.name,
+                                "--data-dir=" + directory.resolve(member.name),
+                                "--listen-client-urls=" + member.plainUrl + "," + member.secureUrl,
+                                "--cert-file=" + certificateFiles.certificate(),
+                                "--key-file=" + certificateFiles.key(),
+                                "--advertise-client-urls=" + member.plainUrl,
+                                "--listen-peer-urls=" + member.peerUrl,
+                                "--initial-advertise-peer-urls=" + member.peerUrl,
+                                "--initial-cluster=" + initialCluster));
+        if (hasXodus && member.equals(members.getLast())) {
+            flags.addAll(List.of("--storage-log=xodus", "--storage-state=xodus"));
+        }
         Configuration values = CommandLine.parse(flags).values();
         return ServerConfigFactory.build(values, false, Optional.empty(), Log.process());
     }
