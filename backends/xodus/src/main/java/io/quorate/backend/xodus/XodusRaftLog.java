@@ -95,7 +95,6 @@ final class XodusRaftLog implements RaftLog {
             FailureLatch failureLatch,
             XodusDatabase database) {
         this.env = env;
-
         this.maxGroupBytes = Math.clamp(env.memoryBudgetBytes() / 4, 64L << 10, 32L << 20);
         this.settings = settings;
         this.directoryLock = directoryLock;
@@ -644,7 +643,6 @@ final class XodusRaftLog implements RaftLog {
         }
         writer.call(this::syncBeforeClose);
         writer.shutdown();
-
         environmentLock.writeLock().lock();
         try {
             database.close();

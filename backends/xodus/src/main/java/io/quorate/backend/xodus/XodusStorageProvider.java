@@ -21,9 +21,6 @@ public final class XodusStorageProvider implements StorageProvider {
     private static final int MAX_KEY_BYTES = 32 << 10;
     private static final int MAX_VALUE_BYTES = 128 << 20;
 
-    /** Creates the provider. Called by {@link java.util.ServiceLoader}. */
-    public XodusStorageProvider() {}
-
     @Override
     public String name() {
         return NAME;
