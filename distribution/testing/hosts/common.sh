@@ -37,7 +37,7 @@ follow() {
   local n commands
   for n in "${@:4}"; do
     commands=$(block "$2" "$3" "$n")
-    on "$1" "NEW=$next_version; ${commands/NAME=a ADDRESS=10.0.0.1/NAME=${member_names[$1]} ADDRESS=10.0.0.$1}"
+    on "$1" "OLD=$version NEW=$next_version; ${commands/NAME=a ADDRESS=10.0.0.1/NAME=${member_names[$1]} ADDRESS=10.0.0.$1}"
   done
 }
 

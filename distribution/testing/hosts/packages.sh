@@ -87,7 +87,7 @@ replace_debian_etcd() {
 
   step "rolling back"
   each '1 2 3' on 'systemctl stop etcd'
-  each '1 2 3' follow $debian_guide 'Roll back' 1 >/dev/null
+  each '1 2 3' follow $debian_guide 'Roll back' 1 2 >/dev/null
   assert_debian_data_is_served
 }
 

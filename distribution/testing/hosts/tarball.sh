@@ -43,7 +43,7 @@ check_stale_cache_is_recorded_again() {
 }
 
 scenario_tarball() {
-  local n
+  local n pid
   each '1 2 3' install_encrypted_member
   start_load '1 2 3'
   each '1 2 3' assert_member_runs "$version" file
@@ -63,6 +63,12 @@ scenario_tarball() {
     assert_member_runs $n "$version" xodus
   done
   assert_no_write_lost 1 2 3
+
+  step "upgrading to and rolling back to a release that is missing"
+  pid=$(on 1 'pidof etcd')
+  fails_with 'No such file' on 1 "NEW=typo; $(block $install_guide Upgrade 2)"
+  fails_with 'No such file' on 1 "OLD=typo; $(block $install_guide 'Roll back' 1)"
+  prints "$pid" on 1 'test -e /opt/quorate/bin/etcd; pidof etcd'
 
   step "upgrading"
   for n in 1 2 3; do
