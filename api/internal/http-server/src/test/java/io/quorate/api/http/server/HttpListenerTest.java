@@ -103,7 +103,7 @@ final class HttpListenerTest {
                                 config ->
                                         GatedConnectionSelector.install(
                                                 config, new CompletableFuture<>(), whileRefusing));
-                Socket socket = new Socket("127.0.0.1", listener.port())) {
+                Socket socket = new Socket("127.0.0.1", listener.boundUrl().port())) {
             socket.getOutputStream()
                     .write(
                             "GET /version HTTP/1.1\r\nHost: a\r\n\r\n"
