@@ -196,7 +196,7 @@ public final class DataDirectory {
      * Rejects a path that is one level below or above a data directory of Quorate or etcd, and
      * would look like an empty one.
      *
-     * @throws ConfigException if it has no member of its own, but it or a subdirectory holds a
+     * @throws ConfigException if it has no initialized member, but it or a subdirectory holds a
      *     member's data
      */
     public static void requireNoMisplacedData(Path dataDir) {
