@@ -19,6 +19,7 @@ import java.util.Objects;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongFunction;
 
 /**
  * The log files of one Xodus environment. This class replaces Xodus's own reader and writer, which
@@ -29,8 +30,6 @@ import java.util.concurrent.locks.ReentrantLock;
  *   <li>Xodus never receives data from a page whose checksum does not match.
  *   <li>After opening, the log ends exactly at the last {@link Checkpoint}. Data after it was never
  *       acknowledged, and data before it is complete.
- *   <li>Opening discards a checkpoint only if it is tentative and its last file does not match it.
- *       The previous checkpoint is never discarded.
  *   <li>A file that Xodus removes is kept until a durably confirmed checkpoint covers the
  *       transaction that moved its content.
  *   <li>Writes by Xodus go to a heap buffer, which {@link #flush} writes to disk. A full disk is
@@ -49,20 +48,11 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
     private final FileIo io;
     private final Path directory;
     private final String prefix;
-    private final Checkpoint.Area markerFile;
+    private final CommitMarker commitMarker;
     private final FailureLatch failureLatch;
     private final ChecksumCache checksums;
     private final ConcurrentSkipListMap<Long, ChecksummedFile> files =
             new ConcurrentSkipListMap<>();
-
-    /** The latest checkpoint, wherever it is stored. */
-    private volatile Checkpoint checkpoint;
-
-    /** The latest checkpoint in {@link #markerFile}. It names the same last file. */
-    private volatile Checkpoint marker;
-
-    /** The latest sequence number in the trailer, if the marker has one. */
-    private volatile long trailerSequence;
 
     // Guarded by Xodus' commit lock.
     private @Nullable ChecksummedFile currentFile; // null when no file is open for appending
@@ -86,7 +76,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
     private volatile Runnable diskFullListener = () -> {};
 
     /** The state of the log between two transactions. */
-    private record LogCapture(
+    record LogCapture(
             long highAddress,
             @Nullable ChecksummedFile tail,
             int tailCrc,
@@ -97,16 +87,13 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
             FileIo io,
             Path directory,
             String prefix,
-            Checkpoint.Area markerFile,
-            Checkpoint checkpoint,
+            CommitMarker commitMarker,
             XodusSettings settings,
             FailureLatch failureLatch) {
         this.io = io;
         this.directory = directory;
         this.prefix = prefix;
-        this.markerFile = markerFile;
-        this.marker = checkpoint;
-        this.checkpoint = checkpoint;
+        this.commitMarker = commitMarker;
         this.failureLatch = failureLatch;
         this.checksums = new ChecksumCache(settings.checksumCacheBytes());
     }
@@ -115,8 +102,12 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
         return directory.resolve(prefix + ".mark");
     }
 
+    private static LongFunction<Path> logFilePaths(Path directory, String prefix) {
+        return address -> directory.resolve("%s-%016x.xd".formatted(prefix, address));
+    }
+
     private Path path(long address) {
-        return directory.resolve("%s-%016x.xd".formatted(prefix, address));
+        return logFilePaths(directory, prefix).apply(address);
     }
 
     /**
@@ -134,14 +125,11 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
             throws IOException {
         FileIo.Channel channel = io.open(checkpointPath(directory, prefix), FileIo.Mode.CREATE_NEW);
         try {
-            Checkpoint firstCheckpoint =
-                    new Checkpoint(1, settings.fileBytes(), settings.pageBytes(), 0, 0, 0, false);
             var markerFile = new Checkpoint.Area(channel, checkpointPath(directory, prefix), 0);
-            markerFile.initialize(firstCheckpoint);
-            channel.sync(true);
+            var marker =
+                    CommitMarker.create(io, logFilePaths(directory, prefix), markerFile, settings);
             io.syncDirectory(directory);
-            return new ChecksummedLogFiles(
-                    io, directory, prefix, markerFile, firstCheckpoint, settings, failureLatch);
+            return new ChecksummedLogFiles(io, directory, prefix, marker, settings, failureLatch);
         } catch (IOException | RuntimeException e) {
             channel.close();
             throw e;
@@ -165,17 +153,8 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
         ChecksummedLogFiles files = null;
         try {
             var markerFile = new Checkpoint.Area(channel, checkpointPath, 0);
-            Checkpoint.Slots slots = markerFile.read();
-            files =
-                    new ChecksummedLogFiles(
-                            io,
-                            directory,
-                            prefix,
-                            markerFile,
-                            slots.latest(),
-                            settings,
-                            failureLatch);
-            files.recoverCheckpoint(slots);
+            var marker = CommitMarker.open(io, logFilePaths(directory, prefix), markerFile);
+            files = new ChecksummedLogFiles(io, directory, prefix, marker, settings, failureLatch);
             files.openLogFiles();
             return files;
         } catch (IOException | RuntimeException e) {
@@ -185,95 +164,26 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
         }
     }
 
-    private void recoverCheckpoint(Checkpoint.Slots markers) throws IOException {
-        marker = recover(markerFile, markers);
-        checkpoint = marker;
-        if (!marker.hasTrailer()) return;
-        requireTailExists(marker);
-        Path path = path(tailAddress(marker.highAddress()));
-        try (FileIo.Channel channel = io.open(path, FileIo.Mode.READ_WRITE)) {
-            var trailer =
-                    ChecksummedFile.trailer(channel, path, marker.fileBytes(), marker.pageBytes());
-            Checkpoint latest = recover(trailer, trailer.read());
-            trailerSequence = latest.sequence();
-            if (latest.highAddress() > marker.highAddress()) checkpoint = latest;
-        }
-    }
-
-    /**
-     * Returns the latest checkpoint of an area, durably confirmed. If that is tentative and its
-     * data is incomplete, reverts to the previous one. Only the last file can be torn: the other
-     * files and all directory entries were synced before the checkpoint was written.
-     */
-    private Checkpoint recover(Checkpoint.Area area, Checkpoint.Slots slots) throws IOException {
-        Checkpoint latest = slots.latest();
-        if (!slots.confirmed()) {
-            requireTailExists(latest);
-            try {
-                verifyAndSyncTail(latest);
-            } catch (StorageException.CorruptionException e) {
-                Checkpoint previous = slots.previous();
-                // A marker with a trailer is written after its data is durable.
-                if (previous == null || latest.hasTrailer()) throw e;
-                requireTailExists(previous);
-                verifyAndSyncTail(previous);
-                // Later writes reuse the discarded addresses, and could match the checksum again.
-                area.eraseTentative(latest);
-                latest = previous;
-            }
-            area.tryConfirm(latest);
-        }
-        // A killed process may also have left a confirmed checkpoint in the page cache only.
-        area.channel().sync(false);
-        return latest;
-    }
-
-    private void requireTailExists(Checkpoint candidate) throws IOException {
-        Path path = path(tailAddress(candidate.highAddress()));
-        if (!io.exists(path)) throw corruptionError(path + " is missing");
-    }
-
-    private void verifyAndSyncTail(Checkpoint candidate) throws IOException {
-        ChecksummedFile tail = openTail(candidate);
-        try {
-            // A killed process may have left the data in the page cache only.
-            tail.sync();
-        } finally {
-            tail.close();
-        }
-    }
-
-    private ChecksummedFile openTail(Checkpoint candidate) throws IOException {
-        long address = tailAddress(candidate.highAddress());
-        return ChecksummedFile.openTail(
-                io,
-                path(address),
-                checkpoint.fileBytes(),
-                checkpoint.pageBytes(),
-                candidate.highAddress() - address,
-                candidate.tailCrc());
-    }
-
     private void openLogFiles() throws IOException {
-        long tailAddress = tailAddress(checkpoint.highAddress());
+        long tailAddress = commitMarker.tailAddress(checkpoint().highAddress());
         for (Path path : io.list(directory)) {
             long address = parseAddress(path);
             if (address < 0) continue;
-            if (address > tailAddress || checkpoint.highAddress() == 0) {
+            if (address > tailAddress || checkpoint().highAddress() == 0) {
                 io.delete(path);
                 continue;
             }
-            long fileBytes = checkpoint.fileBytes();
-            int pageBytes = checkpoint.pageBytes();
+            long fileBytes = checkpoint().fileBytes();
+            int pageBytes = checkpoint().pageBytes();
             ChecksummedFile file =
                     address < tailAddress
                             ? ChecksummedFile.openFull(io, path, fileBytes, pageBytes)
-                            : openTail(checkpoint);
+                            : commitMarker.openTail(checkpoint());
             files.put(address, file);
         }
-        if (checkpoint.highAddress() > 0) requireTailExists(checkpoint);
+        if (checkpoint().highAddress() > 0) commitMarker.requireTailExists(checkpoint());
         int fullFileCount = countFullFilesBefore(tailAddress);
-        if (fullFileCount >= checkpoint.fullFileCount()) return;
+        if (fullFileCount >= checkpoint().fullFileCount()) return;
         for (Map.Entry<Long, ChecksummedFile> file : files.entrySet()) {
             if (file.getValue().isTruncated()) {
                 throw corruptionError(path(file.getKey()) + " is truncated");
@@ -282,7 +192,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
         throw corruptionError(
                 directory
                         + " is missing "
-                        + (checkpoint.fullFileCount() - fullFileCount)
+                        + (checkpoint().fullFileCount() - fullFileCount)
                         + " of its .xd files");
     }
 
@@ -294,16 +204,9 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
         return count;
     }
 
-    private static StorageException corruptionError(String problem) {
+    static StorageException corruptionError(String problem) {
         return new StorageException.CorruptionException(
                 problem + "; restore the member from its peers or from a backup", null);
-    }
-
-    /** Returns the address of the file that contains the last byte before {@code highAddress}. */
-    private long tailAddress(long highAddress) {
-        return highAddress == 0
-                ? 0
-                : (highAddress - 1) / checkpoint.fileBytes() * checkpoint.fileBytes();
     }
 
     /** Returns the log address of a file, or -1 if it is not a log file of this environment. */
@@ -315,7 +218,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
     }
 
     Checkpoint checkpoint() {
-        return checkpoint;
+        return commitMarker.checkpoint();
     }
 
     /** Throws the permanent failure, if one has occurred. */
@@ -372,41 +275,18 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
     }
 
     private void commit(LogCapture state, boolean useTrailer) throws IOException {
-        long newBytes = state.highAddress - checkpoint.highAddress();
+        long newBytes = state.highAddress - checkpoint().highAddress();
         boolean sameFiles =
-                state.garbageFiles.isEmpty() && state.fullFileCount == checkpoint.fullFileCount();
-        if (newBytes == 0 && sameFiles && (useTrailer || !marker.hasTrailer())) return;
+                state.garbageFiles.isEmpty() && state.fullFileCount == checkpoint().fullFileCount();
+        if (newBytes == 0 && sameFiles && (useTrailer || !commitMarker.hasTrailer())) return;
 
         ChecksummedFile tail = Objects.requireNonNull(state.tail);
         if (useTrailer && newBytes <= ChecksummedFile.MAX_PREALLOCATED_COMMIT_BYTES) {
             preallocate(tail);
         }
-        boolean hasTrailer =
-                marker.hasTrailer()
-                        && tailAddress(marker.highAddress()) == tailAddress(state.highAddress);
-        if (useTrailer && hasTrailer && sameFiles) {
-            commitToTrailer(toCheckpoint(state, trailerSequence + 1, false), tail);
-            return;
-        }
-        if (useTrailer && !hasTrailer) {
-            // Recovery ignores it until the marker refers to it.
-            tail.trailer().initialize(toCheckpoint(state, 1, false));
-        }
-        commitToMarkerFile(toCheckpoint(state, marker.sequence() + 1, useTrailer), tail);
-        if (!hasTrailer) trailerSequence = 1;
+        if (!commitMarker.advance(state, sameFiles, useTrailer)) return;
         deleteGarbage(state.garbageFiles);
-        if (useTrailer) overwritePreviousMarker();
-    }
-
-    private Checkpoint toCheckpoint(LogCapture state, long sequence, boolean hasTrailer) {
-        return new Checkpoint(
-                sequence,
-                marker.fileBytes(),
-                marker.pageBytes(),
-                state.highAddress,
-                state.tailCrc,
-                state.fullFileCount,
-                hasTrailer);
+        if (useTrailer) commitMarker.overwritePreviousMarker();
     }
 
     private void preallocate(ChecksummedFile tail) throws IOException {
@@ -416,49 +296,6 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
         } finally {
             flushLock.unlock();
         }
-    }
-
-    private void commitToMarkerFile(Checkpoint next, ChecksummedFile tail) throws IOException {
-        tail.sync();
-        markerFile.writeConfirmed(next);
-        markerFile.channel().sync(false);
-        marker = next;
-        checkpoint = next;
-    }
-
-    /**
-     * If the marker's slot were lost, the previous marker would hide all commits of the last file.
-     */
-    private void overwritePreviousMarker() throws IOException {
-        try {
-            markerFile.overwritePrevious(marker);
-        } catch (FileIo.DiskFullException e) {
-            // The commit is durable, and the marker has two copies.
-        }
-    }
-
-    /**
-     * Syncs the data together with a tentative checkpoint. The confirmation that follows becomes
-     * durable with the next checkpoint.
-     */
-    private void commitToTrailer(Checkpoint next, ChecksummedFile tail) throws IOException {
-        Checkpoint.Area trailer = tail.trailer();
-        trailer.writeTentative(next);
-        try {
-            tail.sync();
-        } catch (IOException e) {
-            // After a failed fsync, the page cache can hold data that will never reach the disk.
-            // The next open must not accept the checkpoint on the basis of that data.
-            try {
-                trailer.eraseTentative(next);
-            } catch (IOException eraseFailure) {
-                e.addSuppressed(eraseFailure);
-            }
-            throw e;
-        }
-        checkpoint = next;
-        trailerSequence = next.sequence();
-        trailer.tryConfirm(next);
     }
 
     /**
@@ -583,7 +420,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
 
     /** Reads and verifies bytes of one file, which an open transaction must keep from deletion. */
     byte[] read(long address, int count) {
-        long position = address % checkpoint.fileBytes();
+        long position = address % checkpoint().fileBytes();
         ChecksummedFile file = files.get(address - position);
         byte[] bytes = new byte[count];
         if (file == null
@@ -609,7 +446,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
         if (file == null) {
             file =
                     ChecksummedFile.create(
-                            io, path(address), checkpoint.fileBytes(), checkpoint.pageBytes());
+                            io, path(address), checkpoint().fileBytes(), checkpoint().pageBytes());
             files.put(address, file);
         }
         if (file.length() != length) throw failInconsistentLog(address);
@@ -651,7 +488,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
     @Override
     public void removeBlock(long address, RemoveBlockType type) {
         requireUsable();
-        if (checkpoint.highAddress() == 0) throw failInconsistentLog(address);
+        if (checkpoint().highAddress() == 0) throw failInconsistentLog(address);
         synchronized (garbageFiles) {
             ChecksummedFile file = files.remove(address);
             if (file != null) garbageFiles.add(file);
@@ -755,7 +592,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
             synchronized (garbageFiles) {
                 for (ChecksummedFile file : garbageFiles) file.close();
             }
-            markerFile.channel().close();
+            commitMarker.close();
         } catch (IOException e) {
             throw toStorageException("cannot close the Xodus environment in " + directory, e);
         }

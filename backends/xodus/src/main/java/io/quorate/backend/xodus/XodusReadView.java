@@ -100,18 +100,14 @@ final class XodusReadView implements ReadView {
                 byte @Nullable [] toExclusive,
                 boolean descending) {
             this.descending = descending;
-            byte id = (byte) keyspace.id();
-            this.from = from == null ? new byte[] {id} : prefixed(id, from);
-            byte[] end = keyspace.id() == 255 ? null : new byte[] {(byte) (id + 1)};
-            this.toExclusive = toExclusive == null ? end : prefixed(id, toExclusive);
+            this.from = prefixed(keyspace, from == null ? new byte[0] : from);
+            byte[] end = keyspace.id() == 255 ? null : new byte[] {(byte) (keyspace.id() + 1)};
+            this.toExclusive = toExclusive == null ? end : prefixed(keyspace, toExclusive);
             cursor = database().dataStore().openCursor(transaction());
         }
 
-        private static byte[] prefixed(byte id, byte[] key) {
-            byte[] prefixedKey = new byte[1 + key.length];
-            prefixedKey[0] = id;
-            System.arraycopy(key, 0, prefixedKey, 1, key.length);
-            return prefixedKey;
+        private static byte[] prefixed(Keyspace keyspace, byte[] key) {
+            return XodusDatabase.toByteArray(StateWriter.toXodusKey(keyspace, key));
         }
 
         @Override
