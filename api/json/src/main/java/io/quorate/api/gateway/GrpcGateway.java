@@ -224,10 +224,10 @@ public final class GrpcGateway implements HttpHandler {
             context.addListener(
                     cancelledContext -> {
                         if (cancelledContext.cancellationCause() instanceof TimeoutException) {
-                            call.cancel(DEADLINE_EXCEEDED);
+                            executor.execute(() -> call.cancel(DEADLINE_EXCEEDED));
                         }
                     },
-                    executor);
+                    Runnable::run);
         }
         return call;
     }

@@ -16,8 +16,8 @@ import javax.crypto.spec.SecretKeySpec;
  * count at a small fraction of that cost.
  */
 public final class CipherWarmup {
-    /** Slightly more than the invocation threshold for C2 in {@code bin/etcd}. */
-    private static final int RECORDS = 33_000;
+    /** Twice the invocation threshold for C2 in {@code bin/etcd}, which rises while C2 is busy. */
+    private static final int RECORDS = 30_000;
 
     private static final int RECORD_BYTES = 16;
     private static final int TAG_BYTES = 16;

@@ -83,6 +83,20 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
 
     private static final class NoopListener<T> extends ServerCall.Listener<T> {}
 
+    /** Has no stack trace, because clients routinely end their streams by cancelling them. */
+    private static final class CallCancelledException extends StatusRuntimeException {
+        private static final long serialVersionUID = 1;
+
+        CallCancelledException() {
+            super(Status.CANCELLED);
+        }
+
+        @Override
+        public synchronized Throwable fillInStackTrace() {
+            return this;
+        }
+    }
+
     private final GrpcServerConnection connection;
     private final ServerMethodDefinition<ReqT, RespT> definition;
     private final MethodDescriptor<ReqT, RespT> method;
@@ -274,7 +288,7 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
             startable = true;
         }
         // Cancels the Context first, because a blocked handler cannot receive the callback.
-        context.cancel(Status.CANCELLED.asRuntimeException());
+        context.cancel(new CallCancelledException());
         scheduleCallbacks();
     }
 
@@ -417,7 +431,7 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
                 case START -> startCall();
                 case FAIL -> closeWithFailure();
                 case CANCEL -> {
-                    context.cancel(Status.CANCELLED.asRuntimeException());
+                    context.cancel(new CallCancelledException());
                     listener.onCancel();
                 }
                 case COMPLETE -> {
@@ -593,7 +607,7 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         byte[] headerBlock = responseHeaders;
         responseHeaders = null;
         responseHeadersSent = true;
-        connection.writer().send(outboundStream, headerBlock, null, null);
+        SendBatch.send(connection.writer(), outboundStream, headerBlock, null, null);
     }
 
     /**

@@ -220,13 +220,14 @@ final class StreamOpener {
                 new GrpcServerCall<>(connection, streamId, method, headers, context, memory);
         connection.registerStream(serverStream);
         if (timeout.isPresent()) {
+            // Every call cancels its context when it ends, but only a timeout needs a thread.
             context.addListener(
                     cancelledContext -> {
                         if (cancelledContext.cancellationCause() instanceof TimeoutException) {
-                            serverStream.onDeadline();
+                            server.executor().execute(serverStream::onDeadline);
                         }
                     },
-                    server.executor());
+                    Runnable::run);
         }
         if (endStream) {
             serverStream.onRequestEnd();

@@ -10,6 +10,7 @@ import io.grpc.Status;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.hpack.HeaderBlockBuilder;
+import io.quorate.api.http.http2.SendBatch;
 import io.quorate.api.http.http2.frame.Http2ErrorCode;
 import io.quorate.api.http.http2.frame.Http2Frames;
 import io.quorate.api.http.memory.ServerMemory;
@@ -76,6 +77,36 @@ final class GrpcServerConnectionTest {
         assertEquals(List.of("echo 3", "complete"), service.events);
         assertEquals(0, client.connection.activeCallCount());
         assertEquals(0, client.connection.bufferedBytes());
+    }
+
+    @Test
+    void streamSendsItsHeadersAndFirstBatchInOneWrite() {
+        RawHttp2Client client = connect();
+        client.headers(1, TestService.STREAM).send();
+        int writesBefore = client.sink.writeCount;
+
+        SendBatch.run(() -> {
+            service.call.sendHeaders(new Metadata());
+            service.call.sendMessage(new byte[3]);
+        });
+
+        assertEquals(
+                List.of(Http2Frames.HEADERS, Http2Frames.DATA),
+                client.takeFrames().stream().map(RawHttp2Client.Frame::type).toList());
+        assertEquals(1, client.sink.writeCount - writesBefore);
+    }
+
+    @Test
+    void unaryCallThatMeetsItsDeadlineTakesOneTask() {
+        RawHttp2Client client = connect();
+        int tasksBefore = client.taskCount;
+
+        client.headers(1, TestService.ECHO, "grpc-timeout", "5S")
+                .data(1, RawHttp2Client.lengthPrefixed(new byte[3]), true)
+                .send();
+
+        assertEquals("0", grpcStatus(client.takeFrames()));
+        assertEquals(1, client.taskCount - tasksBefore);
     }
 
     @Test

@@ -51,6 +51,7 @@ final class RawHttp2Client {
     final GrpcServer server;
     final GrpcServerConnection connection;
     final Sink sink = new Sink();
+    int taskCount;
     private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
     private final List<Frame> receivedFrames = new ArrayList<>();
     private final Http2FrameReader reader;
@@ -197,6 +198,7 @@ final class RawHttp2Client {
     /** Runs the server's executor tasks until none remain. */
     void runTasks() {
         for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
+            taskCount++;
             task.run();
         }
     }
