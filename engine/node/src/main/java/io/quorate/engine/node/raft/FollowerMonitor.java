@@ -5,7 +5,6 @@ import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.peer.PeerRoles;
 
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -59,13 +58,18 @@ public final class FollowerMonitor {
      * for a number of election timeouts, and have advertised a priority throughout.
      */
     Optional<Long> preferred(Collection<Long> voters, int abovePriority, int timeouts) {
-        return voters.stream()
-                .filter(id -> roles.priorityOf(id) > abovePriority)
-                .filter(id -> {
-                    Follower follower = followers.get(id);
-                    return follower != null && follower.fitTicks >= (long) timeouts * electionTicks;
-                })
-                .max(Comparator.comparingInt(roles::priorityOf));
+        Optional<Long> best = Optional.empty();
+        int bestPriority = abovePriority;
+        for (long id : voters) {
+            Follower follower = followers.get(id);
+            if (follower == null || follower.fitTicks < (long) timeouts * electionTicks) continue;
+            int priority = roles.priorityOf(id);
+            if (priority > bestPriority) {
+                best = Optional.of(id);
+                bestPriority = priority;
+            }
+        }
+        return best;
     }
 
     /** Makes a member qualify again, so that a transfer that fails is not repeated at once. */

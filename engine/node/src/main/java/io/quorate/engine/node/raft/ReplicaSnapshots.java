@@ -70,6 +70,7 @@ public final class ReplicaSnapshots {
     Optional<Long> tick() {
         ticks++;
         backoffs.keySet().removeIf(id -> !isReplica.test(id));
+        if (waiting.isEmpty()) return Optional.empty();
         Optional<Long> next =
                 waiting.stream()
                         .filter(id -> !isReplica.test(id) || (receiver == 0 && !isBackingOff(id)))

@@ -14,9 +14,11 @@ import io.quorate.engine.raft.RaftStatus;
 import io.quorate.engine.raft.RawNode;
 
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -300,8 +302,8 @@ public final class StallDetector {
         boolean fit = --priorityHoldDownTicks < 0 && !stalled && outOfSpaceTicks == 0;
         int ownPriority = priority > 0 && fit && reachesQuorum.getAsBoolean() ? priority : 0;
         roles.setLocal(ownPriority, outOfSpaceTicks > 0);
-        List<Long> others =
-                status.progress().keySet().stream().filter(id -> id != status.id()).toList();
+        Set<Long> others = new LinkedHashSet<>(status.progress().keySet());
+        others.remove(status.id());
         followers.tick(others, appliedByFollower, raft.commitIndex());
         List<Long> voters = status.conf().voters();
         successor = followers.preferred(voters, 0, 1);

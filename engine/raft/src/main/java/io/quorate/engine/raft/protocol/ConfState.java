@@ -1,5 +1,6 @@
 package io.quorate.engine.raft.protocol;
 
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -38,6 +39,8 @@ public record ConfState(
     }
 
     private static List<Long> sortUnsigned(List<Long> ids) {
-        return ids.stream().sorted(Long::compareUnsigned).toList();
+        Long[] sorted = ids.toArray(new Long[0]);
+        Arrays.sort(sorted, Long::compareUnsigned);
+        return List.of(sorted);
     }
 }

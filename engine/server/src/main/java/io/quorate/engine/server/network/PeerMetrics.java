@@ -47,7 +47,11 @@ final class PeerMetrics implements TransportMetrics {
 
     @Override
     public void sent(long to, long bytes) {
-        sentBytesByPeer.computeIfAbsent(labelId(to), this::sentBytesCounter).add(bytes);
+        Counter counter = sentBytesByPeer.get(to);
+        if (counter == null) {
+            counter = sentBytesByPeer.computeIfAbsent(labelId(to), this::sentBytesCounter);
+        }
+        counter.add(bytes);
     }
 
     private Counter sentBytesCounter(long to) {
@@ -60,7 +64,12 @@ final class PeerMetrics implements TransportMetrics {
 
     @Override
     public void received(long from, long bytes) {
-        receivedBytesByPeer.computeIfAbsent(labelId(from), this::receivedBytesCounter).add(bytes);
+        Counter counter = receivedBytesByPeer.get(from);
+        if (counter == null) {
+            counter =
+                    receivedBytesByPeer.computeIfAbsent(labelId(from), this::receivedBytesCounter);
+        }
+        counter.add(bytes);
     }
 
     private Counter receivedBytesCounter(long from) {

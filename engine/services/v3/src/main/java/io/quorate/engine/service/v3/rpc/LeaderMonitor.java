@@ -16,7 +16,6 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
@@ -114,9 +113,9 @@ public final class LeaderMonitor {
     }
 
     private synchronized void registerCall(CloseableCall<?, ?> call) {
+        if (calls.isEmpty()) consecutiveLeaderlessChecks = 0;
         calls.add(call);
         if (periodicCheck == null) {
-            consecutiveLeaderlessChecks = 0;
             periodicCheck =
                     timer.scheduleWithFixedDelay(
                             this::checkLeader,
@@ -127,10 +126,7 @@ public final class LeaderMonitor {
     }
 
     private synchronized void unregisterCall(CloseableCall<?, ?> call) {
-        if (calls.remove(call) && calls.isEmpty()) {
-            Objects.requireNonNull(periodicCheck).cancel(false);
-            periodicCheck = null;
-        }
+        calls.remove(call);
     }
 
     /** Closes the registered streams if this member has had no leader for too long. */
@@ -139,6 +135,11 @@ public final class LeaderMonitor {
         EtcdError error = refusing ? EtcdError.OUT_OF_SPACE : EtcdError.NO_LEADER;
         List<CloseableCall<?, ?>> callsToClose;
         synchronized (this) {
+            // Not when the last stream ends: each short stream would then wake the timer's thread.
+            if (calls.isEmpty() && periodicCheck != null) {
+                periodicCheck.cancel(false);
+                periodicCheck = null;
+            }
             consecutiveLeaderlessChecks =
                     hasLeader.getAsBoolean() ? 0 : consecutiveLeaderlessChecks + 1;
             if (consecutiveLeaderlessChecks == 0 && !refusing) return;

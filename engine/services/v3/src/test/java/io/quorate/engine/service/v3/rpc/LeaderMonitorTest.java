@@ -91,6 +91,20 @@ class LeaderMonitorTest {
         assertEquals("etcdserver: no leader", call.closed.join().getDescription());
     }
 
+    @Test
+    void shortStreamsShareOneTimerTaskThatEndsWhenIdle() {
+        for (int i = 0; i < 3; i++) {
+            monitor.start(new KeepAliveCall(), true, _ -> new ServerCall.Listener<>() {})
+                    .onCancel();
+        }
+        assertEquals(1, timer.getQueue().size());
+
+        monitor.checkLeader();
+
+        timer.purge();
+        assertEquals(0, timer.getQueue().size());
+    }
+
     private static final class KeepAliveCall
             extends ServerCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> {
         final CompletableFuture<Status> closed = new CompletableFuture<>();
