@@ -28,14 +28,20 @@ func (m member) put() { must.Get(m.Put(ctx, fmt.Sprint("/keys/", rand.N(1000)), 
 
 func (m member) get() { must.Get(m.Get(ctx, "/keys/1")) }
 
+func (m member) renew() { must.Get(m.KeepAliveOnce(ctx, lease)) }
+
 func (m member) status() *clientv3.StatusResponse { return must.Get(m.Status(ctx, m.Endpoints()[0])) }
 
-// startCluster starts each member behind a relay, and returns when all serve reads.
+// startCluster starts the members, behind relays unless the load is light, and returns when all serve reads.
 func startCluster() (members []member) {
 	var clientPorts, peerPorts, relays []net.Listener
 	var cluster []string
 	for i := range *memberCount {
 		clientPorts, peerPorts, relays = append(clientPorts, link.Listen()), append(peerPorts, link.Listen()), append(relays, link.Listen())
+		if *light {
+			relays[i].Close()
+			relays[i] = peerPorts[i]
+		}
 		cluster = append(cluster, fmt.Sprint("m", i, "=", link.URL(relays[i])))
 	}
 	// The ports were reserved until now, so that they differ.
@@ -43,7 +49,9 @@ func startCluster() (members []member) {
 		must.Succeed(port.Close())
 	}
 	for i := range *memberCount {
-		go link.Relay(relays[i], peerPorts[i].Addr(), func(net.Conn) *link.Link { return &link.Link{RTT: *rtt} })
+		if !*light {
+			go link.Relay(relays[i], peerPorts[i].Addr(), func(net.Conn) *link.Link { return &link.Link{RTT: *rtt} })
+		}
 		name := fmt.Sprint("m", i)
 		arguments := slices.Concat([]string{
 			"--name", name, "--data-dir", filepath.Join(*dir, name),

@@ -1,5 +1,6 @@
 // The latency benchmark: starts members that are a given round-trip time (RTT) apart, and measures requests through
-// etcd's Go client. Each client is next to one member, as kube-apiserver is.
+// etcd's Go client. Each client is next to one member, as kube-apiserver is. With -light, the members are connected
+// directly, and the program also measures their CPU time. Each cluster is measured when it is fresh and when it is warm.
 //
 // Each result is a line on standard output: the operation, the name of a Report.Metric and the value, separated by
 // tabs. A failed request or a change of leader ends the program with status 1, which kills the members.
@@ -21,66 +22,148 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
 
+	"benchmarks/internal/link"
 	"benchmarks/internal/load"
 	"benchmarks/internal/must"
 )
 
 const (
-	rate       = 100 // puts per second on each member, and as many gets
-	warmUpRate = 500 // requests per second on the cluster
-	timeLimit  = 5 * time.Minute
+	settleTime    = 5 * time.Second // idle time before each measurement
+	timeLimit     = time.Hour
+	warmUpClients = 12 // few, so that batches stay small and the code that runs once per batch gets warm too
+
+	// A JVM compiles its request path during about this many requests of each kind, and three of them saturate two cores
+	// meanwhile. Only -light measures that period.
+	firstRequests = 3000
 )
 
 var (
-	server      = flag.String("server", "", "the etcd executable")
-	dir         = flag.String("dir", "", "directory for the members' data and logs")
-	memberCount = flag.Int("members", 3, "cluster size; at least 3")
-	rtt         = flag.Duration("rtt", 20*time.Millisecond, "round-trip time between any two members")
-	fsyncDelay  = flag.Duration("fsync-delay", 0, "time added to every fsync and fdatasync")
-	warmUp      = flag.Duration("warm-up", 14*time.Second, "unmeasured time before the measurement")
-	duration    = flag.Duration("duration", 15*time.Second, "measurement window")
+	server         = flag.String("server", "", "the etcd executable")
+	dir            = flag.String("dir", "", "directory for the members' data and logs")
+	memberCount    = flag.Int("members", 3, "cluster size; at least 3")
+	rtt            = flag.Duration("rtt", 20*time.Millisecond, "round-trip time between any two members")
+	fsyncDelay     = flag.Duration("fsync-delay", 0, "time added to every fsync and fdatasync")
+	light          = flag.Bool("light", false, "measure one kind of request at a time, without delays")
+	rate           = flag.Float64("rate", 20, "requests of each kind per second: on each member, or with -light on the cluster")
+	warmUpRequests = flag.Int("warm-up-requests", 120000, "puts, gets and renewals between the two measurements, of each kind; 0 skips the second")
+	duration       = flag.Duration("duration", 15*time.Second, "measurement window")
 
 	ctx   = context.Background()
 	value = strings.Repeat("v", 1000)
+	lease clientv3.LeaseID
 )
 
 // The arguments after "--" are flags for the members.
 func main() {
 	runtime.LockOSThread() // The members are killed when the thread that started them ends.
 	flag.Parse()
-	time.AfterFunc(*warmUp+*duration+timeLimit, func() { log.Fatal("the cluster does not respond") })
+	time.AfterFunc(timeLimit, func() { log.Fatal("the cluster does not respond") })
 	if *fsyncDelay > 0 {
 		delaySyncs(*fsyncDelay)
 	}
 	members := startCluster()
-	load.OpenLoop(warmUpRate, *warmUp*2/3, func() { members[rand.N(len(members))].put() })
-	load.OpenLoop(warmUpRate, *warmUp/3, func() { members[rand.N(len(members))].get() })
+	lease = must.Get(members[0].Grant(ctx, int64(timeLimit.Seconds()))).ID
+	if !*light {
+		warmUp(members, firstRequests)
+	}
+	measure("fresh", members)
+	if *warmUpRequests > 0 {
+		warmUp(members, *warmUpRequests)
+		measure("warm", members)
+	}
+	for _, m := range members {
+		m.Stop(syscall.SIGKILL)
+	}
+}
 
+// warmUp sends all kinds of request that are measured, as fast as the cluster serves them without delays.
+func warmUp(members []member, requests int) {
+	link.Bypass.Store(true)
+	defer link.Bypass.Store(false)
+	var clients sync.WaitGroup
+	for i := range warmUpClients {
+		m, key := members[i%len(members)], fmt.Sprint("/warm-up/", i, "/")
+		clients.Go(func() {
+			watchCtx, cancel := context.WithCancel(ctx)
+			defer cancel()
+			events := m.Watch(watchCtx, key, clientv3.WithPrefix(), clientv3.WithFilterDelete())
+			session := must.Get(concurrency.NewSession(m.Client))
+			defer session.Close()
+			mutex := concurrency.NewMutex(session, key)
+			for round := range requests / warmUpClients {
+				m.put()
+				m.get()
+				m.renew()
+				if round%20 == 0 {
+					lockAndUnlock(mutex)
+					<-events
+				}
+			}
+		})
+	}
+	clients.Wait()
+	must.Get(members[0].Compact(ctx, members[0].status().Header.Revision, clientv3.WithCompactPhysical()))
+}
+
+// measure prints the results for one age of the cluster. It moves the leader to the front of the members.
+func measure(age string, members []member) {
+	time.Sleep(settleTime)
 	status := members[0].status()
 	i := slices.IndexFunc(members, func(m member) bool { return m.status().Header.MemberId == status.Leader })
 	if i < 0 {
 		log.Fatal("the cluster has no leader; use an idle machine")
 	}
 	members[0], members[i] = members[i], members[0]
-	results := measure(members[0], members[1], members[2:])
+	if *light {
+		measureCosts(age, members)
+	} else {
+		reportMachineCPU("all, "+age, func() { measureLatencies(age, members[0], members[1], members[2:]) })
+	}
 	if members[0].status().RaftTerm != status.RaftTerm {
 		log.Fatal("there was an election during the measurement; use an idle machine")
 	}
-	fmt.Print(results)
-	for _, m := range members {
-		m.Stop(syscall.SIGKILL)
-	}
 }
 
-// measure runs all operations at the same time, and returns the lines of the results.
-func measure(leader, follower member, others []member) string {
-	lease := must.Get(follower.Grant(ctx, int64((*duration + timeLimit).Seconds()))).ID
-	events := follower.Watch(ctx, "/watched", clientv3.WithCreatedNotify())
+// measureCosts runs one operation at a time, so that the members' CPU time can be attributed to it.
+func measureCosts(age string, members []member) {
+	sum := func(usage func(member) float64) (total float64) {
+		for _, m := range members {
+			total += usage(m)
+		}
+		return total
+	}
+	for _, operation := range []struct {
+		name    string
+		targets []member
+		request func(member)
+	}{
+		{"put", members, member.put},
+		{"get", members, member.get},
+		{"renewal", members, member.renew},
+		{"get on a follower", members[1:], member.get},
+		{"renewal through a follower", members[1:], member.renew},
+	} {
+		name := operation.name + ", " + age
+		reportMachineCPU(name, func() {
+			before := sum(member.CPUMillis)
+			latencies := load.OpenLoop(*rate, *duration, func() { operation.request(operation.targets[rand.N(len(operation.targets))]) })
+			report(name, "CPU_PER_REQUEST", (sum(member.CPUMillis)-before)*1000/float64(len(latencies)))
+			reportLatencies(name, latencies)
+		})
+	}
+	report("all, "+age, "RSS", sum(member.ResidentMiB))
+}
+
+// measureLatencies runs all operations at the same time.
+func measureLatencies(age string, leader, follower member, others []member) {
+	watchCtx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	events := follower.Watch(watchCtx, "/watched", clientv3.WithCreatedNotify())
 	<-events
 	mutex := concurrency.NewMutex(must.Get(concurrency.NewSession(follower.Client)), "/lock")
 
 	var loads sync.WaitGroup
-	open := func(request func()) []time.Duration { return load.OpenLoop(rate, *duration, request) }
+	open := func(request func()) []time.Duration { return load.OpenLoop(*rate, *duration, request) }
 	for _, m := range others {
 		loads.Go(func() { open(m.put) })
 		loads.Go(func() { open(m.get) })
@@ -100,26 +183,28 @@ func measure(leader, follower member, others []member) string {
 				log.Fatalf("expected one event, but got %d (%v)", len(response.Events), response.Err())
 			}
 		}},
-		{"lock and unlock through a follower", closedLoop, func() { must.Succeed(mutex.Lock(ctx)); must.Succeed(mutex.Unlock(ctx)) }},
-		{"renewal through a follower", closedLoop, func() { must.Get(follower.KeepAliveOnce(ctx, lease)) }},
+		{"lock and unlock through a follower", closedLoop, func() { lockAndUnlock(mutex) }},
+		{"renewal through a follower", closedLoop, follower.renew},
 	}
-	lines := make([]string, len(operations))
+	latencies := make([][]time.Duration, len(operations))
 	for i, operation := range operations {
-		loads.Go(func() {
-			latencies := slices.Sorted(slices.Values(operation.loop(operation.request)))
-			n := len(latencies)
-			lines[i] = fmt.Sprintf("%[1]s\tP50\t%[2]d\n%[1]s\tP99\t%[3]d\n",
-				operation.name, latencies[n/2].Microseconds(), latencies[n*99/100].Microseconds())
-		})
+		loads.Go(func() { latencies[i] = operation.loop(operation.request) })
 	}
 	loads.Wait()
-	return strings.Join(lines, "")
+	for i, operation := range operations {
+		reportLatencies(operation.name+", "+age, latencies[i])
+	}
+}
+
+func lockAndUnlock(mutex *concurrency.Mutex) {
+	must.Succeed(mutex.Lock(ctx))
+	must.Succeed(mutex.Unlock(ctx))
 }
 
 // closedLoop sends one request at a time. Random pauses keep it out of phase with the replication rounds.
 func closedLoop(request func()) (latencies []time.Duration) {
 	for end := time.Now().Add(*duration); time.Now().Before(end); {
-		time.Sleep(rand.N(*rtt*2 + 20*time.Millisecond))
+		time.Sleep(rand.N(*rtt*2 + time.Duration(4*float64(time.Second) / *rate)))
 		latencies = append(latencies, load.Timed(request))
 	}
 	return latencies

@@ -17,6 +17,9 @@ type Link struct {
 	Bytes atomic.Int64 // in both directions
 }
 
+// Bypass suspends all delays while it is set.
+var Bypass atomic.Bool
+
 // Listen reserves a loopback port.
 func Listen() net.Listener { return must.Get(net.Listen("tcp", "127.0.0.1:0")) }
 
@@ -63,7 +66,7 @@ func (l *Link) copyDelayed(to, from net.Conn) {
 
 // SleepUntil blocks its thread, because Go's timers are up to a millisecond late.
 func SleepUntil(due time.Time) {
-	for wait := time.Until(due); wait > 0; wait = time.Until(due) {
+	for wait := time.Until(due); wait > 0 && !Bypass.Load(); wait = time.Until(due) {
 		span := syscall.NsecToTimespec(int64(wait))
 		_ = syscall.Nanosleep(&span, nil)
 	}

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"syscall"
+	"time"
 
 	"benchmarks/internal/must"
 )
@@ -55,6 +56,16 @@ func (p *Process) CPUMillis() float64 {
 	fields := strings.Fields(p.read("stat"))
 	return (parse(fields[13]) + parse(fields[14])) * 10
 }
+
+// MachineIdleTime returns the time since the boot for which a core was idle or waited for I/O, as the mean of all cores.
+func MachineIdleTime() time.Duration {
+	stat := string(must.Get(os.ReadFile("/proc/stat")))
+	fields, cores := strings.Fields(stat), strings.Count(stat, "\ncpu")
+	return time.Duration(parse(fields[4])+parse(fields[5])) * 10 * time.Millisecond / time.Duration(cores)
+}
+
+// ResidentMiB returns the resident set size.
+func (p *Process) ResidentMiB() float64 { return p.number("status", "VmRSS:") / 1024 }
 
 // AnonymousMiB returns the resident memory that is not backed by files.
 func (p *Process) AnonymousMiB() float64 { return p.number("status", "RssAnon:") / 1024 }

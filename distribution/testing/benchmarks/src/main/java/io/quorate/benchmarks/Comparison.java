@@ -3,6 +3,7 @@ package io.quorate.benchmarks;
 import static io.quorate.benchmarks.report.Report.Metric.ANONYMOUS;
 import static io.quorate.benchmarks.report.Report.Metric.CPU_PER_REQUEST;
 import static io.quorate.benchmarks.report.Report.Metric.DISK_WRITES;
+import static io.quorate.benchmarks.report.Report.Metric.MACHINE_CPU;
 import static io.quorate.benchmarks.report.Report.Metric.MILLIS;
 import static io.quorate.benchmarks.report.Report.Metric.P50;
 import static io.quorate.benchmarks.report.Report.Metric.P99;
@@ -14,7 +15,9 @@ import io.quorate.benchmarks.report.Report;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The published comparison with etcd: a fixed selection from the results of other scenarios. The
@@ -34,7 +37,16 @@ final class Comparison {
         }
     }
 
-    private record Row(String label, String operation, Report.Metric metric) {}
+    /**
+     * A published result.
+     *
+     * @param suffix follows both the operation and the part's title
+     */
+    private record Row(String label, String operation, Report.Metric metric, String suffix) {
+        Row(String label, String operation, Report.Metric metric) {
+            this(label, operation, metric, "");
+        }
+    }
 
     private static final String XODUS =
             "--server-flag --storage-log=xodus --server-flag --storage-state=xodus";
@@ -43,9 +55,13 @@ final class Comparison {
 
     private static final String RESUME = "resume, one key each";
 
+    private static final Row LEADER_PUT =
+            new Row("Put through the leader", "put through the leader", P50);
+    private static final Row CPU_USE = new Row("CPU use of the machine", "all", MACHINE_CPU);
+
     private static final List<Row> LATENCY_ROWS =
-            List.of(
-                    new Row("Put through the leader", "put through the leader", P50),
+            freshAndWarm(
+                    LEADER_PUT,
                     new Row("Put through a follower", "put through a follower", P50),
                     new Row("Get on the leader", "get on the leader", P50),
                     new Row("Get on a follower", "get on a follower", P50),
@@ -57,7 +73,8 @@ final class Comparison {
                             "Lock and unlock through a follower",
                             "lock and unlock through a follower",
                             P50),
-                    new Row("Renewal through a follower", "renewal through a follower", P50));
+                    new Row("Renewal through a follower", "renewal through a follower", P50),
+                    CPU_USE);
 
     private static final List<Part> PARTS =
             List.of(
@@ -87,19 +104,26 @@ final class Comparison {
                             new Row("3 paginated lists", "paginated list", MILLIS)),
                     new Part(
                             "Light load",
-                            "load --members 3 --workloads put --rate 100 --keys 1000",
+                            "light",
                             "",
-                            new Row("Put latency, median", "put", P50),
-                            new Row("Put latency, p99", "put", P99),
-                            new Row("CPU time per put", "put", CPU_PER_REQUEST),
-                            new Row("RSS of three members", "put", RSS)),
+                            freshAndWarm(
+                                    new Row("Put latency, median", "put", P50),
+                                    new Row("Put latency, p99", "put", P99),
+                                    new Row("CPU time per put", "put", CPU_PER_REQUEST),
+                                    new Row("CPU time per get", "get", CPU_PER_REQUEST),
+                                    new Row("CPU time per renewal", "renewal", CPU_PER_REQUEST),
+                                    new Row(
+                                            "CPU use of the machine, during puts",
+                                            "put",
+                                            MACHINE_CPU),
+                                    new Row("RSS of three members", "all", RSS))),
                     new Part("20 ms RTT", "latency --rtt-ms 20", "", LATENCY_ROWS),
                     new Part("2 ms RTT, slow fsync", SLOW_FSYNC, "", LATENCY_ROWS),
                     new Part(
                             "2 ms RTT, slow fsync, on xodus",
                             SLOW_FSYNC,
                             XODUS,
-                            LATENCY_ROWS.getFirst()),
+                            freshAndWarm(LEADER_PUT, CPU_USE)),
                     new Part(
                             "Failover",
                             "failover --kills 1",
@@ -134,29 +158,48 @@ final class Comparison {
 
     private Comparison() {}
 
-    /** Measures one round. The servers alternate within it, so that ratios see the same machine. */
+    private static List<Row> freshAndWarm(Row... rows) {
+        List<Row> result = new ArrayList<>();
+        for (String age : List.of(", fresh", ", warm")) {
+            for (Row row : rows) result.add(new Row(row.label, row.operation, row.metric, age));
+        }
+        return result;
+    }
+
+    /**
+     * Measures one round. The servers alternate within it, so that ratios see the same machine.
+     * Parts that differ only for Quorate share one run of etcd.
+     */
     static void measureRound(BenchmarkOptions options, int round, Report report)
             throws IOException {
+        Map<List<String>, Report> resultsByArguments = new HashMap<>();
         for (Part part : PARTS) {
             for (BenchmarkOptions.Server server : options.serversInRound(round)) {
                 System.err.printf("%s, %s%n", part.title, server.name());
-                Report results = new Report(List.of(server.name()));
-                Main.measure(optionsOf(part, options, server), server, results);
+                List<String> arguments = argumentsOf(part, options, server);
+                Report results = resultsByArguments.get(arguments);
+                if (results == null) {
+                    results = new Report(List.of(server.name()));
+                    Main.measure(BenchmarkOptions.parse(arguments), server, results);
+                    resultsByArguments.put(arguments, results);
+                }
                 for (Row row : part.rows) {
-                    report.resultsOf(server.name(), row.label, part.title)
-                            .add(row.metric, results.lastValue(row.operation, row.metric));
+                    report.resultsOf(server.name(), row.label, part.title + row.suffix)
+                            .add(
+                                    row.metric,
+                                    results.lastValue(row.operation + row.suffix, row.metric));
                 }
             }
         }
     }
 
-    private static BenchmarkOptions optionsOf(
+    private static List<String> argumentsOf(
             Part part, BenchmarkOptions options, BenchmarkOptions.Server server) {
         boolean isQuorate = !server.equals(options.servers().get(1));
         String arguments = part.arguments + " " + (isQuorate ? part.quorateArguments : "");
         List<String> args = new ArrayList<>(List.of(arguments.split(" ")));
         args.addAll(List.of("--server", server.name() + "=" + server.executable()));
         args.addAll(List.of("--dir", options.directory().toString()));
-        return BenchmarkOptions.parse(args);
+        return args;
     }
 }

@@ -50,8 +50,15 @@ load        throughput and latency of unary requests
   --target WHICH      members that receive requests: all or leader (all)
   --warm-up SECONDS   unmeasured time before the measurement (5)
   --duration SECONDS  measurement window (10)
+light       latency and CPU time of puts, gets and renewals, each for --duration (8), on a
+            fresh and on a warm cluster; requires go
+  --rate N            requests per second (100)
+  --warm-up-requests N
+                      requests of each kind between the two measurements; 0 skips the second (120000)
 latency     latency of puts, gets, events, locks and renewals with a delay between the
-            members, for --duration (15) after --warm-up (14); requires go
+            members, for --duration (10), on a fresh cluster and after --warm-up-requests;
+            requires go
+  --rate N            puts, and gets, per second and member (10 per core, at most 100)
   --rtt-ms N          round-trip time between any two members (20)
   --fsync-ms N        time added to every fsync (none)
 failover    time from killing the leader to the next successful request; requires openssl
@@ -127,7 +134,7 @@ Options of all scenarios:
         switch (options.scenario()) {
             case PRODUCTION -> ProductionScenario.measure(options, server, report);
             case LOAD -> LoadScenario.measure(options, server, report);
-            case LATENCY -> LatencyScenario.measure(options, server, report);
+            case LIGHT, LATENCY -> LatencyScenario.measure(options, server, report);
             case FAILOVER -> FailoverScenario.measure(options, server, report);
             case OVERLOAD -> OverloadScenario.measure(options, server, report);
             case SCALE -> ScaleScenario.measure(options, server, report);

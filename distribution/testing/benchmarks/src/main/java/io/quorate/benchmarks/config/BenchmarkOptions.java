@@ -24,7 +24,8 @@ public final class BenchmarkOptions {
         FAILOVER(1, 3, 10_000, 2, 1),
         OVERLOAD(1, 3, 1_000_000, 1, 600),
         SCALE(3, 1, 1_000_000, 1, 1200),
-        LATENCY(3, 3, 1000, 14, 15);
+        LIGHT(3, 3, 1000, 0, 8),
+        LATENCY(3, 3, 1000, 0, 10);
 
         private final int rounds;
         private final int members;
@@ -82,6 +83,7 @@ public final class BenchmarkOptions {
     private final int keys;
     private final Target target;
     private final Duration warmUp;
+    private final int warmUpRequests;
     private final Duration duration;
     private final int rounds;
     private final int kills;
@@ -104,6 +106,7 @@ public final class BenchmarkOptions {
                     "--members",
                     "--target",
                     "--warm-up",
+                    "--warm-up-requests",
                     "--duration",
                     "--rounds",
                     "--kills",
@@ -153,7 +156,8 @@ public final class BenchmarkOptions {
                         phases.contains(Phase.CHURN) || phases.contains(Phase.REPLACE)
                                 ? 3
                                 : scenario.members);
-        if ((scenario == Scenario.FAILOVER || scenario == Scenario.LATENCY) && members < 3) {
+        if (Set.of(Scenario.FAILOVER, Scenario.LIGHT, Scenario.LATENCY).contains(scenario)
+                && members < 3) {
             throw new IllegalArgumentException(args.getFirst() + " requires at least 3 members");
         }
         target = parseName(Target.class, "target", lastValue("--target").orElse("all"));
@@ -167,6 +171,10 @@ public final class BenchmarkOptions {
             throw new IllegalArgumentException("the prefix workload requires --keys 1000 or more");
         }
         warmUp = Duration.ofSeconds(intOption("--warm-up", scenario.warmUpSeconds));
+        warmUpRequests =
+                lastValue("--warm-up-requests").equals(Optional.of("0"))
+                        ? 0
+                        : intOption("--warm-up-requests", 120_000);
         duration = Duration.ofSeconds(intOption("--duration", scenario.durationSeconds));
         rounds = intOption("--rounds", scenario.rounds);
         kills = intOption("--kills", 5);
@@ -174,7 +182,7 @@ public final class BenchmarkOptions {
         roundTripTime = Duration.ofMillis(intOption("--rtt-ms", 20));
         fsyncDelay = Duration.ofMillis(intOption("--fsync-ms", 0));
         boolean scale = scenario == Scenario.SCALE;
-        int rate = intOption("--rate", scale ? 1000 : 0);
+        int rate = intOption("--rate", defaultRate(scenario));
         for (int valueBytes : intListOption("--value-bytes", scale ? "100" : "256")) {
             for (int clients : intListOption("--clients", "64")) {
                 int connections = Math.min(intOption("--connections", 4), clients);
@@ -182,6 +190,19 @@ public final class BenchmarkOptions {
                         new LoadProfile(connections, clients, valueBytes, keys, rate, members));
             }
         }
+    }
+
+    /**
+     * Returns 0 for a closed loop. The rate of {@code latency} leaves about half of the CPU time
+     * idle.
+     */
+    private static int defaultRate(Scenario scenario) {
+        return switch (scenario) {
+            case SCALE -> 1000;
+            case LIGHT -> 100;
+            case LATENCY -> Math.min(100, 10 * Runtime.getRuntime().availableProcessors());
+            case COMPARE, PRODUCTION, LOAD, FAILOVER, OVERLOAD -> 0;
+        };
     }
 
     /**
@@ -266,6 +287,14 @@ public final class BenchmarkOptions {
 
     public Duration warmUp() {
         return warmUp;
+    }
+
+    /**
+     * Returns the number of requests of each kind after which a cluster counts as warm; 0 to
+     * measure only a fresh cluster.
+     */
+    public int warmUpRequests() {
+        return warmUpRequests;
     }
 
     public Duration duration() {

@@ -30,11 +30,13 @@ public final class Publication {
                     "30,000 gets, Kubernetes workload",
                     "3 paginated lists, Kubernetes workload",
                     "Peak RSS per member, Kubernetes workload",
-                    "RSS of three members, Light load",
-                    "Put through the leader, 20 ms RTT",
-                    "Put through a follower, 20 ms RTT",
-                    "Get on a follower, 20 ms RTT",
-                    "Put through the leader, 2 ms RTT, slow fsync",
+                    "CPU time per put, Light load, fresh",
+                    "RSS of three members, Light load, fresh",
+                    "CPU time per put, Light load, warm",
+                    "Put through the leader, 20 ms RTT, warm",
+                    "Put through a follower, 20 ms RTT, warm",
+                    "Get on a follower, 20 ms RTT, warm",
+                    "Put through the leader, 2 ms RTT, slow fsync, warm",
                     "600 MB of other history, 2,000 resumed watches",
                     "First put after the leader is killed, Failover",
                     "Restart after SIGKILL, One million keys");
@@ -115,6 +117,7 @@ public final class Publication {
             case P50, P99, CPU_PER_REQUEST -> duration(value / 1000);
             case RSS, PEAK_RSS, ANONYMOUS, DISK_WRITES ->
                     String.format(Locale.ROOT, "%,.0f MiB", value);
+            case MACHINE_CPU -> String.format(Locale.ROOT, "%.0f%%", value);
             default -> throw new IllegalArgumentException("no unit for " + metric);
         };
     }

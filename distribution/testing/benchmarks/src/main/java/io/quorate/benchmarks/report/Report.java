@@ -22,6 +22,7 @@ public final class Report {
         P999("p99.9 us"),
         MAX("max us"),
         CPU_PER_REQUEST("server CPU us/request"),
+        MACHINE_CPU("machine CPU %"),
         REJECTED("rejected requests/s"),
         RSS("RSS MiB"),
         ANONYMOUS("anonymous MiB"),

@@ -7,9 +7,10 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Measures request latency with a delay between the members and, optionally, slower disks. The
- * program in {@code src/main/go/latency} starts the members and defines the operations. Requires
- * the {@code go} command.
+ * Measures a fresh and a warm cluster at a low rate: the cost of requests in {@code light}, and
+ * their latency with a delay between the members and slower disks in {@code latency}. The program
+ * in {@code src/main/go/latency} starts the members and defines the operations. Requires the {@code
+ * go} command.
  */
 public final class LatencyScenario {
     private LatencyScenario() {}
@@ -21,7 +22,9 @@ public final class LatencyScenario {
                 List.of(
                         "-rtt=" + options.roundTripTime().toMillis() + "ms",
                         "-fsync-delay=" + options.fsyncDelay().toMillis() + "ms",
-                        "-warm-up=" + options.warmUp().toSeconds() + "s");
+                        "-light=" + (options.scenario() == BenchmarkOptions.Scenario.LIGHT),
+                        "-rate=" + options.profiles().getFirst().rate(),
+                        "-warm-up-requests=" + options.warmUpRequests());
         GoScenario.measure("latency", flags, "", options, server, report);
     }
 }

@@ -8,12 +8,15 @@ import io.quorate.e2e.framework.Binaries;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.file.Path;
+import java.util.List;
 
 /**
- * Runs a short form of the {@code production} benchmark, whose Go client fails on an incomplete
- * list, watch or snapshot.
+ * Runs short forms of the benchmarks with etcd's Go client. They fail on an error, and {@code
+ * production} also on an incomplete list, watch or snapshot.
  */
 @Tag("nightly")
 final class GoClientIT {
@@ -22,25 +25,32 @@ final class GoClientIT {
 
     @Test
     void productionWorkloadCompletesOverMutualTls(@TempDir Path directory) throws Exception {
-        ProcessBuilder builder =
-                new ProcessBuilder(
-                        BENCHMARKS.resolve("run").toString(),
-                        "production",
-                        "--server",
-                        "quorate=" + Binaries.quorate(),
-                        "--keys",
-                        "1200",
-                        "--rounds",
-                        "1",
-                        "--warm-up",
-                        "1",
-                        "--dir",
-                        directory.toString());
+        String output = run("production --keys 1200 --warm-up 1", directory);
+
+        assertTrue(output.contains("compaction, 1,200 objects"), output);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"light", "latency"})
+    void lowRateBenchmarkReportsBothAges(String scenario, @TempDir Path directory)
+            throws Exception {
+        String output = run(scenario + " --duration 1 --warm-up-requests 120", directory);
+
+        assertTrue(output.contains("renewal through a follower, fresh"), output);
+        assertTrue(output.contains("renewal through a follower, warm"), output);
+        assertTrue(output.contains("machine CPU %"), output);
+    }
+
+    private static String run(String arguments, Path directory) throws Exception {
+        ProcessBuilder builder = new ProcessBuilder(BENCHMARKS.resolve("run").toString());
+        builder.command().addAll(List.of(arguments.split(" ")));
+        builder.command().addAll(List.of("--server", "quorate=" + Binaries.quorate()));
+        builder.command().addAll(List.of("--rounds", "1", "--dir", directory.toString()));
         builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
         Process benchmark = builder.redirectErrorStream(true).start();
         String output = benchmark.inputReader().readAllAsString();
 
         assertEquals(0, benchmark.waitFor(), output);
-        assertTrue(output.contains("compaction, 1,200 objects"), output);
+        return output;
     }
 }
