@@ -28,9 +28,6 @@ final class WarmupWorkload {
      */
     private static final int GRPC_ROUNDS = 120;
 
-    /** A follower forwards renewals over HTTP, and no other frequent request uses that code. */
-    private static final int RENEWALS_PER_ROUND = 4;
-
     private static final int KEY_COUNT = 20;
     private static final int JSON_ROUNDS = 20;
     private static final ByteString VALUE = ByteString.copyFrom(new byte[256]);
@@ -57,7 +54,7 @@ final class WarmupWorkload {
                 long revision = client.kv().put(put).getHeader().getRevision();
                 watch.next();
                 client.kv().get(key);
-                for (int i = 0; i < RENEWALS_PER_ROUND; i++) client.leases().keepAliveOnce(leaseId);
+                client.leases().keepAliveOnce(leaseId);
                 if (round % 3 == 1) {
                     client.kv().delete(key);
                     watch.next();
