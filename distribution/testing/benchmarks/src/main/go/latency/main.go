@@ -29,8 +29,7 @@ import (
 
 const (
 	settleTime    = 5 * time.Second // idle time before each measurement
-	timeLimit     = time.Hour
-	warmUpClients = 12 // few, so that batches stay small and the code that runs once per batch gets warm too
+	warmUpClients = 12              // few, so that batches stay small and the code that runs once per batch gets warm too
 
 	// A JVM compiles its request path during about this many requests of each kind, and three of them saturate two cores
 	// meanwhile. Only -light measures that period.
@@ -57,6 +56,7 @@ var (
 func main() {
 	runtime.LockOSThread() // The members are killed when the thread that started them ends.
 	flag.Parse()
+	timeLimit := time.Hour + 10**duration
 	time.AfterFunc(timeLimit, func() { log.Fatal("the cluster does not respond") })
 	if *fsyncDelay > 0 {
 		delaySyncs(*fsyncDelay)
