@@ -39,6 +39,10 @@ public final class GrpcStatuses {
             case EtcdException e -> status(e.error()).withDescription(e.getMessage());
             case StatusRuntimeException status -> status.getStatus();
             case StorageException.ClosedException closed -> status(EtcdError.STOPPED);
+            // etcd also reports the error of the file system as UNKNOWN.
+            case StorageException.NoSpaceException _ ->
+                    Status.UNKNOWN.withDescription(
+                            "no space left on device; free disk space on the member, and retry");
             case CompletionException wrapper when wrapper.getCause() != null ->
                     status(wrapper.getCause());
             default -> {
