@@ -50,7 +50,7 @@ func startCluster() (members []member) {
 	}
 	for i := range *memberCount {
 		if !*light {
-			go link.Relay(relays[i], peerPorts[i].Addr(), func(net.Conn) *link.Link { return &link.Link{RTT: *rtt} })
+			go link.Relay(relays[i], peerPorts[i].Addr(), func(net.Conn) *link.Link { return &peerLink })
 		}
 		name := fmt.Sprint("m", i)
 		arguments := slices.Concat([]string{

@@ -25,7 +25,7 @@ type response struct {
 
 // delaySyncs delays each fsync and fdatasync of the processes that the calling thread starts from now on. Other system
 // calls run at full speed, which is not so under strace (findings/strace-seccomp-threads.sh).
-func delaySyncs(delay time.Duration) {
+func delaySyncs(delay *link.Delay) {
 	const jumpIfEqual = unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K
 	filter := []unix.SockFilter{
 		{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS}, // The number of the system call.
@@ -49,7 +49,7 @@ func delaySyncs(delay time.Duration) {
 			if _, _, errno := unix.Syscall(unix.SYS_IOCTL, listener, unix.SECCOMP_IOCTL_NOTIF_RECV, uintptr(unsafe.Pointer(&call))); errno != 0 {
 				continue
 			}
-			due := time.Now().Add(delay)
+			due := time.Now().Add(delay.Get())
 			go func() {
 				link.SleepUntil(due)
 				proceed := response{id: call.id, flags: unix.SECCOMP_USER_NOTIF_FLAG_CONTINUE}

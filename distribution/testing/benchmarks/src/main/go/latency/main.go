@@ -40,26 +40,43 @@ var (
 	server         = flag.String("server", "", "the etcd executable")
 	dir            = flag.String("dir", "", "directory for the members' data and logs")
 	memberCount    = flag.Int("members", 3, "cluster size; at least 3")
-	rtt            = flag.Duration("rtt", 20*time.Millisecond, "round-trip time between any two members")
-	fsyncDelay     = flag.Duration("fsync-delay", 0, "time added to every fsync and fdatasync")
+	rtts           = durationsFlag("rtt", "round-trip time between any two members; repeatable")
+	fsyncDelays    = durationsFlag("fsync-delay", "time added to every fsync and fdatasync; repeatable")
+	valueBytes     = flag.Int("value-bytes", 1000, "size of the values")
 	light          = flag.Bool("light", false, "measure one kind of request at a time, without delays")
 	rate           = flag.Float64("rate", 20, "requests of each kind per second: on each member, or with -light on the cluster")
-	warmUpRequests = flag.Int("warm-up-requests", 120000, "puts, gets and renewals between the two measurements, of each kind; 0 skips the second")
+	warmUpRequests = flag.Int("warm-up-requests", 0, "puts, gets and renewals between the two measurements, of each kind; 0 skips the second")
 	duration       = flag.Duration("duration", 15*time.Second, "measurement window")
 
-	ctx   = context.Background()
-	value = strings.Repeat("v", 1000)
-	lease clientv3.LeaseID
+	ctx        = context.Background()
+	value      string
+	lease      clientv3.LeaseID
+	peerLink   link.Link
+	fsyncDelay link.Delay
 )
+
+func durationsFlag(name, usage string) *[]time.Duration {
+	var values []time.Duration
+	flag.Func(name, usage, func(text string) error {
+		value, err := time.ParseDuration(text)
+		values = append(values, value)
+		return err
+	})
+	return &values
+}
 
 // The arguments after "--" are flags for the members.
 func main() {
 	runtime.LockOSThread() // The members are killed when the thread that started them ends.
 	flag.Parse()
-	timeLimit := time.Hour + 10**duration
+	if len(*rtts) == 0 || len(*fsyncDelays) == 0 {
+		log.Fatal("-rtt and -fsync-delay are required")
+	}
+	value = strings.Repeat("v", *valueBytes)
+	timeLimit := time.Hour + time.Duration(10*len(*rtts)*len(*fsyncDelays))**duration
 	time.AfterFunc(timeLimit, func() { log.Fatal("the cluster does not respond") })
-	if *fsyncDelay > 0 {
-		delaySyncs(*fsyncDelay)
+	if slices.Max(*fsyncDelays) > 0 {
+		delaySyncs(&fsyncDelay)
 	}
 	members := startCluster()
 	lease = must.Get(members[0].Grant(ctx, int64(timeLimit.Seconds()))).ID
@@ -78,8 +95,8 @@ func main() {
 
 // warmUp sends all kinds of request that are measured, as fast as the cluster serves them without delays.
 func warmUp(members []member, requests int) {
-	link.Bypass.Store(true)
-	defer link.Bypass.Store(false)
+	peerLink.RTT.Set(0)
+	fsyncDelay.Set(0)
 	var clients sync.WaitGroup
 	for i := range warmUpClients {
 		m, key := members[i%len(members)], fmt.Sprint("/warm-up/", i, "/")
@@ -117,7 +134,7 @@ func measure(age string, members []member) {
 	if *light {
 		measureCosts(age, members)
 	} else {
-		reportMachineCPU("all, "+age, func() { measureLatencies(age, members[0], members[1], members[2:]) })
+		measureDelays(age, members)
 	}
 	if members[0].status().RaftTerm != status.RaftTerm {
 		log.Fatal("there was an election during the measurement; use an idle machine")
@@ -154,8 +171,24 @@ func measureCosts(age string, members []member) {
 	report("all, "+age, "RSS", sum(member.ResidentMiB))
 }
 
+// measureDelays measures each combination of the delays on the same cluster, because a warm-up takes minutes.
+func measureDelays(age string, members []member) {
+	for _, rtt := range *rtts {
+		for _, delay := range *fsyncDelays {
+			peerLink.RTT.Set(rtt)
+			fsyncDelay.Set(delay)
+			conditions := fmt.Sprint(rtt.Milliseconds(), " ms RTT, ")
+			if delay > 0 {
+				conditions += fmt.Sprint("fsync +", delay.Milliseconds(), " ms, ")
+			}
+			conditions += age
+			reportMachineCPU("all, "+conditions, func() { measureLatencies(conditions, members[0], members[1], members[2:]) })
+		}
+	}
+}
+
 // measureLatencies runs all operations at the same time.
-func measureLatencies(age string, leader, follower member, others []member) {
+func measureLatencies(conditions string, leader, follower member, others []member) {
 	watchCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	events := follower.Watch(watchCtx, "/watched", clientv3.WithCreatedNotify())
@@ -192,7 +225,7 @@ func measureLatencies(age string, leader, follower member, others []member) {
 	}
 	loads.Wait()
 	for i, operation := range operations {
-		reportLatencies(operation.name+", "+age, latencies[i])
+		reportLatencies(operation.name+", "+conditions, latencies[i])
 	}
 }
 
@@ -204,7 +237,7 @@ func lockAndUnlock(mutex *concurrency.Mutex) {
 // closedLoop sends one request at a time. Random pauses keep it out of phase with the replication rounds.
 func closedLoop(request func()) (latencies []time.Duration) {
 	for end := time.Now().Add(*duration); time.Now().Before(end); {
-		time.Sleep(rand.N(*rtt*2 + time.Duration(4*float64(time.Second) / *rate)))
+		time.Sleep(rand.N(peerLink.RTT.Get()*2 + time.Duration(4*float64(time.Second) / *rate)))
 		latencies = append(latencies, load.Timed(request))
 	}
 	return latencies

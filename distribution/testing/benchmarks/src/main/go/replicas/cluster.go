@@ -39,7 +39,8 @@ type cluster struct {
 
 func startCluster(executable string) *cluster {
 	c := &cluster{executable: executable, dir: must.Get(os.MkdirTemp(*dir, "replicas"))}
-	c.short.RTT, c.long.RTT = *voterRTT, *replicaRTT
+	c.short.RTT.Set(*voterRTT)
+	c.long.RTT.Set(*replicaRTT)
 	for i := range 3 {
 		c.voters = append(c.voters, newMember(fmt.Sprint("voter", i)))
 	}

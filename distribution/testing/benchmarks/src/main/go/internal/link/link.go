@@ -13,12 +13,16 @@ import (
 
 // A Link has a round-trip time, and no limit on its bandwidth.
 type Link struct {
-	RTT   time.Duration
+	RTT   Delay
 	Bytes atomic.Int64 // in both directions
 }
 
-// Bypass suspends all delays while it is set.
-var Bypass atomic.Bool
+// A Delay is a duration that can change while it is in use.
+type Delay struct{ nanos atomic.Int64 }
+
+func (d *Delay) Get() time.Duration { return time.Duration(d.nanos.Load()) }
+
+func (d *Delay) Set(value time.Duration) { d.nanos.Store(int64(value)) }
 
 // Listen reserves a loopback port.
 func Listen() net.Listener { return must.Get(net.Listen("tcp", "127.0.0.1:0")) }
@@ -53,7 +57,7 @@ func (l *Link) copyDelayed(to, from net.Conn) {
 		buffer := make([]byte, 64<<10)
 		for n, err := from.Read(buffer); err == nil; n, err = from.Read(buffer) {
 			l.Bytes.Add(int64(n))
-			queue <- chunk{bytes.Clone(buffer[:n]), time.Now().Add(l.RTT / 2)}
+			queue <- chunk{bytes.Clone(buffer[:n]), time.Now().Add(l.RTT.Get() / 2)}
 		}
 	}()
 	defer to.Close()
@@ -66,7 +70,7 @@ func (l *Link) copyDelayed(to, from net.Conn) {
 
 // SleepUntil blocks its thread, because Go's timers are up to a millisecond late.
 func SleepUntil(due time.Time) {
-	for wait := time.Until(due); wait > 0 && !Bypass.Load(); wait = time.Until(due) {
+	for wait := time.Until(due); wait > 0; wait = time.Until(due) {
 		span := syscall.NsecToTimespec(int64(wait))
 		_ = syscall.Nanosleep(&span, nil)
 	}

@@ -21,7 +21,7 @@ import java.util.Map;
 
 /**
  * The published comparison with etcd: a fixed selection from the results of other scenarios. The
- * servers are Quorate, etcd and, optionally, Quorate without an AOT cache. Less is better in every
+ * servers are Quorate, etcd and, optionally, Quorate without an AOT cache. Lower is better in every
  * row.
  */
 final class Comparison {
@@ -46,12 +46,15 @@ final class Comparison {
         Row(String label, String operation, Report.Metric metric) {
             this(label, operation, metric, "");
         }
+
+Row with(String suffix) { return new Row(label, operation, metric, suffix); }
     }
 
     private static final String XODUS =
             "--server-flag --storage-log=xodus --server-flag --storage-state=xodus";
 
-    private static final String SLOW_FSYNC = "latency --rtt-ms 2 --fsync-ms 2";
+    private static final String LATENCY = "latency --rtt-ms 20,2 --fsync-ms 0,2";
+private static final String SLOW_FSYNC = ", 2 ms RTT, fsync +2 ms";
 
     private static final String RESUME = "resume, one key each";
 
@@ -59,8 +62,7 @@ final class Comparison {
             new Row("Put through the leader", "put through the leader", P50);
     private static final Row CPU_USE = new Row("CPU use of the machine", "all", MACHINE_CPU);
 
-    private static final List<Row> LATENCY_ROWS =
-            freshAndWarm(
+    private static final List<Row> LATENCY_ROWS = List.of(
                     LEADER_PUT,
                     new Row("Put through a follower", "put through a follower", P50),
                     new Row("Get on the leader", "get on the leader", P50),
@@ -105,8 +107,7 @@ final class Comparison {
                     new Part(
                             "Light load",
                             "light",
-                            "",
-                            freshAndWarm(
+                            "", freshAndWarm("", List.of(
                                     new Row("Put latency, median", "put", P50),
                                     new Row("Put latency, p99", "put", P99),
                                     new Row("CPU time per put", "put", CPU_PER_REQUEST),
@@ -116,14 +117,10 @@ final class Comparison {
                                             "CPU use of the machine, during puts",
                                             "put",
                                             MACHINE_CPU),
-                                    new Row("RSS of three members", "all", RSS))),
-                    new Part("20 ms RTT", "latency --rtt-ms 20", "", LATENCY_ROWS),
-                    new Part("2 ms RTT, slow fsync", SLOW_FSYNC, "", LATENCY_ROWS),
-                    new Part(
-                            "2 ms RTT, slow fsync, on xodus",
-                            SLOW_FSYNC,
-                            XODUS,
-                            freshAndWarm(LEADER_PUT, CPU_USE)),
+                                    new Row("RSS of three members", "all", RSS)))),
+                    new Part("Latency", LATENCY, "", freshAndWarm(", 20 ms RTT", LATENCY_ROWS)),
+new Part("Latency", LATENCY, "", freshAndWarm(SLOW_FSYNC, LATENCY_ROWS)),
+new Part("Latency on xodus", LATENCY, XODUS + " --warm-up-requests 0", LEADER_PUT.with(SLOW_FSYNC + ", fresh"), CPU_USE.with(SLOW_FSYNC + ", fresh")),
                     new Part(
                             "Failover",
                             "failover --kills 1",
@@ -158,10 +155,10 @@ final class Comparison {
 
     private Comparison() {}
 
-    private static List<Row> freshAndWarm(Row... rows) {
+    private static List<Row> freshAndWarm(String conditions, List<Row> rows) {
         List<Row> result = new ArrayList<>();
         for (String age : List.of(", fresh", ", warm")) {
-            for (Row row : rows) result.add(new Row(row.label, row.operation, row.metric, age));
+            for (Row row : rows) result.add(row.with(conditions + age));
         }
         return result;
     }

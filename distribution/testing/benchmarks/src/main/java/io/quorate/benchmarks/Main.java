@@ -59,8 +59,8 @@ latency     latency of puts, gets, events, locks and renewals with a delay betwe
             members, for --duration (10), on a fresh cluster and after --warm-up-requests;
             requires go
   --rate N            puts, and gets, per second and member (10 per core, at most 100)
-  --rtt-ms N          round-trip time between any two members (20)
-  --fsync-ms N        time added to every fsync (none)
+  --rtt-ms LIST       round-trip time between any two members (20)
+  --fsync-ms LIST     time added to every fsync (0)
 failover    time from killing the leader to the next successful request; requires openssl
   --kills N           leader kills per round, without and with peer TLS (5)
 overload    large lists, deletes, puts, watches and v2 requests at once, on --keys (1000000)

@@ -89,8 +89,8 @@ public final class BenchmarkOptions {
     private final int kills;
     private final int historyMegabytes;
     private final Duration compactionInterval;
-    private final Duration roundTripTime;
-    private final Duration fsyncDelay;
+    private final List<Integer> roundTripMillis;
+    private final List<Integer> fsyncDelayMillis;
 
     private static final List<String> KNOWN_OPTIONS =
             List.of(
@@ -172,18 +172,16 @@ public final class BenchmarkOptions {
         }
         warmUp = Duration.ofSeconds(intOption("--warm-up", scenario.warmUpSeconds));
         warmUpRequests =
-                lastValue("--warm-up-requests").equals(Optional.of("0"))
-                        ? 0
-                        : intOption("--warm-up-requests", 120_000);
+                intOption("--warm-up-requests", 120_000);
         duration = Duration.ofSeconds(intOption("--duration", scenario.durationSeconds));
         rounds = intOption("--rounds", scenario.rounds);
         kills = intOption("--kills", 5);
         compactionInterval = Duration.ofSeconds(intOption("--compaction-interval", 60));
-        roundTripTime = Duration.ofMillis(intOption("--rtt-ms", 20));
-        fsyncDelay = Duration.ofMillis(intOption("--fsync-ms", 0));
-        boolean scale = scenario == Scenario.SCALE;
+        roundTripMillis = intListOption("--rtt-ms", "20");
+fsyncDelayMillis = intListOption("--fsync-ms", "0");
+String defaultValueBytes = switch (scenario) { case SCALE -> "100"; case LATENCY -> "1000"; default -> "256"; };
         int rate = intOption("--rate", defaultRate(scenario));
-        for (int valueBytes : intListOption("--value-bytes", scale ? "100" : "256")) {
+        for (int valueBytes : intListOption("--value-bytes", defaultValueBytes)) {
             for (int clients : intListOption("--clients", "64")) {
                 int connections = Math.min(intOption("--connections", 4), clients);
                 profiles.add(
@@ -258,14 +256,11 @@ public final class BenchmarkOptions {
         return compactionInterval;
     }
 
-    /** Returns the round-trip time between any two members in {@code latency}. */
-    public Duration roundTripTime() {
-        return roundTripTime;
-    }
+    /** Returns the round-trip times between any two members that {@code latency} measures. */
+public List<Integer> roundTripMillis() { return roundTripMillis; }
 
-    /** Returns the time that {@code latency} adds to every fsync; zero by default. */
-    public Duration fsyncDelay() {
-        return fsyncDelay;
+/** Returns the additions to every fsync that {@code latency} measures; only 0 by default. */
+public List<Integer> fsyncDelayMillis() { return fsyncDelayMillis;
     }
 
     /** Returns all load profiles to measure; never empty. */
@@ -363,7 +358,7 @@ public final class BenchmarkOptions {
     }
 
     private int intOption(String option, int defaultValue) {
-        return lastValue(option).map(text -> parsePositive(option, text)).orElse(defaultValue);
+        return lastValue(option).map(text -> parseNumber(option, text)).orElse(defaultValue);
     }
 
     private Stream<String> listOption(String option, String defaultValue) {
@@ -371,7 +366,7 @@ public final class BenchmarkOptions {
     }
 
     private List<Integer> intListOption(String option, String defaultValue) {
-        return listOption(option, defaultValue).map(text -> parsePositive(option, text)).toList();
+        return listOption(option, defaultValue).map(text -> parseNumber(option, text)).toList();
     }
 
     /** Returns the constant with this name in lower case. */
@@ -385,14 +380,15 @@ public final class BenchmarkOptions {
                 "unknown %s %s (available: %s)".formatted(noun, name, String.join(", ", names)));
     }
 
-    private static int parsePositive(String option, String text) {
+    private static int parseNumber(String option, String text) {
         int value;
         try {
             value = Integer.parseInt(text);
         } catch (NumberFormatException e) {
             throw new IllegalArgumentException(option + " must be a number, got " + text, e);
         }
-        if (value < 1) throw new IllegalArgumentException(option + " must be at least 1");
+        int minimum = Set.of("--fsync-ms", "--warm-up-requests").contains(option) ? 0 : 1;
+if (value < minimum) { throw new IllegalArgumentException(option + " must be at least " + minimum); }
         return value;
     }
 }

@@ -1,5 +1,6 @@
 package io.quorate.benchmarks.scenario;
 
+import java.util.ArrayList;
 import io.quorate.benchmarks.config.BenchmarkOptions;
 import io.quorate.benchmarks.report.Report;
 
@@ -19,12 +20,11 @@ public final class LatencyScenario {
             BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
             throws IOException {
         List<String> flags =
-                List.of(
-                        "-rtt=" + options.roundTripTime().toMillis() + "ms",
-                        "-fsync-delay=" + options.fsyncDelay().toMillis() + "ms",
-                        "-light=" + (options.scenario() == BenchmarkOptions.Scenario.LIGHT),
+                new ArrayList<>(List.of("-value-bytes=" + options.profiles().getFirst().valueBytes(), "-light=" + (options.scenario() == BenchmarkOptions.Scenario.LIGHT),
                         "-rate=" + options.profiles().getFirst().rate(),
-                        "-warm-up-requests=" + options.warmUpRequests());
+                        "-warm-up-requests=" + options.warmUpRequests()));
+options.roundTripMillis().forEach(millis -> flags.add("-rtt=" + millis + "ms"));
+options.fsyncDelayMillis().forEach(millis -> flags.add("-fsync-delay=" + millis + "ms"));
         GoScenario.measure("latency", flags, "", options, server, report);
     }
 }
