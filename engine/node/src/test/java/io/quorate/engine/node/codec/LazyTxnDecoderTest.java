@@ -1,5 +1,8 @@
 package io.quorate.engine.node.codec;
 
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.DiscardUnknownFieldsParser;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
@@ -106,13 +109,16 @@ final class LazyTxnDecoderTest {
         return CommandCodec.encode(1, command, Caller.ANONYMOUS);
     }
 
-    private static String describe(Callable<CommandCodec.Request> decoder) throws Exception {
+    /** Returns the result without its unknown fields, which only eager decoding retains. */
+private static String describe(Callable<CommandCodec.Request> decoder) throws Exception {
         try {
             CommandCodec.Request request = decoder.call();
-            return request.hasEffect()
-                    ? HexFormat.of()
-                            .formatHex(CommandCodec.encode(1, request.command(), request.caller()))
-                    : "no effect";
+            if (!request.hasEffect()) return "no effect";
+byte[] data = CommandCodec.encode(1, request.command(), request.caller());
+CodedInputStream in = CodedInputStream.newInstance(data);
+in.setRecursionLimit(CommandCodec.MAX_MESSAGE_DEPTH);
+var parser = DiscardUnknownFieldsParser.wrap(InternalRaftRequest.parser());
+return HexFormat.of().formatHex(assertDoesNotThrow(() -> parser.parseFrom(in)).toByteArray());
         } catch (InvalidProtocolBufferException e) {
             return "InvalidProtocolBufferException";
         } catch (IllegalArgumentException e) {
