@@ -37,12 +37,12 @@ public final class Cluster {
 
     /** Returns the current Raft term. */
     public long term() {
-        return node.replica.term();
+        return node.raftState.term();
     }
 
     /** Returns the ID of the leader, or 0 if none is known. */
     public long leader() {
-        return node.replica.leader();
+        return node.raftState.leader();
     }
 
     /**
@@ -54,7 +54,7 @@ public final class Cluster {
     public boolean expectsLeader() {
 
         return leader() != 0
-                || node.replica.hadLeaderContactWithin(2 * electionTimeout().toNanos());
+                || node.raftState.hadLeaderContactWithin(2 * electionTimeout().toNanos());
     }
 
     /**
@@ -62,7 +62,7 @@ public final class Cluster {
      * one.
      */
     public Optional<Duration> leaderAge() {
-        OptionalLong electedAt = node.replica.leaderChangedAt();
+        OptionalLong electedAt = node.raftState.leaderChangedAt();
         return electedAt.isEmpty()
                 ? Optional.empty()
                 : Optional.of(Duration.ofNanos(node.nanoTime.getAsLong() - electedAt.getAsLong()));
@@ -80,17 +80,17 @@ public final class Cluster {
 
     /** Returns whether this member is a learner in its applied configuration. */
     public boolean isLearner() {
-        return node.replica.view().conf().learners().contains(node.identity.memberId());
+        return node.raftState.view().conf().learners().contains(node.identity.memberId());
     }
 
     /** Returns whether this member runs with {@code --replica}, and is not a voter. */
     public boolean isReplica() {
-        return node.replica.isReadReplica();
+        return node.raftState.isReadReplica();
     }
 
     /** Returns whether this member lacks disk space or memory that the others may have. */
     public boolean isOutOfSpace() {
-        return node.replica.isOutOfSpace();
+        return node.raftState.isOutOfSpace();
     }
 
     /** Returns this member's leader priority, from 0 to 100; 0 while it is unfit to lead. */
@@ -116,17 +116,17 @@ public final class Cluster {
      * {@link #witnessStatus}, this does not lag by up to a tick.
      */
     public boolean isAlone() {
-        return node.replica.isAlone();
+        return node.raftState.isAlone();
     }
 
     /** Returns the highest log index known to be committed. */
     public long committedIndex() {
-        return node.replica.view().commit();
+        return node.raftState.view().commit();
     }
 
     /** Returns the highest log index that is visible to reads. */
     public long appliedIndex() {
-        return node.replica.applied().index();
+        return node.raftState.applied().index();
     }
 
     /** Returns the members and the cluster version in the local state. */
@@ -189,7 +189,7 @@ public final class Cluster {
 
     /** Returns the last entry of this member's log. */
     public EntryId lastEntry() {
-        return node.replica.lastEntry();
+        return node.raftState.lastEntry();
     }
 
     /**
@@ -203,7 +203,7 @@ public final class Cluster {
 
     /** Returns whether this member still waits for {@link #participate}. */
     public boolean isSuspended() {
-        return node.replica.isSuspended();
+        return node.raftState.isSuspended();
     }
 
     /**
@@ -211,7 +211,7 @@ public final class Cluster {
      * reporting {@link #lastEntry} to it.
      */
     public void onPeerRestarted(long memberId) {
-        node.replica.onPeerRestarted(memberId);
+        node.rollbackFence.onPeerRestarted(memberId);
     }
 
     /** Returns whether the transport is connected to a member. */

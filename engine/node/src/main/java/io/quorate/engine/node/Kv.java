@@ -95,7 +95,7 @@ public final class Kv {
      * then fail with REFUSED, and watches would go stale.
      */
     public boolean isRefusingClients() {
-        return node.replica.isRefusingClients();
+        return node.raftState.isRefusingClients();
     }
 
     /**

@@ -1,7 +1,7 @@
 package io.quorate.engine.node;
 
+import io.quorate.engine.node.raft.LocalRaftState;
 import io.quorate.engine.node.raft.RaftStatusJson;
-import io.quorate.engine.node.raft.ReplicaState;
 import io.quorate.engine.state.KvReader;
 import io.quorate.engine.state.StorageReader;
 import io.quorate.engine.state.StoreHash;
@@ -24,7 +24,7 @@ public final class Maintenance {
 
     /** Returns the current status of this member. */
     public NodeStatus status() {
-        ReplicaState.View view = node.replica.view();
+        LocalRaftState.View view = node.raftState.view();
         return new NodeStatus(
                 node.identity.clusterId(),
                 node.identity.memberId(),

@@ -166,10 +166,10 @@ public final class Node implements AutoCloseable {
         components.versionMonitor.tick();
         components.admission.tick();
         components.diskMonitor.tick(
-                components.replica.applied().index(), components.applyLoop::retryCommit);
-        components.replica.setMemoryRank(components.roles.memoryRank());
+                components.raftState.applied().index(), components.applyLoop::retryCommit);
+        components.raftState.setMemoryRank(components.roles.memoryRank());
         components.localSpace.tick();
-        if (components.replica.isRefusingClients()) components.authentication.refuseWaiters();
+        if (components.raftState.isRefusingClients()) components.authentication.refuseWaiters();
         components.shutdown.tick();
     }
 
@@ -362,7 +362,7 @@ public final class Node implements AutoCloseable {
         if (transferLeadershipOnClose
                 && !components.shutdown.isStopping()
                 && !components.shutdown.isRemoved()) {
-            components.leadershipTransfer.transferOnShutdown(components.stallDetector.successor());
+            components.leadershipTransfer.transferOnShutdown(components.leaderPriority.successor());
             components.witness.ifPresent(
                     witness -> witness.awaitRelease(config.electionTimeout().multipliedBy(2)));
         }

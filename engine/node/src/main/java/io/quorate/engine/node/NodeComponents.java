@@ -62,7 +62,9 @@ import io.quorate.engine.node.protocol.ProtocolGate;
 import io.quorate.engine.node.protocol.ProtocolNegotiator;
 import io.quorate.engine.node.raft.FollowerMonitor;
 import io.quorate.engine.node.raft.HeartbeatDelayDetector;
+import io.quorate.engine.node.raft.LeaderPriority;
 import io.quorate.engine.node.raft.LeadershipTransfer;
+import io.quorate.engine.node.raft.LocalRaftState;
 import io.quorate.engine.node.raft.LogCompactor;
 import io.quorate.engine.node.raft.LogSubscriber;
 import io.quorate.engine.node.raft.LogWriter;
@@ -76,7 +78,7 @@ import io.quorate.engine.node.raft.RaftLoggerAdapter;
 import io.quorate.engine.node.raft.RaftLoop;
 import io.quorate.engine.node.raft.ReadIndexQueue;
 import io.quorate.engine.node.raft.ReplicaSnapshots;
-import io.quorate.engine.node.raft.ReplicaState;
+import io.quorate.engine.node.raft.RollbackFence;
 import io.quorate.engine.node.raft.StallDetector;
 import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.node.settings.FeatureGate;
@@ -120,7 +122,7 @@ import java.util.function.LongSupplier;
  * Afterwards only the transport is running; its messages wait in the mailbox of the Raft loop.
  *
  * <p>No component refers to one that is created after it (ADR 29). The others reach the two loops
- * through the {@link RaftInbox}, and observe them through the {@link ReplicaState}. The exception
+ * through the {@link RaftInbox}, and observe them through the {@link LocalRaftState}. The exception
  * is the {@link TransportPeerClient}, which the node connects to the transport when it starts.
  *
  * <p>The constructor runs on the thread that starts the member.
@@ -159,7 +161,8 @@ final class NodeComponents {
     final NodeMetrics metrics;
     final ShutdownCoordinator shutdown;
     final DiskSpaceMonitor diskMonitor;
-    final ReplicaState replica;
+    final LocalRaftState raftState;
+    final RollbackFence rollbackFence;
     final RaftInbox inbox;
     final PeerRoles roles;
     final LocalSpace localSpace;
@@ -181,6 +184,7 @@ final class NodeComponents {
     final LeadershipTransfer leadershipTransfer;
     final ApplyLoop applyLoop;
     final StallDetector stallDetector;
+    final LeaderPriority leaderPriority;
     final Optional<WitnessController> witness;
     final RaftLoop raftLoop;
     final TransportPeerClient peerClient;
@@ -244,12 +248,13 @@ final class NodeComponents {
         this.shutdown =
                 new ShutdownCoordinator(
                         memberId, cluster.automatic(), config.tick(), listener, halt);
-        this.replica =
-                new ReplicaState(memberId, bootstrap.conf(), state.applied(), metrics, nanoTime);
-        replica.setLastEntry(log.term(log.lastIndex()), log.lastIndex());
-        replica.setSuspended(cluster.automatic());
-        replica.setServesAsLearner(config.get(REPLICA));
-        this.roles = new PeerRoles(initialRole(config), () -> replica.view().conf());
+        this.raftState =
+                new LocalRaftState(memberId, bootstrap.conf(), state.applied(), metrics, nanoTime);
+        raftState.setLastEntry(log.term(log.lastIndex()), log.lastIndex());
+        raftState.setSuspended(cluster.automatic());
+        raftState.setServesAsLearner(config.get(REPLICA));
+        this.rollbackFence = new RollbackFence(raftState);
+        this.roles = new PeerRoles(initialRole(config), () -> raftState.view().conf());
         this.inbox = new RaftInbox(config, nanoTime, shutdown::isStopping);
         this.timelines =
                 new TimelineGate(cluster, identityGate, state, runtime, this::requestWitnessUpdate);
@@ -266,9 +271,9 @@ final class NodeComponents {
                 new ProposalSubmitter(
                         config, requestIds, pendingProposals, inbox, metrics, runtime);
         this.proposer =
-                new Proposer(state, replica, quota, stateMemory, diskMonitor, inbox, submitter);
+                new Proposer(state, raftState, quota, stateMemory, diskMonitor, inbox, submitter);
         this.localSpace =
-                new LocalSpace(state, replica, proposer.spaceAlarm(), stateMemory, diskMonitor);
+                new LocalSpace(state, raftState, proposer.spaceAlarm(), stateMemory, diskMonitor);
 
         // Maintenance. A member that fails the initial corruption check serves no requests.
         this.maintenance =
@@ -324,17 +329,17 @@ final class NodeComponents {
         this.versionMonitor =
                 new ClusterVersionMonitor(
                         state,
-                        () -> replica.isLeader() && state.applied().term() == replica.term(),
+                        () -> raftState.isLeader() && state.applied().term() == raftState.term(),
                         shutdown::isStopping,
-                        command -> proposer.propose(command, replica.term()),
+                        command -> proposer.propose(command, raftState.term()),
                         negotiator::nextVersion,
                         versionClient::fetchLowestVersion);
         this.v2Expirer =
                 new V2KeyExpirer(
                         state.v2Store(),
-                        replica::isLeader,
+                        raftState::isLeader,
                         runtime.wallClock(),
-                        command -> proposer.propose(command, replica.term()));
+                        command -> proposer.propose(command, raftState.term()));
         this.lessor = createLessor();
 
         // Raft, the peers, and the Raft and apply loops.
@@ -363,18 +368,24 @@ final class NodeComponents {
                         cluster.automatic(),
                         state,
                         peers.map(present -> id -> activeSince(present, id)),
-                        replica::isAlone,
+                        raftState::isAlone,
                         nanoTime);
         this.applyLoop = createApplyLoop();
+        this.leaderPriority =
+                new LeaderPriority(
+                        config,
+                        diskMonitor::isDiskFull,
+                        () -> reconfigValidator.isConnectedSince(memberId, nanoTime.getAsLong()),
+                        roles,
+                        new FollowerMonitor(config, roles, registry));
         this.stallDetector =
                 new StallDetector(
                         config,
                         () -> applyLoop.pollProgress() || maintenance.isDefragmenting(),
                         diskMonitor::isDiskFull,
-                        replica::isOutOfSpace,
-                        () -> reconfigValidator.isConnectedSince(memberId, nanoTime.getAsLong()),
+                        raftState::isOutOfSpace,
                         roles,
-                        new FollowerMonitor(config, roles, registry),
+                        leaderPriority,
                         nanoTime.getAsLong());
         var logWriter =
                 new LogWriter(
@@ -394,7 +405,7 @@ final class NodeComponents {
         // Operations that need more than one proposal.
         this.leadershipTransfer =
                 new LeadershipTransfer(
-                        memberId, timeout, reconfigValidator, replica, inbox, nanoTime);
+                        memberId, timeout, reconfigValidator, raftState, inbox, nanoTime);
         this.promoter =
                 new LearnerPromoter(
                         memberId,
@@ -410,7 +421,7 @@ final class NodeComponents {
                         proposer::propose,
                         lessor,
                         peers.map(present -> createLeaseForwarder()),
-                        replica::isLeader,
+                        raftState::isLeader,
                         nanoTime);
     }
 
@@ -425,11 +436,11 @@ final class NodeComponents {
                 config.settings(),
                 new AutoCompactor.Host(
                         state::revision,
-                        replica::isLeader,
+                        raftState::isLeader,
                         revision -> proposer.propose(new Command.Compact(revision, false))),
                 corruptionChecker,
-                replica::isLeader,
-                replica::isReadReplica,
+                raftState::isLeader,
+                raftState::isReadReplica,
                 shutdown::fail,
                 nanoTime,
                 runtime.ticker());
@@ -444,7 +455,7 @@ final class NodeComponents {
      * A member that is out of space helps no quorum, and is no successor. Only the leader knows.
      */
     private OptionalLong activeSince(PeerManager manager, long id) {
-        return replica.isLeader() && roles.isOutOfSpace(id)
+        return raftState.isLeader() && roles.isOutOfSpace(id)
                 ? OptionalLong.empty()
                 : manager.connectedSince(id);
     }
@@ -497,7 +508,7 @@ final class NodeComponents {
 
                     @Override
                     public long appliedIndex() {
-                        return replica.applied().index();
+                        return raftState.applied().index();
                     }
                 },
                 metrics.leases,
@@ -528,8 +539,8 @@ final class NodeComponents {
         return new LeaseForwarder(
                 lessor,
                 new LeaseForwarder.Leadership(
-                        replica::isLeader,
-                        () -> reconfigValidator.member(replica.leader()),
+                        raftState::isLeader,
+                        () -> reconfigValidator.member(raftState.leader()),
                         inbox::readBarrier),
                 peerClient,
                 nanoTime,
@@ -546,7 +557,7 @@ final class NodeComponents {
                         inbox::postFromPeer,
                         shutdown::fail,
                         diskMonitor,
-                        replica::isReplicationPaused,
+                        raftState::isReplicationPaused,
                         metrics.snapshots,
                         nanoTime);
         var self = new Peer(identity.memberId(), config.peerUrls());
@@ -623,7 +634,7 @@ final class NodeComponents {
         var applier =
                 new EntryApplier(
                         writer,
-                        replica,
+                        raftState,
                         pendingProposals,
                         spaceAlarm,
                         observer,
@@ -670,9 +681,9 @@ final class NodeComponents {
                 new ProposalQueue(
                         config,
                         pendingProposals,
-                        replica,
+                        raftState,
                         inbox,
-                        new TimeoutClassifier(config, replica, reconfigValidator)::classify,
+                        new TimeoutClassifier(config, raftState, reconfigValidator)::classify,
                         LeaderConfirmation.revocationDelayNanos(config.electionTimeout().toNanos()),
                         runtime);
         var outbox =
@@ -688,7 +699,8 @@ final class NodeComponents {
         return new RaftLoop(
                 inbox,
                 rawNode,
-                replica,
+                raftState,
+                rollbackFence,
                 logWriter,
                 proposals,
                 reads,
@@ -703,12 +715,12 @@ final class NodeComponents {
     private final class PromotionHost implements LearnerPromoter.Host {
         @Override
         public long leader() {
-            return replica.leader();
+            return raftState.leader();
         }
 
         @Override
         public boolean leaderServesRequests() {
-            return roles.servesRequests(replica.leader());
+            return roles.servesRequests(raftState.leader());
         }
 
         @Override

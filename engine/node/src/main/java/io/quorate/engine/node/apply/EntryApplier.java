@@ -10,10 +10,10 @@ import io.quorate.engine.node.codec.EntryDecoder;
 import io.quorate.engine.node.lease.Lessor;
 import io.quorate.engine.node.maintenance.BackendQuota;
 import io.quorate.engine.node.maintenance.SpaceAlarm;
+import io.quorate.engine.node.raft.LocalRaftState;
 import io.quorate.engine.node.raft.LogSubscriber;
 import io.quorate.engine.node.raft.PendingProposal;
 import io.quorate.engine.node.raft.PendingProposals;
-import io.quorate.engine.node.raft.ReplicaState;
 import io.quorate.engine.node.snapshot.ReceivedSnapshot;
 import io.quorate.engine.raft.confchange.ConfChange;
 import io.quorate.engine.raft.confchange.ConfChangeCodec;
@@ -46,7 +46,7 @@ public final class EntryApplier {
 
     private final StateWriter state;
     private final EtcdCompatibility compatibility;
-    private final ReplicaState replica;
+    private final LocalRaftState raftState;
     private final PendingProposals proposals;
     private final SpaceAlarm spaceAlarm;
     private final BackendQuota quota;
@@ -65,7 +65,7 @@ public final class EntryApplier {
      */
     public EntryApplier(
             StateWriter state,
-            ReplicaState replica,
+            LocalRaftState raftState,
             PendingProposals proposals,
             SpaceAlarm spaceAlarm,
             ApplyObserver observer,
@@ -75,7 +75,7 @@ public final class EntryApplier {
             LongSupplier nanoTime) {
         this.state = state;
         this.compatibility = new EtcdCompatibility(state);
-        this.replica = replica;
+        this.raftState = raftState;
         this.proposals = proposals;
         this.spaceAlarm = spaceAlarm;
         this.quota = spaceAlarm.quota();
@@ -138,7 +138,7 @@ public final class EntryApplier {
         reclaimSpace.accept(command);
         long start = nanoTime.getAsLong();
         boolean withinQuota =
-                replica.isReadReplica() || quota.admits(command, state.uncommittedBytes());
+                raftState.isReadReplica() || quota.admits(command, state.uncommittedBytes());
         try {
             long inlineBytes = proposal == null ? 0 : INLINE_RESULT_BYTES;
             Result result = state.apply(command, request.caller(), position, inlineBytes);
@@ -224,7 +224,7 @@ public final class EntryApplier {
     void publishApplied() {
         LogPosition position = state.applied();
         subscriber.onApplied(position.index(), state.revision());
-        replica.setApplied(position);
+        raftState.setApplied(position);
         authentication.onAppliedIndex(position.index());
     }
 

@@ -3,8 +3,8 @@ package io.quorate.engine.node.maintenance;
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
-import io.quorate.engine.node.raft.ReplicaState;
-import io.quorate.engine.node.raft.ReplicaState.Space;
+import io.quorate.engine.node.raft.LocalRaftState;
+import io.quorate.engine.node.raft.LocalRaftState.Space;
 import io.quorate.engine.node.storage.DiskSpaceMonitor;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.model.Alarm;
@@ -33,7 +33,7 @@ public final class LocalSpace {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
     private final StateReader state;
-    private final ReplicaState replica;
+    private final LocalRaftState raftState;
     private final SpaceAlarm alarm;
     private final StateMemoryLimit memory;
     private final DiskSpaceMonitor disk;
@@ -41,12 +41,12 @@ public final class LocalSpace {
 
     public LocalSpace(
             StateReader state,
-            ReplicaState replica,
+            LocalRaftState raftState,
             SpaceAlarm alarm,
             StateMemoryLimit memory,
             DiskSpaceMonitor disk) {
         this.state = state;
-        this.replica = replica;
+        this.raftState = raftState;
         this.alarm = alarm;
         this.memory = memory;
         this.disk = disk;
@@ -57,7 +57,7 @@ public final class LocalSpace {
      */
     public List<Alarm> alarms() {
         List<Alarm> alarms = state.alarms();
-        var own = new Alarm(replica.memberId(), Alarm.NOSPACE);
+        var own = new Alarm(raftState.memberId(), Alarm.NOSPACE);
         if (measure() == Space.AVAILABLE || alarms.contains(own)) return alarms;
         return Stream.concat(Stream.of(own), alarms.stream()).toList();
     }
@@ -71,11 +71,11 @@ public final class LocalSpace {
     /** Publishes the state. Called by the ticker thread. */
     public void tick() {
         Space space = measure();
-        if (space != replica.space()) {
-            replica.setSpace(space);
+        if (space != raftState.space()) {
+            raftState.setSpace(space);
             log(space);
         }
-        if (replica.isRefusingClients()) refusalListeners.forEach(Runnable::run);
+        if (raftState.isRefusingClients()) refusalListeners.forEach(Runnable::run);
     }
 
     private Space measure() {
@@ -83,7 +83,7 @@ public final class LocalSpace {
                 alarm.isMemoryLimitLocal() ? memory.pressure() : SpacePressure.NONE;
         if (disk.isDiskFull() || pressure == SpacePressure.CRITICAL) return Space.EXHAUSTED;
         if (disk.lacksSpaceForSnapshot()) return Space.NO_SNAPSHOT;
-        if (replica.isReadReplica()) pressure = pressure.max(alarm.quota().pressure(0));
+        if (raftState.isReadReplica()) pressure = pressure.max(alarm.quota().pressure(0));
         // Under an alarm, no other member would serve the clients better.
         return pressure == SpacePressure.NONE
                         || state.kv().hasCompactedHistory()

@@ -1,7 +1,7 @@
 package io.quorate.engine.node.maintenance;
 
 import io.quorate.engine.node.peer.PeerRoles.MemoryRank;
-import io.quorate.engine.node.raft.ReplicaState;
+import io.quorate.engine.node.raft.LocalRaftState;
 import io.quorate.engine.state.HeapGuard;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.Command;
@@ -18,7 +18,7 @@ import java.util.function.Function;
  */
 public final class SpaceAlarm {
     private final StateReader state;
-    private final ReplicaState replica;
+    private final LocalRaftState raftState;
     private final BackendQuota quota;
     private final StateMemoryLimit stateMemory;
     private final Function<Command, CompletableFuture<?>> proposer;
@@ -32,16 +32,16 @@ public final class SpaceAlarm {
      */
     public SpaceAlarm(
             StateReader state,
-            ReplicaState replica,
+            LocalRaftState raftState,
             BackendQuota quota,
             StateMemoryLimit stateMemory,
             Function<Command, CompletableFuture<?>> proposer) {
         this.state = state;
-        this.replica = replica;
+        this.raftState = raftState;
         this.quota = quota;
         this.stateMemory = stateMemory;
         this.proposer = proposer;
-        this.alarm = new Alarm(replica.memberId(), Alarm.NOSPACE);
+        this.alarm = new Alarm(raftState.memberId(), Alarm.NOSPACE);
     }
 
     /** Returns the quota that the alarm enforces. */
@@ -63,14 +63,14 @@ public final class SpaceAlarm {
 
     /** Like {@link #raiseForQuota}, for a state that exceeds its share of the memory. */
     public CompletableFuture<?> raiseForMemory() {
-        return replica.memoryRank() == MemoryRank.UNKNOWN || isMemoryLimitLocal()
+        return raftState.memoryRank() == MemoryRank.UNKNOWN || isMemoryLimitLocal()
                 ? CompletableFuture.completedFuture(null)
                 : raise(stateMemory::logAlarm);
     }
 
     /** Returns whether the cluster continues when this member has run out of memory. */
     public boolean isMemoryLimitLocal() {
-        return replica.isReadReplica() || replica.memoryRank() == MemoryRank.BELOW_QUORUM;
+        return raftState.isReadReplica() || raftState.memoryRank() == MemoryRank.BELOW_QUORUM;
     }
 
     /** Returns whether all members reject the commands that add data. */
@@ -79,7 +79,7 @@ public final class SpaceAlarm {
     }
 
     private CompletableFuture<?> raise(Runnable logCause) {
-        if (replica.isReadReplica() || isActive() || !inFlight.compareAndSet(false, true)) {
+        if (raftState.isReadReplica() || isActive() || !inFlight.compareAndSet(false, true)) {
             return CompletableFuture.completedFuture(null);
         }
         logCause.run();
@@ -89,7 +89,7 @@ public final class SpaceAlarm {
 
     /** Raises the alarm if the state has grown beyond its share. Called by the apply thread. */
     public void checkMemory() {
-        if (stateMemory.update(replica.applyBacklog() <= 0, state.kv().hasCompactedHistory())) {
+        if (stateMemory.update(raftState.applyBacklog() <= 0, state.kv().hasCompactedHistory())) {
             var _ = raiseForMemory();
         }
         // The alarm cannot stop entries that members with more memory have already committed.

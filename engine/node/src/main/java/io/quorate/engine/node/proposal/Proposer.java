@@ -6,9 +6,9 @@ import io.quorate.api.common.LogFields;
 import io.quorate.engine.node.maintenance.BackendQuota;
 import io.quorate.engine.node.maintenance.SpaceAlarm;
 import io.quorate.engine.node.maintenance.StateMemoryLimit;
+import io.quorate.engine.node.raft.LocalRaftState;
 import io.quorate.engine.node.raft.ProposalRetries;
 import io.quorate.engine.node.raft.RaftInbox;
-import io.quorate.engine.node.raft.ReplicaState;
 import io.quorate.engine.node.raft.Requester;
 import io.quorate.engine.node.storage.DiskSpaceMonitor;
 import io.quorate.engine.state.EtcdCompatibility;
@@ -44,7 +44,7 @@ public final class Proposer {
 
     private static final int MAX_ALARMS = 1024;
 
-    private final ReplicaState replica;
+    private final LocalRaftState raftState;
     private final StateReader state;
     private final BackendQuota quota;
     private final StateMemoryLimit stateMemory;
@@ -56,21 +56,21 @@ public final class Proposer {
 
     public Proposer(
             StateReader state,
-            ReplicaState replica,
+            LocalRaftState raftState,
             BackendQuota quota,
             StateMemoryLimit stateMemory,
             DiskSpaceMonitor diskMonitor,
             RaftInbox inbox,
             ProposalSubmitter submitter) {
         this.state = state;
-        this.replica = replica;
+        this.raftState = raftState;
         this.quota = quota;
         this.stateMemory = stateMemory;
         this.diskMonitor = diskMonitor;
         this.inbox = inbox;
         this.submitter = submitter;
         this.spaceAlarm =
-                new SpaceAlarm(state, replica, quota, stateMemory, this::proposeIdempotent);
+                new SpaceAlarm(state, raftState, quota, stateMemory, this::proposeIdempotent);
     }
 
     /** Returns this member's NOSPACE alarm, which is proposed through this proposer. */
@@ -129,7 +129,7 @@ public final class Proposer {
                 && state.protocol().isEtcdCompatible()) {
             return CompletableFuture.failedFuture(EtcdError.EXTERNAL_USERS_UNSUPPORTED.exception());
         }
-        if (!idempotent && replica.isRefusingClients()) {
+        if (!idempotent && raftState.isRefusingClients()) {
             return CompletableFuture.failedFuture(EtcdError.REFUSED.exception());
         }
         if (!diskMonitor.admits(command) || (term == ANY_TERM && wouldWaitForDiskSpace(command))) {
@@ -160,7 +160,7 @@ public final class Proposer {
         boolean compacting = state.kv().hasCompactedHistory();
         boolean fitsQuota = quota.admits(quotaCost, 0);
         if (!fitsQuota || !stateMemory.admits(command)) {
-            if (fitsQuota ? spaceAlarm.isMemoryLimitLocal() : replica.isReadReplica()) {
+            if (fitsQuota ? spaceAlarm.isMemoryLimitLocal() : raftState.isReadReplica()) {
                 return rejectLocally();
             }
             if (fitsQuota && compacting) {
@@ -178,7 +178,8 @@ public final class Proposer {
         if (isExcessAlarm(command)) {
             return CompletableFuture.failedFuture(EtcdError.OVERLOADED.exception());
         }
-        if (!ProposalSubmitter.hasPriority(command) && replica.applyBacklog() > MAX_APPLY_BACKLOG) {
+        if (!ProposalSubmitter.hasPriority(command)
+                && raftState.applyBacklog() > MAX_APPLY_BACKLOG) {
             return CompletableFuture.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
         }
         return state.protocol().isEtcdCompatible()
@@ -194,7 +195,7 @@ public final class Proposer {
 
     /** Sends the client to another member, unless none can accept the command either. */
     private CompletableFuture<Result> rejectLocally() {
-        boolean clusterWide = replica.isSoleVoter() || spaceAlarm.isActiveForAnyMember();
+        boolean clusterWide = raftState.isSoleVoter() || spaceAlarm.isActiveForAnyMember();
         return CompletableFuture.failedFuture(
                 (clusterWide ? EtcdError.NO_SPACE : EtcdError.REFUSED).exception());
     }

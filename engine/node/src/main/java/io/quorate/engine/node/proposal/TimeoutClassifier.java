@@ -2,7 +2,7 @@ package io.quorate.engine.node.proposal;
 
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.membership.ReconfigValidator;
-import io.quorate.engine.node.raft.ReplicaState;
+import io.quorate.engine.node.raft.LocalRaftState;
 import io.quorate.engine.state.model.EtcdError;
 
 import java.util.OptionalLong;
@@ -14,14 +14,14 @@ import java.util.OptionalLong;
 public final class TimeoutClassifier {
     private final long requestTimeoutNanos;
     private final long electionTimeoutNanos;
-    private final ReplicaState replica;
+    private final LocalRaftState raftState;
     private final ReconfigValidator reconfigValidator;
 
     public TimeoutClassifier(
-            NodeConfig config, ReplicaState replica, ReconfigValidator reconfigValidator) {
+            NodeConfig config, LocalRaftState raftState, ReconfigValidator reconfigValidator) {
         this.requestTimeoutNanos = config.requestTimeout().toNanos();
         this.electionTimeoutNanos = config.electionTimeout().toNanos();
-        this.replica = replica;
+        this.raftState = raftState;
         this.reconfigValidator = reconfigValidator;
     }
 
@@ -32,7 +32,7 @@ public final class TimeoutClassifier {
      */
     public EtcdError classify(long deadline) {
         long start = deadline - requestTimeoutNanos;
-        OptionalLong electedAt = replica.leaderChangedAt();
+        OptionalLong electedAt = raftState.leaderChangedAt();
         // The previous leader failed at most two election timeouts before the new one was elected.
         long earliestLeaderLoss = electedAt.orElse(0) - 2 * electionTimeoutNanos;
         if (electedAt.isPresent()
@@ -40,7 +40,7 @@ public final class TimeoutClassifier {
                 && start - electedAt.getAsLong() < 0) {
             return EtcdError.TIMEOUT_LEADER_FAILURE;
         }
-        long leader = replica.leader();
+        long leader = raftState.leader();
         boolean connected = leader == 0 || reconfigValidator.isConnectedSince(leader, start);
         return connected ? EtcdError.TIMEOUT : EtcdError.TIMEOUT_CONNECTION_LOST;
     }

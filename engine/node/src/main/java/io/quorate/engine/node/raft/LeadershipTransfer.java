@@ -23,7 +23,7 @@ public final class LeadershipTransfer {
     private final long memberId;
     private final Duration timeout;
     private final ReconfigValidator reconfigValidator;
-    private final ReplicaState replica;
+    private final LocalRaftState raftState;
     private final RaftInbox inbox;
     private final LongSupplier nanoTime;
 
@@ -31,13 +31,13 @@ public final class LeadershipTransfer {
             long memberId,
             Duration timeout,
             ReconfigValidator reconfigValidator,
-            ReplicaState replica,
+            LocalRaftState raftState,
             RaftInbox inbox,
             LongSupplier nanoTime) {
         this.memberId = memberId;
         this.timeout = timeout;
         this.reconfigValidator = reconfigValidator;
-        this.replica = replica;
+        this.raftState = raftState;
         this.inbox = inbox;
         this.nanoTime = nanoTime;
     }
@@ -114,6 +114,6 @@ public final class LeadershipTransfer {
     }
 
     private boolean isLeader() {
-        return replica.leader() == memberId;
+        return raftState.leader() == memberId;
     }
 }

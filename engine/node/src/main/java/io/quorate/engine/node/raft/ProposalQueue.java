@@ -34,7 +34,7 @@ public final class ProposalQueue {
     private final Deque<PendingProposal> waitingProposals = new ArrayDeque<>();
     private final TimelineRecorder timelines = new TimelineRecorder();
     private final PendingProposals proposals;
-    private final ReplicaState replica;
+    private final LocalRaftState raftState;
     private final ForwardedProposalBuffer forwardedProposals;
     private final ProposalPacer pacer;
     private final ProposalRetries retries;
@@ -56,13 +56,13 @@ public final class ProposalQueue {
     public ProposalQueue(
             NodeConfig config,
             PendingProposals proposals,
-            ReplicaState replica,
+            LocalRaftState raftState,
             RaftInbox inbox,
             LongFunction<EtcdError> timeoutError,
             long revocationDelayNanos,
             NodeRuntime runtime) {
         this.proposals = proposals;
-        this.replica = replica;
+        this.raftState = raftState;
         this.timeoutError = timeoutError;
         this.revocationDelayNanos = revocationDelayNanos;
         this.nanoTime = runtime.nanoTime();
@@ -130,7 +130,7 @@ public final class ProposalQueue {
         List<Entry> entries = new ArrayList<>(waitingProposals.size());
         List<PendingProposal> batch = new ArrayList<>(waitingProposals.size());
         long bytes = 0;
-        long maxBytes = replica.isLeader() ? MAX_BATCH_BYTES : MAX_FORWARDED_BATCH_BYTES;
+        long maxBytes = raftState.isLeader() ? MAX_BATCH_BYTES : MAX_FORWARDED_BATCH_BYTES;
         while (!waitingProposals.isEmpty() && (bytes < maxBytes || batch.isEmpty())) {
             PendingProposal proposal = waitingProposals.poll();
             // Skip proposals that have already timed out.
@@ -160,11 +160,11 @@ public final class ProposalQueue {
         }
         try {
             long term = raft.proposeInCurrentTerm(entries);
-            batch.forEach(proposal -> retries.onSubmitted(proposal, term, !replica.isLeader()));
-            timelines.onSubmitted(batch, !replica.isLeader());
+            batch.forEach(proposal -> retries.onSubmitted(proposal, term, !raftState.isLeader()));
+            timelines.onSubmitted(batch, !raftState.isLeader());
             // A follower does not learn the indexes of its entries before it applies them.
             long lastId = batch.getLast().id();
-            if (!replica.isLeader()) pacer.track(() -> !proposals.isPending(lastId));
+            if (!raftState.isLeader()) pacer.track(() -> !proposals.isPending(lastId));
         } catch (ProposalDroppedException e) {
             // Nothing was appended, so retry at the next tick.
             batch.reversed().forEach(waitingProposals::addFirst);
@@ -184,14 +184,14 @@ public final class ProposalQueue {
      */
     void tick(long now, long appliedTerm, Predicate<Message> step) {
         proposals.expire(now, timeoutError);
-        if (replica.isRefusingClients()) proposals.failUnlessIdempotent(EtcdError.OUT_OF_SPACE);
+        if (raftState.isRefusingClients()) proposals.failUnlessIdempotent(EtcdError.OUT_OF_SPACE);
         proposals.expireTermsBefore(appliedTerm);
         waitingProposals.addAll(retries.tick(appliedTerm));
         waitingProposals.removeIf(proposal -> !proposals.isPending(proposal));
         forwardedProposals.tick();
         // Retry here too, because a failed leadership transfer ends without the leader change that
         // normally triggers a retry.
-        if (replica.isLeader()) forwardedProposals.retry(step);
+        if (raftState.isLeader()) forwardedProposals.retry(step);
         proposalsPaused = false;
         pacer.tick();
     }
@@ -208,10 +208,10 @@ public final class ProposalQueue {
      * the only voter deposes no leader.
      */
     void onLeaderKnown() {
-        if (replica.term() == leaderTerm) return;
-        boolean startsAlone = leaderTerm == 0 && replica.isSoleVoter();
-        leaderTerm = replica.term();
-        replica.onLeaderContact();
+        if (raftState.term() == leaderTerm) return;
+        boolean startsAlone = leaderTerm == 0 && raftState.isSoleVoter();
+        leaderTerm = raftState.term();
+        raftState.onLeaderContact();
         revocationsAllowedAt = nanoTime.getAsLong() + (startsAlone ? 0 : revocationDelayNanos);
     }
 

@@ -49,6 +49,42 @@ import java.util.function.LongSupplier;
  *
  * Proposals that arrive while the log or the CPU is busy accumulate into the next batch; see {@link
  * ProposalPacer}. All other work continues in the meantime.
+ *
+ * <p>These modes change how a member takes part in Raft. They are independent, and a blank means no
+ * change:
+ *
+ * <pre>
+ * mode                 ticks  votes       campaigns    appends  quorum
+ * -------------------  -----  ----------  -----------  -------  ---------------------------
+ * suspended            none   none        none         ignored
+ * election floor              above it    once there
+ * awaits former peers  none               none
+ * stalled                                 deferred              cannot begin to act alone
+ * out of space                            deferred (1)          cannot begin to act alone
+ * replication paused          (2)         deferred (1) ignored  cannot begin to act alone
+ * read replica         (3)                none                  not part of it
+ * alone                                   at once               itself
+ * follower commit                                               counted by followers too
+ *
+ * (1) It also ignores a transfer of the leadership to it.
+ * (2) A vote is sent once it is durable, which a full disk can prevent.
+ * (3) It forgets a leader that has been silent for an election timeout.
+ *
+ * mode                 set by          thread      while
+ * -------------------  --------------  ----------  ----------------------------------------
+ * suspended            NodeComponents  starting    RollbackGuard first asks the peers
+ * election floor       RollbackGuard   Raft        its disk may have been rolled back
+ * awaits former peers  IdentityGate    any         peers of a lost directory may connect
+ * stalled              StallDetector   Raft        its log or apply loop makes no progress
+ * out of space         LocalSpace      any         it exceeds a local limit, or as below
+ * replication paused   LocalSpace      any         its disk or memory is exhausted
+ * read replica         NodeComponents  starting    it has --replica, and is not a voter
+ * alone                WitnessSession  Raft        it holds the witness, and its peer lags
+ * follower commit      RollbackFence   Raft        it trusts its leader, and no etcd can join
+ * </pre>
+ *
+ * <p>A message may also not reach this loop: {@code IdentityGate} drops it if its sender or
+ * receiver has lost its data directory, and {@link TimelineGate} if their histories differ.
  */
 public final class RaftLoop implements EventLoop {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
@@ -62,7 +98,8 @@ public final class RaftLoop implements EventLoop {
     private final Deque<RaftEvent> events = new ArrayDeque<>();
     private final AtomicBoolean tickPosted = new AtomicBoolean();
     private final RawNode raft;
-    private final ReplicaState replica;
+    private final LocalRaftState raftState;
+    private final RollbackFence rollbackFence;
     private final LogWriter log;
     private final LogWriteQueue writes;
     private final SnapshotApplier snapshotApplier;
@@ -83,7 +120,9 @@ public final class RaftLoop implements EventLoop {
     private long leaderReadyTerm;
     private boolean stopping;
 
-    /** The position that Raft knows to be applied, which may trail {@link ReplicaState#applied}. */
+    /**
+     * The position that Raft knows to be applied, which may trail {@link LocalRaftState#applied}.
+     */
     private LogPosition applied;
 
     /**
@@ -95,7 +134,8 @@ public final class RaftLoop implements EventLoop {
     public RaftLoop(
             RaftInbox inbox,
             RawNode raft,
-            ReplicaState replica,
+            LocalRaftState raftState,
+            RollbackFence rollbackFence,
             LogWriter log,
             ProposalQueue proposals,
             ReadIndexQueue reads,
@@ -108,8 +148,9 @@ public final class RaftLoop implements EventLoop {
         this.throttle = inbox.throttle;
         this.nanoTime = inbox.nanoTime;
         this.raft = raft;
-        this.replica = replica;
-        this.applied = replica.applied();
+        this.raftState = raftState;
+        this.applied = raftState.applied();
+        this.rollbackFence = rollbackFence;
         this.log = log;
         this.writes = log.writes;
         this.snapshotApplier = log.snapshotApplier;
@@ -122,7 +163,7 @@ public final class RaftLoop implements EventLoop {
         this.callbacks = callbacks;
         HardState initialHardState = raft.status().hardState();
         this.initialCommit = initialHardState.commit();
-        replica.setHardState(initialHardState);
+        raftState.setHardState(initialHardState);
         campaignIfSoleVoter();
     }
 
@@ -192,7 +233,7 @@ public final class RaftLoop implements EventLoop {
                 handle(event);
             }
             advanceRaft();
-            replica.setAlone(raft.isAlone());
+            raftState.setAlone(raft.isAlone());
             peers.flush();
             throttle.onIterationEnd(writes.queuedBytes() + proposals.forwardedBytes());
             if (!stopping) {
@@ -234,7 +275,7 @@ public final class RaftLoop implements EventLoop {
             case RaftEvent.Propose(PendingProposal proposal) -> proposals.addLocal(proposal);
             case RaftEvent.Read(ReadIndexQueue.Waiter waiter) -> {
                 reads.add(waiter);
-                if (replica.isRefusingClients()) reads.failAll(EtcdError.REFUSED);
+                if (raftState.isRefusingClients()) reads.failAll(EtcdError.REFUSED);
             }
             case RaftEvent.Step step -> {
                 step.messages().forEach(this::stepPeerMessage);
@@ -259,7 +300,7 @@ public final class RaftLoop implements EventLoop {
                     startLeaderTransfer(transfer);
             case RaftEvent.Participate(var floor) -> {
                 raft.setElectionFloor(floor.orElse(null));
-                replica.setSuspended(false);
+                raftState.setSuspended(false);
                 campaignIfSoleVoter();
             }
             case RaftEvent.AdvanceTicks(int ticks) -> handleAdvanceTicks(ticks);
@@ -280,24 +321,25 @@ public final class RaftLoop implements EventLoop {
     }
 
     private void stepPeerMessage(Message message) {
-        if (replica.isSuspended()) return;
-        if (replica.isLeader() || message.from() == replica.leader()) replica.onLeaderContact();
+        if (raftState.isSuspended()) return;
+        if (raftState.isLeader() || message.from() == raftState.leader())
+            raftState.onLeaderContact();
         if (witness != null) witness.onMessage(message);
         if (writes.backlog() >= MAX_WRITE_BACKLOG && mayWaitForLog(message)) return;
         // Even an empty append, because a response would make the leader send the entries again.
-        if (message.type() == MessageType.APP && replica.isReplicationPaused()) return;
-        if (message.type() == MessageType.TIMEOUT_NOW && replica.isOutOfSpace()) return;
+        if (message.type() == MessageType.APP && raftState.isReplicationPaused()) return;
+        if (message.type() == MessageType.TIMEOUT_NOW && raftState.isOutOfSpace()) return;
         if (message.type() == MessageType.HEARTBEAT_RESP) {
             stallDetector.onHeartbeatResponse(raft, message.from(), message.index());
         }
-        if (message.type() == MessageType.PROP && replica.isLeader()) {
+        if (message.type() == MessageType.PROP && raftState.isLeader()) {
             proposals.addForwarded(message);
         } else if (!step(message)) proposals.addDropped(message);
     }
 
     /** Returns whether a message may cause a log write, or a response that must follow one. */
     private boolean mayWaitForLog(Message message) {
-        return message.term() != 0 && message.term() != replica.term()
+        return message.term() != 0 && message.term() != raftState.term()
                 || message.type() == MessageType.VOTE
                 || message.type() == MessageType.PRE_VOTE
                 || RaftEvent.Step.writesLog(message);
@@ -319,7 +361,7 @@ public final class RaftLoop implements EventLoop {
     }
 
     private boolean isWaiting() {
-        return replica.isSuspended() || peers.awaitsFormerPeers();
+        return raftState.isSuspended() || peers.awaitsFormerPeers();
     }
 
     private void withWitness(Consumer<WitnessController> action) {
@@ -335,11 +377,11 @@ public final class RaftLoop implements EventLoop {
         boolean measuresTime = stallDetector.isTickDue(now);
         if (measuresTime) withWitness(controller -> controller.tick(raft));
         if (!isWaiting()) raft.tick();
-        if (replica.isReadReplica()) raft.forgetSilentLeader();
+        if (raftState.isReadReplica()) raft.forgetSilentLeader();
         campaignIfSoleVoter();
         proposals.tick(now, applied.term(), this::step);
         peers.tick(raft);
-        if (replica.isRefusingClients()) reads.failAll(EtcdError.REFUSED);
+        if (raftState.isRefusingClients()) reads.failAll(EtcdError.REFUSED);
         reads.tick(raft);
         transfers.removeIf(transfer -> transfer.failIfExpired(now));
         writes.tick();
@@ -353,7 +395,7 @@ public final class RaftLoop implements EventLoop {
      * measures the time since that leader's last message.
      */
     private void handleAdvanceTicks(int ticks) {
-        for (int i = 0; i < ticks && replica.leader() == 0 && !isWaiting(); i++) {
+        for (int i = 0; i < ticks && raftState.leader() == 0 && !isWaiting(); i++) {
             raft.tick();
         }
     }
@@ -378,11 +420,11 @@ public final class RaftLoop implements EventLoop {
         if (!appliedEvent.changes().isEmpty()) log.saveCommit();
         campaignIfSoleVoter();
         // Once a leader has applied an entry of its own term, it has applied all earlier entries.
-        if (replica.isLeader()
-                && leaderReadyTerm != replica.term()
-                && applied.term() == replica.term()) {
-            leaderReadyTerm = replica.term();
-            callbacks.onLeaderReady(replica.term());
+        if (raftState.isLeader()
+                && leaderReadyTerm != raftState.term()
+                && applied.term() == raftState.term()) {
+            leaderReadyTerm = raftState.term();
+            callbacks.onLeaderReady(raftState.term());
         }
     }
 
@@ -397,7 +439,7 @@ public final class RaftLoop implements EventLoop {
 
     private void applyConfChange(ConfChange change) {
         ConfState conf = raft.applyConfChange(change);
-        replica.setConf(conf);
+        raftState.setConf(conf);
     }
 
     /**
@@ -406,7 +448,7 @@ public final class RaftLoop implements EventLoop {
      */
     private void campaignIfSoleVoter() {
         if (mayCampaign
-                && replica.isSoleVoter()
+                && raftState.isSoleVoter()
                 && applied.index() >= initialCommit
                 && !isWaiting()) {
             mayCampaign = false;
@@ -415,7 +457,7 @@ public final class RaftLoop implements EventLoop {
     }
 
     private void startLeaderTransfer(PendingLeaderTransfer transfer) {
-        if (!transfer.completeIfLeader(replica.leader())) {
+        if (!transfer.completeIfLeader(raftState.leader())) {
             transfers.add(transfer);
             raft.transferLeader(transfer.target());
         }
@@ -431,7 +473,7 @@ public final class RaftLoop implements EventLoop {
             }
             writesCompleted = finishWrites();
             // A follower's proposals share the socket write of its acknowledgment.
-            if (writesCompleted && !replica.isLeader()) proposals.stopWaiting();
+            if (writesCompleted && !raftState.isLeader()) proposals.stopWaiting();
             // A confirmed ReadIndex round may let the reads that it has held up start the next one.
         } while (writesCompleted || reads.canStart() || mayResendRead());
     }
@@ -456,14 +498,15 @@ public final class RaftLoop implements EventLoop {
      * transport would drop a proposal, and its caller would wait for the request timeout.
      */
     private boolean canReachLeader() {
-        return replica.isLeader() || replica.leader() != 0 && peers.isConnected(replica.leader());
+        return raftState.isLeader()
+                || raftState.leader() != 0 && peers.isConnected(raftState.leader());
     }
 
     /** Passes the waiting proposals, local and forwarded, to Raft if they are due. */
     private void startRound() {
         // Local proposals must not wait for a log that others could keep busy forever: on a
         // follower the leader's appends, and on the leader the proposals that are forwarded.
-        boolean logBusy = replica.isLeader() && writes.hasPendingEntries();
+        boolean logBusy = raftState.isLeader() && writes.hasPendingEntries();
         boolean waitsForLog = logBusy && (writes.isDiskFull() || !proposals.hasForwarded());
         proposals.startRound(raft, !waitsForLog && canReachLeader(), logBusy, this::step);
     }
@@ -474,18 +517,13 @@ public final class RaftLoop implements EventLoop {
             onSoftStateChanged(ready.softState());
         }
         if (ready.hardState() != null) {
-            replica.setHardState(ready.hardState());
+            raftState.setHardState(ready.hardState());
         }
-        if (!ready.entries().isEmpty()) {
-            Entry last = ready.entries().getLast();
-            replica.setLastEntry(last.term(), last.index());
-        }
-        // After the last entry has been published; see ReplicaState.onPeerRestarted.
-        raft.setFollowerCommit(replica.hasTrustedLeader() && callbacks.isNativeProtocol());
-        if (replica.leader() != 0) proposals.onLeaderKnown();
-        if (replica.isLeader()) callbacks.onLeaderAppend(ready.entries());
+        rollbackFence.onReady(raft, ready.entries(), callbacks.isNativeProtocol());
+        if (raftState.leader() != 0) proposals.onLeaderKnown();
+        if (raftState.isLeader()) callbacks.onLeaderAppend(ready.entries());
         for (var read : ready.readStates()) {
-            reads.confirm(read, replica.applied().index());
+            reads.confirm(read, raftState.applied().index());
         }
         List<Message> requests = voteRequests(ready);
         for (Message message : AppendCoalescer.coalesce(ready.messages())) {
@@ -534,17 +572,17 @@ public final class RaftLoop implements EventLoop {
 
     private void onSoftStateChanged(SoftState softState) {
         boolean isLeader = softState.role() == RaftRole.LEADER;
-        if (softState.leader() != 0 && softState.leader() != replica.leader()) {
+        if (softState.leader() != 0 && softState.leader() != raftState.leader()) {
             peers.onLeaderChanged();
             readIndexNeedsResend = true;
             reads.onLeaderChanged();
             proposals.onLeaderChanged(this::step);
             transfers.removeIf(transfer -> transfer.completeIfLeader(softState.leader()));
         }
-        if (replica.isLeader() && !isLeader) {
+        if (raftState.isLeader() && !isLeader) {
             callbacks.onLeadershipLost();
         }
-        replica.setLeader(softState.leader(), isLeader);
+        raftState.setLeader(softState.leader(), isLeader);
     }
 
     private void onSnapshotReceived(ReceivedSnapshot snapshot) throws ProposalDroppedException {
@@ -563,7 +601,7 @@ public final class RaftLoop implements EventLoop {
             return;
         }
         setApplied(position);
-        replica.setConf(raft.status().conf());
+        raftState.setConf(raft.status().conf());
         callbacks.onMembershipChanged();
         snapshotApplier.finish().forEach(log::write);
     }
@@ -576,7 +614,7 @@ public final class RaftLoop implements EventLoop {
                 responses = writes.pollCompleted()) {
             for (Message response : responses) {
                 proposals.timelines().onWriteResponse(response);
-                if (response.to() == replica.memberId()) raft.step(response);
+                if (response.to() == raftState.memberId()) raft.step(response);
                 else peers.send(response);
             }
             anyCompleted = true;
@@ -591,7 +629,7 @@ public final class RaftLoop implements EventLoop {
         LOG.log(
                 INFO,
                 "stopping raft",
-                LogFields.of("local-member-id", Long.toHexString(replica.memberId())));
+                LogFields.of("local-member-id", Long.toHexString(raftState.memberId())));
         mailbox.post(RaftEvent.Signal.STOP);
     }
 }

@@ -1,9 +1,7 @@
 package io.quorate.engine.node.raft;
 
-import static io.quorate.engine.node.settings.SiteSettings.LEADER_PRIORITY;
 import static io.quorate.engine.node.settings.WitnessSettings.WITNESS_URL;
 
-import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.LogFields;
@@ -14,11 +12,8 @@ import io.quorate.engine.raft.RaftStatus;
 import io.quorate.engine.raft.RawNode;
 
 import java.util.HashMap;
-import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -40,15 +35,11 @@ import java.util.function.BooleanSupplier;
  * lagging for 5 election timeouts                  the same, at most once in 300 of them
  * log stalled for 5, and a follower's is longer    the same, unless the disk is full
  * no progress for the request timeout              fail health checks, unless the disk is full
- * a voter with a higher priority has kept up       transfer leadership to it
- * for 30 election timeouts
  * </pre>
  *
- * <p>Health overrides priority (ADR 47). A member has priority 0 while it is stalled, is out of
- * space or is not connected to a quorum, and for 300 election timeouts after it has given up
- * leadership by one of the other rows.
+ * <p>After a transfer, this member has no {@link LeaderPriority} for 300 election timeouts.
  *
- * <p>Confined to the Raft thread, except for {@link #stallReason} and {@link #successor}.
+ * <p>Confined to the Raft thread, except for {@link #stallReason}.
  */
 public final class StallDetector {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
@@ -58,7 +49,6 @@ public final class StallDetector {
     private static final int APPLY_STALL_TIMEOUTS = 2;
     private static final int SLOW_TIMEOUTS = 5;
     private static final int HOLD_DOWN_TIMEOUTS = 300;
-    private static final int PRIORITY_TIMEOUTS = 30;
 
     /** The lag of a healthy follower as the leader sees it, because it reports once per tick. */
     private static final int REPORT_TICKS = 2;
@@ -78,11 +68,9 @@ public final class StallDetector {
     private final BooleanSupplier pollApplyProgress;
     private final BooleanSupplier isDiskFull;
     private final BooleanSupplier isOutOfSpace;
-    private final BooleanSupplier reachesQuorum;
     private final boolean hasWitness;
-    private final int priority;
     private final PeerRoles roles;
-    private final FollowerMonitor followers;
+    private final LeaderPriority priority;
 
     // The ticks since pending work last made progress.
     private long logIdleTicks;
@@ -99,18 +87,15 @@ public final class StallDetector {
     private long allowanceTicks;
     private long slowTicks;
     private long holdDownTicks;
-    private long priorityHoldDownTicks;
 
     // The result of the last tick, for other threads.
     private volatile long lastTickNanos;
     private volatile Optional<String> stallReason = Optional.empty();
-    private volatile Optional<Long> successor = Optional.empty();
 
     /**
      * Creates a detector.
      *
      * @param pollApplyProgress returns whether the state has been worked on since the last call
-     * @param reachesQuorum returns whether this member is connected to a quorum
      * @param now the monotonic time in nanoseconds
      */
     public StallDetector(
@@ -118,9 +103,8 @@ public final class StallDetector {
             BooleanSupplier pollApplyProgress,
             BooleanSupplier isDiskFull,
             BooleanSupplier isOutOfSpace,
-            BooleanSupplier reachesQuorum,
             PeerRoles roles,
-            FollowerMonitor followers,
+            LeaderPriority priority,
             long now) {
         this.electionTicks = config.electionTicks();
         this.tickNanos = config.tick().toNanos();
@@ -128,11 +112,9 @@ public final class StallDetector {
         this.pollApplyProgress = pollApplyProgress;
         this.isDiskFull = isDiskFull;
         this.isOutOfSpace = isOutOfSpace;
-        this.reachesQuorum = reachesQuorum;
         this.hasWitness = !config.get(WITNESS_URL).isEmpty();
-        this.priority = config.get(LEADER_PRIORITY);
         this.roles = roles;
-        this.followers = followers;
+        this.priority = priority;
         this.lastTickNanos = now;
     }
 
@@ -146,11 +128,6 @@ public final class StallDetector {
         return now - lastTickNanos > requestTimeoutNanos
                 ? Optional.of("the Raft loop is stalled")
                 : stallReason;
-    }
-
-    /** Returns the other voter with the highest positive priority that keeps up. Thread-safe. */
-    public Optional<Long> successor() {
-        return successor;
     }
 
     /** Returns whether at least half an interval has passed since the last tick that counted. */
@@ -202,7 +179,7 @@ public final class StallDetector {
             allowanceTicks = 0;
             slowTicks = 0;
         }
-        followPriority(raft, status, stalled);
+        priority.tick(raft, status, appliedByFollower, stalled, outOfSpaceTicks > 0);
         stallReason = isDiskFull.getAsBoolean() ? Optional.empty() : findLongStall();
         lastTickNanos = now;
         appliedByFollower.clear();
@@ -279,7 +256,7 @@ public final class StallDetector {
     }
 
     private void handOver(RawNode raft, RaftStatus status, long follower, String message) {
-        priorityHoldDownTicks = ticks(HOLD_DOWN_TIMEOUTS);
+        priority.holdDown(ticks(HOLD_DOWN_TIMEOUTS));
         LOG.log(
                 WARNING,
                 message,
@@ -295,36 +272,6 @@ public final class StallDetector {
                         "commit-index",
                         raft.commitIndex()));
         raft.transferLeader(follower);
-    }
-
-    /** Updates this member's priority, and starts a transfer to a voter with a higher one. */
-    private void followPriority(RawNode raft, RaftStatus status, boolean stalled) {
-        boolean fit = --priorityHoldDownTicks < 0 && !stalled && outOfSpaceTicks == 0;
-        int ownPriority = priority > 0 && fit && reachesQuorum.getAsBoolean() ? priority : 0;
-        roles.setLocal(ownPriority, outOfSpaceTicks > 0);
-        Set<Long> others = new LinkedHashSet<>(status.progress().keySet());
-        others.remove(status.id());
-        followers.tick(others, appliedByFollower, raft.commitIndex());
-        List<Long> voters = status.conf().voters();
-        successor = followers.preferred(voters, 0, 1);
-        // The table decides about a stalled leader, whose followers may only seem to keep up.
-        Optional<Long> target = followers.preferred(voters, ownPriority, PRIORITY_TIMEOUTS);
-        if (target.isEmpty()
-                || stalled
-                || isDiskFull.getAsBoolean()
-                || raft.status().leadTransferee() != 0) {
-            return;
-        }
-        LOG.log(
-                INFO,
-                "transferring leadership to a member with a higher priority",
-                LogFields.of(
-                        "local-member-id", Long.toHexString(status.id()),
-                        "local-priority", ownPriority,
-                        "transferee-member-id", Long.toHexString(target.get()),
-                        "transferee-priority", roles.priorityOf(target.get())));
-        followers.onTransferStarted(target.get());
-        raft.transferLeader(target.get());
     }
 
     /**

@@ -1,7 +1,5 @@
 package io.quorate.engine.node.codec;
 
-import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.DiscardUnknownFieldsParser;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -10,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
 
@@ -110,15 +110,16 @@ final class LazyTxnDecoderTest {
     }
 
     /** Returns the result without its unknown fields, which only eager decoding retains. */
-private static String describe(Callable<CommandCodec.Request> decoder) throws Exception {
+    private static String describe(Callable<CommandCodec.Request> decoder) throws Exception {
         try {
             CommandCodec.Request request = decoder.call();
             if (!request.hasEffect()) return "no effect";
-byte[] data = CommandCodec.encode(1, request.command(), request.caller());
-CodedInputStream in = CodedInputStream.newInstance(data);
-in.setRecursionLimit(CommandCodec.MAX_MESSAGE_DEPTH);
-var parser = DiscardUnknownFieldsParser.wrap(InternalRaftRequest.parser());
-return HexFormat.of().formatHex(assertDoesNotThrow(() -> parser.parseFrom(in)).toByteArray());
+            byte[] data = CommandCodec.encode(1, request.command(), request.caller());
+            CodedInputStream in = CodedInputStream.newInstance(data);
+            in.setRecursionLimit(CommandCodec.MAX_MESSAGE_DEPTH);
+            var parser = DiscardUnknownFieldsParser.wrap(InternalRaftRequest.parser());
+            return HexFormat.of()
+                    .formatHex(assertDoesNotThrow(() -> parser.parseFrom(in)).toByteArray());
         } catch (InvalidProtocolBufferException e) {
             return "InvalidProtocolBufferException";
         } catch (IllegalArgumentException e) {

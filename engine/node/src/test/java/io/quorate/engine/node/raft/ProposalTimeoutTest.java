@@ -55,14 +55,14 @@ final class ProposalTimeoutTest {
     @Tag("ER-51")
     void causeDependsOnElectionAndConnectionToLeader(
             long proposedAtSeconds, Long connectedAtSeconds, EtcdError expected) {
-        var replica =
-                new ReplicaState(
+        var raftState =
+                new LocalRaftState(
                         1,
                         ConfState.EMPTY,
                         new LogPosition(0, 0),
                         new NodeMetrics(new MetricRegistry()),
                         () -> nanos(ELECTED_AT_SECONDS));
-        replica.setLeader(2, false);
+        raftState.setLeader(2, false);
         OptionalLong connectedSince =
                 connectedAtSeconds == null
                         ? OptionalLong.empty()
@@ -78,7 +78,7 @@ final class ProposalTimeoutTest {
                         () -> false,
                         () -> deadline);
         assertEquals(
-                expected, new TimeoutClassifier(CONFIG, replica, validator).classify(deadline));
+                expected, new TimeoutClassifier(CONFIG, raftState, validator).classify(deadline));
     }
 
     private static long nanos(long seconds) {

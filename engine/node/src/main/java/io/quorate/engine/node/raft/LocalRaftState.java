@@ -8,25 +8,23 @@ import io.quorate.engine.raft.protocol.HardState;
 import io.quorate.spi.storage.LogPosition;
 
 import java.util.List;
-import java.util.Map;
 import java.util.OptionalLong;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 
 /**
- * What the Raft loop and the apply loop publish about this member: its leader, term, configuration
- * and progress. Other components read it here, so that they do not depend on the loops, which
- * depend on them. Any thread may read it; each value is written by only one loop.
+ * This member's leader, term, configuration, progress and modes. Components read them here, so that
+ * they do not depend on the loops, which depend on them. Any thread may read them.
+ *
+ * <p>After the start, the apply loop writes the applied position, {@code LocalSpace} the space, the
+ * node's periodic check the memory rank, and the Raft loop all other values. {@link RaftLoop} has a
+ * table of the modes.
  */
-public final class ReplicaState {
-    /** Far above the size of any cluster; only bounds the effect of invented IDs. */
-    private static final int MAX_RESTARTED_PEERS = 1024;
+public final class LocalRaftState {
 
     private final long memberId;
     private final NodeMetrics metrics;
     private final LongSupplier nanoTime;
-    // By member: the last term that it may have led before its latest restart.
-    private final Map<Long, Long> termBeforeRestart = new ConcurrentHashMap<>();
+
     private volatile View view;
     private volatile LogPosition applied;
     private volatile OptionalLong leaderChangedAt = OptionalLong.empty();
@@ -63,7 +61,7 @@ public final class ReplicaState {
      * @param conf the initial configuration
      * @param applied the position of the state store
      */
-    public ReplicaState(
+    public LocalRaftState(
             long memberId,
             ConfState conf,
             LogPosition applied,
@@ -164,27 +162,6 @@ public final class ReplicaState {
         // An installed snapshot replaces the log.
         var installed = new EntryId(position.term(), position.index());
         return logged.isAtLeast(installed) ? logged : installed;
-    }
-
-    /**
-     * Records that a peer has restarted, and may have been rolled back. Messages that it sent
-     * before can still arrive, and announce entries as durable that it has lost (ADR 46). Once this
-     * returns, follower commit acts on those only up to {@link #lastEntry}, because the Raft loop
-     * publishes an entry before it checks {@link #hasTrustedLeader}. Any thread may call this.
-     */
-    public void onPeerRestarted(long peerId) {
-        long term = term();
-        termBeforeRestart.values().removeIf(earlierTerm -> earlierTerm < term);
-        if (termBeforeRestart.size() < MAX_RESTARTED_PEERS) {
-            termBeforeRestart.merge(peerId, term, Math::max);
-        }
-    }
-
-    /** Returns whether a leader is known, and has not restarted since its term began. */
-    boolean hasTrustedLeader() {
-        View current = view;
-        return current.leader != 0
-                && termBeforeRestart.getOrDefault(current.leader, 0L) < current.term;
     }
 
     /** Records the value of {@code --replica}. */
