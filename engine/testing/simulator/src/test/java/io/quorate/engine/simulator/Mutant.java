@@ -98,6 +98,11 @@ final class Mutant {
             runMethod.invoke(null, scenario, seed, events);
             return Optional.empty();
         } catch (InvocationTargetException e) {
+            for (Throwable cause = e; cause != null; cause = cause.getCause()) {
+                if (cause instanceof LinkageError) {
+                    throw new AssertionError("the mutated classes do not link", cause);
+                }
+            }
             return Optional.of(String.valueOf(e.getCause().getMessage()));
         } catch (IllegalAccessException e) {
             throw new AssertionError(e);

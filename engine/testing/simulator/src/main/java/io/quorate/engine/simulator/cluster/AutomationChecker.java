@@ -138,7 +138,6 @@ final class AutomationChecker {
     boolean mayRollBack(ManagedHost host, Image image) {
         List<ManagedMachine> others = allData().filter(data -> data.host() != host).toList();
         return host.volume().data().filter(this::isSpare).isPresent()
-                && image.data().filter(this::isSoleVoterOfEndedCluster).isEmpty()
                 && image.data().stream()
                         .allMatch(old -> others.stream().noneMatch(data -> data.id() == old.id()))
                 && image.data().stream()
@@ -155,16 +154,8 @@ final class AutomationChecker {
         image.data().ifPresent(data -> data.formedCluster().rolledBackIds().add(data.id()));
     }
 
-    /** Tests whether mounting this data would roll back a whole cluster, a documented limit. */
-    private boolean isSoleVoterOfEndedCluster(ManagedMachine data) {
-        Stream<Member> voters =
-                data.formedCluster().members().stream().filter(member -> !member.learner());
-        return data.origin().restoreId() < deployment.highestRestoreId() && voters.count() == 1;
-    }
-
     /** A join state is bound to its address, so only members and hosts without a proposal move. */
     boolean mayMove(ManagedHost host) {
-        if (host.volume().data().filter(this::isSoleVoterOfEndedCluster).isPresent()) return false;
         return host.volume()
                 .joinState()
                 .filter(joinState -> !joinState.proposedUrls().isEmpty())
