@@ -17,7 +17,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [tests, models, versions, upstream, hosts, witness, soak, fuzz]
+        part: [tests, simulator, bugs, models, versions, upstream, hosts, witness-file, witness-s3, soak, fuzz]
     runs-on: ubuntu-24.04
     # As in test.yml.
     container:
@@ -27,6 +27,8 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
+          # UpgradeIT builds the previous release, which a private repository would not serve without credentials.
+          fetch-depth: ${{ matrix.part == 'tests' && '0' || '1' }}
       - uses: ./.github/actions/debian
       - run: .ci/nightly ${{ matrix.part }}
         # Leaves time to upload the reports.

@@ -1,13 +1,19 @@
 #!/usr/bin/env bash
-# Builds the release from which UpgradeIT upgrades, once, and links ~/.cache/quorate/quorate-previous to it. Needs the
-# history of this repository.
+# Builds the release from which UpgradeIT upgrades, once, and links ~/.cache/quorate/quorate-previous to it. A shallow
+# clone fetches that commit from its origin.
 #
 #   previous-release.sh [TAG_OR_COMMIT]
 set -euo pipefail
 cd "$(dirname "$0")/../../../../../.."
 
-# Change this after each release.
-commit=$(git rev-parse --verify --short=9 "${1:-d3ddc1b75}^{commit}")
+# Change this after each release. Only a full hash or a tag can be fetched.
+release=${1:-d3ddc1b75b1e448c7f5822ec865a1a53eeece48c}
+if ! git cat-file -e "$release^{commit}" 2>/dev/null; then
+    git fetch --quiet origin "$release" ||
+        { echo "previous-release: cannot fetch $release; use a clone with the full history" >&2; exit 1; }
+    release=FETCH_HEAD
+fi
+commit=$(git rev-parse --verify --short=9 "$release^{commit}")
 installation=$HOME/.cache/quorate/quorate-$commit
 
 if [ ! -d "$installation" ]; then
