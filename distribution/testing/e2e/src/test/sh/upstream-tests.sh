@@ -70,12 +70,16 @@ list_tests() {
 }
 
 # Prints "SUITE/NAME OUTCOME" for each test that the page lists. The outcome "any" depends on the speed of the machine.
+# For NAME:SUBTEST, the outcome is "any:SUBTEST".
 list_expected() {
   awk -F'|' '
     /^## / { outcome = /Failed/ ? "failed" : /Skipped/ ? "skipped" : /timing/ ? "any" : "" }
     outcome && $2 ~ /`/ {
       gsub(/[` ]/, "", $2)
-      for (i = split($3, names, "`") - 1; i > 0; i -= 2) print $2 "/" names[i], outcome
+      for (i = split($3, names, "`") - 1; i > 0; i -= 2) {
+        subtest = split(names[i], name, ":") > 1 ? ":" name[2] : ""
+        print $2 "/" name[1], outcome subtest
+      }
     }' "$page"
 }
 
@@ -125,11 +129,15 @@ run_isolated() {
 
 # Prints the outcome in a test's log. A test whose subtests were all skipped counts as skipped. The exit status is no
 # guide, because it also reports the suite's own goroutines, which some tests leave behind when they run last.
+# A failure of only the subtest $2 counts as a pass.
 outcome_of() {
-  awk '
+  awk -v exempt="$2" '
+    /^--- FAIL: / { failed = 1 }
+    /^ +--- FAIL: / { split($3, path, "/"); failures[path[2] == exempt]++ }
     /^--- (PASS|SKIP): / { verdict = $2 }
     /^ +--- (PASS|SKIP): / { subtests[$2]++ }
     END {
+      if (failed && failures[1] && !failures[0]) verdict = "PASS:"
       if (verdict == "PASS:" && (subtests["PASS:"] || !subtests["SKIP:"])) print "passed"
       else print verdict ? "skipped" : "failed"
     }' "$1"
@@ -142,7 +150,7 @@ run_test() {
   [ "$attempt" = 1 ] || mv "$log" "$log.$((attempt - 1))"
   SECONDS=0
   unshare --net --mount-proc --pid --kill-child bash -ec 'run_isolated "$0"' "$test" >"$log" 2>&1 </dev/null || true
-  outcome=$(outcome_of "$log")
+  outcome=$(outcome_of "$log" "$(sed -n "s|^$test any:||p" "$results/expected")")
   echo "$outcome $attempt $SECONDS" >"$results/$test.outcome"
   echo "$test: $outcome (attempt $attempt, $SECONDS s)"
 }
@@ -151,6 +159,7 @@ run_test() {
 repeat_if_unexpected() {
   local test=$1 expected outcome attempt
   expected=$(sed -n "s|^$test ||p" "$results/expected")
+  expected=${expected/any:*/passed}
   while read -r outcome attempt _ <"$results/$test.outcome" &&
     [ "$expected" != any ] && [ "$outcome" != "${expected:-passed}" ] && [ "$attempt" -lt "${ATTEMPTS:-3}" ]; do
     run_test "$test" $((attempt + 1))
@@ -168,6 +177,7 @@ compare() {
       {
         wanted = $1 in expected ? expected[$1] : "passed"
         delete expected[$1]
+        if (wanted ~ /^any:/) wanted = $2 == "passed" ? "any" : "passed"
         if (wanted == "any") wanted = $2 = "failed"
         if ($2 != wanted) differs("unexpected: " $1 " " $2 ", but is listed as " wanted)
         else if ($3 > 1) print "unstable: " $1 " " $2 " in attempt " $3

@@ -34,6 +34,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
@@ -56,7 +57,10 @@ final class WitnessFaultIT {
     /** Limits the length of a history, and of a test. */
     private static final int REPETITIONS_PER_CLUSTER = 5;
 
-    private static final int MAX_ATTEMPTS = 5;
+    /** The injections that may be repeated in a whole run: 1% of one store's, rounded up. */
+    private static final int MAX_RETRIES = Math.ceilDiv(REPETITIONS * Fault.values().length, 100);
+
+    private static final AtomicInteger RETRIES = new AtomicInteger();
 
     private enum Fault {
         KILL_LEADER,
@@ -174,9 +178,10 @@ final class WitnessFaultIT {
      * just before it is stopped. That is a second failure, so the attempt does not count.
      */
     private void injectWhileProtected(Fault fault) throws IOException {
-        for (int attempt = 1; !inject(fault, awaitProtected()); attempt++) {
+        while (!inject(fault, awaitProtected())) {
             System.out.printf("witness test: %s hit the holder of the witness%n", fault);
-            assertTrue(attempt < MAX_ATTEMPTS, () -> "no failover after " + fault);
+            assertTrue(
+                    RETRIES.incrementAndGet() <= MAX_RETRIES, () -> "no failover after " + fault);
         }
     }
 
