@@ -8,6 +8,7 @@ import org.jspecify.annotations.NullMarked;
 module io.quorate.cli {
     requires static transitive org.jspecify;
     requires transitive io.quorate.api.common;
+    requires io.quorate.spi.plugin;
 
     exports io.quorate.cli;
     exports io.quorate.cli.flag;

@@ -2,7 +2,7 @@ package io.quorate.packager;
 
 import static java.util.Objects.requireNonNull;
 
-import io.quorate.api.common.ClosestMatch;
+import io.quorate.spi.plugin.ClosestMatch;
 
 import java.util.Collection;
 

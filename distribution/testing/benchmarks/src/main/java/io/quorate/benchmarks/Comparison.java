@@ -47,14 +47,16 @@ final class Comparison {
             this(label, operation, metric, "");
         }
 
-Row with(String suffix) { return new Row(label, operation, metric, suffix); }
+        Row with(String suffix) {
+            return new Row(label, operation, metric, suffix);
+        }
     }
 
     private static final String XODUS =
             "--server-flag --storage-log=xodus --server-flag --storage-state=xodus";
 
     private static final String LATENCY = "latency --rtt-ms 20,2 --fsync-ms 0,2";
-private static final String SLOW_FSYNC = ", 2 ms RTT, fsync +2 ms";
+    private static final String SLOW_FSYNC = ", 2 ms RTT, fsync +2 ms";
 
     private static final String RESUME = "resume, one key each";
 
@@ -62,7 +64,8 @@ private static final String SLOW_FSYNC = ", 2 ms RTT, fsync +2 ms";
             new Row("Put through the leader", "put through the leader", P50);
     private static final Row CPU_USE = new Row("CPU use of the machine", "all", MACHINE_CPU);
 
-    private static final List<Row> LATENCY_ROWS = List.of(
+    private static final List<Row> LATENCY_ROWS =
+            List.of(
                     LEADER_PUT,
                     new Row("Put through a follower", "put through a follower", P50),
                     new Row("Get on the leader", "get on the leader", P50),
@@ -107,20 +110,31 @@ private static final String SLOW_FSYNC = ", 2 ms RTT, fsync +2 ms";
                     new Part(
                             "Light load",
                             "light",
-                            "", freshAndWarm("", List.of(
-                                    new Row("Put latency, median", "put", P50),
-                                    new Row("Put latency, p99", "put", P99),
-                                    new Row("CPU time per put", "put", CPU_PER_REQUEST),
-                                    new Row("CPU time per get", "get", CPU_PER_REQUEST),
-                                    new Row("CPU time per renewal", "renewal", CPU_PER_REQUEST),
-                                    new Row(
-                                            "CPU use of the machine, during puts",
-                                            "put",
-                                            MACHINE_CPU),
-                                    new Row("RSS of three members", "all", RSS)))),
+                            "",
+                            freshAndWarm(
+                                    "",
+                                    List.of(
+                                            new Row("Put latency, median", "put", P50),
+                                            new Row("Put latency, p99", "put", P99),
+                                            new Row("CPU time per put", "put", CPU_PER_REQUEST),
+                                            new Row("CPU time per get", "get", CPU_PER_REQUEST),
+                                            new Row(
+                                                    "CPU time per renewal",
+                                                    "renewal",
+                                                    CPU_PER_REQUEST),
+                                            new Row(
+                                                    "CPU use of the machine, during puts",
+                                                    "put",
+                                                    MACHINE_CPU),
+                                            new Row("RSS of three members", "all", RSS)))),
                     new Part("Latency", LATENCY, "", freshAndWarm(", 20 ms RTT", LATENCY_ROWS)),
-new Part("Latency", LATENCY, "", freshAndWarm(SLOW_FSYNC, LATENCY_ROWS)),
-new Part("Latency on xodus", LATENCY, XODUS + " --warm-up-requests 0", LEADER_PUT.with(SLOW_FSYNC + ", fresh"), CPU_USE.with(SLOW_FSYNC + ", fresh")),
+                    new Part("Latency", LATENCY, "", freshAndWarm(SLOW_FSYNC, LATENCY_ROWS)),
+                    new Part(
+                            "Latency on xodus",
+                            LATENCY,
+                            XODUS + " --warm-up-requests 0",
+                            LEADER_PUT.with(SLOW_FSYNC + ", fresh"),
+                            CPU_USE.with(SLOW_FSYNC + ", fresh")),
                     new Part(
                             "Failover",
                             "failover --kills 1",

@@ -26,7 +26,7 @@ public final class Fuzzer {
      * hints would take most of a target's time.
      */
     private static final String EDIT_DISTANCE_CLASSES =
-            "io.quorate.api.common.ClosestMatch:io.quorate.cli.CommandSuggestions";
+            "io.quorate.spi.plugin.ClosestMatch:io.quorate.cli.CommandSuggestions";
 
     private static final Pattern EXECUTIONS = Pattern.compile("executed_units: (\\d+)");
     private static final Pattern COVERAGE = Pattern.compile(" cov: (\\d+)");

@@ -227,7 +227,7 @@ public final class Settings {
         String separator = "";
         for (String key : unknownKeys) {
             message.append(separator).append('"').append(key).append('"');
-            KeySuggestions.closest(key, definitions.keySet())
+            ClosestMatch.find(key, definitions.keySet())
                     .ifPresent(suggestion ->
                             message.append(" (did you mean \"").append(suggestion).append("\"?)"));
             separator = ", ";

@@ -6,7 +6,6 @@ import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
 import static io.quorate.engine.node.settings.ObservabilitySettings.LOG_LEVEL;
 import static io.quorate.engine.node.settings.SecuritySettings.CLIENT_SKIP_SAN_VERIFICATION;
 
-import io.quorate.api.common.ClosestMatch;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.FileErrors;
 import io.quorate.api.common.InvalidValueException;
@@ -16,6 +15,7 @@ import io.quorate.engine.node.settings.Setting;
 import io.quorate.engine.node.settings.SettingCatalog;
 import io.quorate.engine.node.settings.SettingType;
 import io.quorate.etcd.logging.Log;
+import io.quorate.spi.plugin.ClosestMatch;
 
 import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.api.YamlUnicodeReader;

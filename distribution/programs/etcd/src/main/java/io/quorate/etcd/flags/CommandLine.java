@@ -1,12 +1,12 @@
 package io.quorate.etcd.flags;
 
-import io.quorate.api.common.ClosestMatch;
 import io.quorate.api.common.Redaction;
 import io.quorate.cli.flag.GoFlags;
 import io.quorate.cli.flag.UsageException;
 import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.node.settings.Setting;
 import io.quorate.engine.node.settings.SettingCatalog;
+import io.quorate.spi.plugin.ClosestMatch;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -18,6 +18,7 @@ import java.util.stream.Stream;
 /** Parses the {@code etcd} command line with the syntax of Go's {@code flag} package. */
 public final class CommandLine {
     private static final int MAX_SUGGESTIONS = 5;
+    private static final int MAX_GUESSED_WORDS = 8;
 
     /** Hints for flags that etcd removed before 3.5, by flag name. */
     private static final Map<String, String> REMOVED_FLAG_HINTS =
@@ -95,6 +96,7 @@ public final class CommandLine {
     /** Returns the first small group of flags that begin with a word of a guessed name. */
     private static List<String> related(String guess, List<String> names) {
         return Stream.of(guess.split("-"))
+                .limit(MAX_GUESSED_WORDS)
                 .map(word ->
                         names.stream().filter(name -> (name + "-").startsWith(word + "-")).toList())
                 .filter(group -> !group.isEmpty() && group.size() <= MAX_SUGGESTIONS)

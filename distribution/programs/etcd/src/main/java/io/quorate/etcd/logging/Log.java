@@ -27,7 +27,6 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 
@@ -218,11 +217,7 @@ public final class Log {
         ERROR,
         DPANIC,
         PANIC,
-        FATAL;
-
-        String lowerCaseName() {
-            return name().toLowerCase(Locale.ROOT);
-        }
+        FATAL
     }
 
     /** The output format. */

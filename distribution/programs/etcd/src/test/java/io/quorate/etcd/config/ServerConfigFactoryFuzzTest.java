@@ -66,11 +66,8 @@ class ServerConfigFactoryFuzzTest {
         }
     }
 
-    /**
-     * Treats each input line as one argument. The hint for an unknown flag compares each of its
-     * words with every flag, which needs the higher allocation limit.
-     */
-    @FuzzTarget(allowedExceptions = UsageException.class, maxLength = 512, allocationMiB = 256)
+    /** Treats each input line as one argument. */
+    @FuzzTarget(allowedExceptions = UsageException.class, maxLength = 512)
     void flags(byte[] input) throws UsageException {
         List<String> arguments = List.of(new String(input, UTF_8).split("\n"));
         CommandLine.redact(arguments, Setting::redact);

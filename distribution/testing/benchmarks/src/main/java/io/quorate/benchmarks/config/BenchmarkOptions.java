@@ -171,15 +171,19 @@ public final class BenchmarkOptions {
             throw new IllegalArgumentException("the prefix workload requires --keys 1000 or more");
         }
         warmUp = Duration.ofSeconds(intOption("--warm-up", scenario.warmUpSeconds));
-        warmUpRequests =
-                intOption("--warm-up-requests", 120_000);
+        warmUpRequests = intOption("--warm-up-requests", 120_000);
         duration = Duration.ofSeconds(intOption("--duration", scenario.durationSeconds));
         rounds = intOption("--rounds", scenario.rounds);
         kills = intOption("--kills", 5);
         compactionInterval = Duration.ofSeconds(intOption("--compaction-interval", 60));
         roundTripMillis = intListOption("--rtt-ms", "20");
-fsyncDelayMillis = intListOption("--fsync-ms", "0");
-String defaultValueBytes = switch (scenario) { case SCALE -> "100"; case LATENCY -> "1000"; default -> "256"; };
+        fsyncDelayMillis = intListOption("--fsync-ms", "0");
+        String defaultValueBytes =
+                switch (scenario) {
+                    case SCALE -> "100";
+                    case LATENCY -> "1000";
+                    default -> "256";
+                };
         int rate = intOption("--rate", defaultRate(scenario));
         for (int valueBytes : intListOption("--value-bytes", defaultValueBytes)) {
             for (int clients : intListOption("--clients", "64")) {
@@ -257,10 +261,13 @@ String defaultValueBytes = switch (scenario) { case SCALE -> "100"; case LATENCY
     }
 
     /** Returns the round-trip times between any two members that {@code latency} measures. */
-public List<Integer> roundTripMillis() { return roundTripMillis; }
+    public List<Integer> roundTripMillis() {
+        return roundTripMillis;
+    }
 
-/** Returns the additions to every fsync that {@code latency} measures; only 0 by default. */
-public List<Integer> fsyncDelayMillis() { return fsyncDelayMillis;
+    /** Returns the additions to every fsync that {@code latency} measures; only 0 by default. */
+    public List<Integer> fsyncDelayMillis() {
+        return fsyncDelayMillis;
     }
 
     /** Returns all load profiles to measure; never empty. */
@@ -388,7 +395,9 @@ public List<Integer> fsyncDelayMillis() { return fsyncDelayMillis;
             throw new IllegalArgumentException(option + " must be a number, got " + text, e);
         }
         int minimum = Set.of("--fsync-ms", "--warm-up-requests").contains(option) ? 0 : 1;
-if (value < minimum) { throw new IllegalArgumentException(option + " must be at least " + minimum); }
+        if (value < minimum) {
+            throw new IllegalArgumentException(option + " must be at least " + minimum);
+        }
         return value;
     }
 }

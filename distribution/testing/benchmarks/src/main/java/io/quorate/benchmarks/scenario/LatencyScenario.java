@@ -1,10 +1,10 @@
 package io.quorate.benchmarks.scenario;
 
-import java.util.ArrayList;
 import io.quorate.benchmarks.config.BenchmarkOptions;
 import io.quorate.benchmarks.report.Report;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -20,11 +20,14 @@ public final class LatencyScenario {
             BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
             throws IOException {
         List<String> flags =
-                new ArrayList<>(List.of("-value-bytes=" + options.profiles().getFirst().valueBytes(), "-light=" + (options.scenario() == BenchmarkOptions.Scenario.LIGHT),
-                        "-rate=" + options.profiles().getFirst().rate(),
-                        "-warm-up-requests=" + options.warmUpRequests()));
-options.roundTripMillis().forEach(millis -> flags.add("-rtt=" + millis + "ms"));
-options.fsyncDelayMillis().forEach(millis -> flags.add("-fsync-delay=" + millis + "ms"));
+                new ArrayList<>(
+                        List.of(
+                                "-value-bytes=" + options.profiles().getFirst().valueBytes(),
+                                "-light=" + (options.scenario() == BenchmarkOptions.Scenario.LIGHT),
+                                "-rate=" + options.profiles().getFirst().rate(),
+                                "-warm-up-requests=" + options.warmUpRequests()));
+        options.roundTripMillis().forEach(millis -> flags.add("-rtt=" + millis + "ms"));
+        options.fsyncDelayMillis().forEach(millis -> flags.add("-fsync-delay=" + millis + "ms"));
         GoScenario.measure("latency", flags, "", options, server, report);
     }
 }

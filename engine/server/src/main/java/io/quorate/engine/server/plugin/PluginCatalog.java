@@ -1,9 +1,9 @@
 package io.quorate.engine.server.plugin;
 
-import io.quorate.api.common.ClosestMatch;
 import io.quorate.api.common.ConfigException;
 import io.quorate.spi.loader.LinkageErrors;
 import io.quorate.spi.loader.PluginBundle;
+import io.quorate.spi.plugin.ClosestMatch;
 import io.quorate.spi.plugin.Plugin;
 
 import java.util.Collection;

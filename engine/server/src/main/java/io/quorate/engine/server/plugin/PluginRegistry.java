@@ -1,6 +1,5 @@
 package io.quorate.engine.server.plugin;
 
-import io.quorate.api.common.ClosestMatch;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.server.config.ServerConfig;
@@ -12,6 +11,7 @@ import io.quorate.spi.backup.BackupStoreProvider;
 import io.quorate.spi.discovery.DiscoveryProvider;
 import io.quorate.spi.loader.PluginBundle;
 import io.quorate.spi.loader.PluginLoadException;
+import io.quorate.spi.plugin.ClosestMatch;
 import io.quorate.spi.plugin.Plugin;
 import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.service.ServiceProvider;

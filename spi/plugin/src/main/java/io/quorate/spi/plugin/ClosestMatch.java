@@ -1,20 +1,21 @@
-package io.quorate.api.common;
+package io.quorate.spi.plugin;
 
 import java.util.Collection;
 import java.util.Optional;
 
-/** Finds "did you mean" suggestions for a misspelled name. */
+/** Finds "did you mean" suggestions for a misspelled name. Thread-safe. */
 public final class ClosestMatch {
     private ClosestMatch() {}
 
     /**
-     * Returns the candidate with the smallest edit distance, if that distance is small enough to be
-     * a typo. Ties go to the first candidate.
+     * Returns the candidate with the smallest edit distance, if that is at most one edit for every
+     * four characters of the name, or one edit. Ties go to the first candidate.
      */
     public static Optional<String> find(String name, Collection<String> candidates) {
         String bestCandidate = null;
         int bestDistance = Math.max(1, name.length() / 4) + 1;
         for (String candidate : candidates) {
+            if (Math.abs(name.length() - candidate.length()) >= bestDistance) continue;
             int distance = editDistance(name, candidate);
             if (distance < bestDistance) {
                 bestDistance = distance;
@@ -26,9 +27,10 @@ public final class ClosestMatch {
 
     /**
      * Returns the optimal string alignment distance: the number of insertions, deletions,
-     * substitutions and transpositions.
+     * substitutions and transpositions. Takes time and memory in proportion to the product of the
+     * lengths.
      */
-    private static int editDistance(String source, String target) {
+    public static int editDistance(String source, String target) {
         int[][] distances = new int[source.length() + 1][target.length() + 1];
         for (int i = 0; i <= source.length(); i++) distances[i][0] = i;
         for (int j = 0; j <= target.length(); j++) distances[0][j] = j;

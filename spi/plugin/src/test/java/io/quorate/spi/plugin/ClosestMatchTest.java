@@ -1,4 +1,4 @@
-package io.quorate.api.common;
+package io.quorate.spi.plugin;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
