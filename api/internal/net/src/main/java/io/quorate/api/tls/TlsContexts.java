@@ -29,7 +29,12 @@ import javax.net.ssl.TrustManager;
  */
 public final class TlsContexts {
     private static final System.Logger LOG = System.getLogger("io.quorate.api.tls");
-    private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(10);
+
+    /**
+     * Slightly above etcd's ten seconds, which some clients need entirely
+     * (findings/grpcio-reconnect-handshake-takes-ten-seconds.sh).
+     */
+    private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(12);
 
     private final TlsConfig config;
     private final TlsPolicy policy;
@@ -173,7 +178,7 @@ public final class TlsContexts {
     /**
      * Returns a long-lived context for a listener that cannot switch contexts. Each engine is
      * created from {@link #newServerContext} with {@link #serverParameters} and a handshake timeout
-     * of ten seconds. The context must not be used to create sockets.
+     * of 12 seconds. The context must not be used to create sockets.
      *
      * @param rejectionMessage the log message for a failed handshake
      */

@@ -103,7 +103,7 @@ final class ServerTlsIT {
         }
     }
 
-    /** This test takes ten seconds, because it waits for the handshake timeout. */
+    /** This test takes 12 seconds, because it waits for the handshake timeout. */
     @Test
     @Tag("TL-18")
     @Tag("T30")
@@ -136,8 +136,9 @@ final class ServerTlsIT {
                 stalledSocket.setSoTimeout(60_000);
                 assertClosedByServer(stalledSocket);
             }
-            // The established connection is older than the ones that timed out.
-            assertTrue(System.nanoTime() - start > TimeUnit.SECONDS.toNanos(9));
+            // The established connection is older than the ones that timed out. A client may need
+            // all of etcd's ten seconds.
+            assertTrue(System.nanoTime() - start > TimeUnit.SECONDS.toNanos(11));
             establishedSocket.setSoTimeout(60_000);
             establishedSocket
                     .getOutputStream()
