@@ -52,12 +52,13 @@ public final class Publication {
     public static void write(Path root, Report report, Map<String, String> metadata)
             throws IOException {
         List<Report.PairedRow> rows = report.pairedRows(0);
+        int rounds = rows.getFirst().ratios().size();
         String conditions =
-                "Commit `%s`, measured on %s in %d rounds on %s, with %s.\n\n"
+                "Commit `%s`, measured on %s in %s on %s, with %s.\n\n"
                         .formatted(
                                 metadata.get("commit"),
                                 metadata.get("date"),
-                                rows.getFirst().ratios().size(),
+                                rounds == 1 ? "one round" : rounds + " rounds",
                                 metadata.get("machine"),
                                 metadata.get("java"));
         Path reference = root.resolve("docs/reference");
@@ -98,7 +99,7 @@ public final class Publication {
                             Locale.ROOT,
                             "| %s | %s | %s | %s | "
                                     + (ratio >= 1.005 ? "**%.2f**" : "%.2f")
-                                    + " (%.2f–%.2f) |\n",
+                                    + (row.ratios().size() > 1 ? " (%.2f–%.2f) |\n" : " |\n"),
                             row.load().equals(scenario) ? "" : row.load(),
                             row.operation(),
                             quantity(Report.median(row.first()), row.metric()),
