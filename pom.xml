@@ -129,6 +129,11 @@
     <aot>${skipTests}</aot>
     <!-- The first test tier: tests with neither tag. The profiles ci and nightly select the others. -->
     <excludedGroups>ci,nightly</excludedGroups>
+    <!-- The first tier's sizes of the tests tagged "scaled". The other tiers, and -Dtest, run them at their full size. -->
+    <test.sizes>-Dstorage.seedPercent=10 -Dquorate.raft.runs=10 -Dbackup.seeds=2
+      -Dquorate.state.rounds=3 -Dquorate.state.steps=500 -Dquorate.state.ranges=2 -Dquorate.state.txns=1000
+      -Dsimulator.seeds=5 -Dsimulator.prioritySeeds=1 -Dsimulator.lostVolumeSeeds=3 -Dsimulator.protocolSeeds=4
+      -Dsimulator.replicaSeeds=2 -Dsimulator.stallSeeds=1 -Dsimulator.witnessSeeds=4</test.sizes>
     <!-- Failsafe ignores -DskipTests since version 3.6. -->
     <skipTests>false</skipTests>
     <skipITs>${skipTests}</skipITs>
@@ -148,7 +153,7 @@
       -Djunit.jupiter.execution.timeout.default=${test.timeout}
       -Djunit.jupiter.execution.timeout.thread.mode.default=SEPARATE_THREAD
       -Djunit.jupiter.execution.timeout.mode=disabled_on_debug
-      --enable-native-access=ALL-UNNAMED ${test.jvm} ${test.jvm.args}</test.argLine>
+      --enable-native-access=ALL-UNNAMED ${test.jvm} ${test.jvm.args} ${test.sizes}</test.argLine>
     <!-- The output of each test class goes to target/*-reports/CLASS-output.txt. .build/mvn prints it if the class fails. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- Extra -Xlint keys of one module, for example ",-deprecation". -->
@@ -1118,27 +1123,18 @@
         <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile>
         <aot>true</aot>
         <excludedGroups/>
+        <test.sizes/>
       </properties>
     </profile>
     <profile>
-      <!-- Runs only the second test tier. Its classes are all named *IT, so Surefire need not start a JVM to look for them. -->
+      <!-- Runs only the second test tier. -->
       <id>ci</id>
       <properties>
         <aot>true</aot>
-        <groups>ci</groups>
+        <groups>ci,scaled</groups>
         <excludedGroups>nightly</excludedGroups>
+        <test.sizes/>
       </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <configuration>
-              <skip>true</skip>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
     </profile>
     <profile>
       <!-- Runs the tests of all three tiers. Some need -Dquorate.release=DIRECTORY; see .ci/nightly. -->
@@ -1146,6 +1142,7 @@
       <properties>
         <aot>true</aot>
         <excludedGroups/>
+        <test.sizes/>
       </properties>
     </profile>
     <profile>

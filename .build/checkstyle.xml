@@ -21,15 +21,6 @@
       <message key="matchxpath.match" value="Thread.yield() starves other virtual threads; use FairYield."/>
     </module>
   </module>
-  <module name="RegexpSingleline">
-    <property name="id" value="tierTag"/>
-    <property name="format" value="^ *@Tag\(&quot;(ci|nightly)&quot;\)"/>
-    <property name="message" value="Only Failsafe runs the later test tiers; name the class *IT."/>
-  </module>
-  <module name="SuppressionSingleFilter">
-    <property name="id" value="tierTag"/>
-    <property name="files" value="IT\.java$"/>
-  </module>
   <module name="SuppressionSingleFilter">
     <property name="id" value="threadYield"/>
     <property name="files" value="src/test/"/>

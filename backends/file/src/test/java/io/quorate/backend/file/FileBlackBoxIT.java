@@ -4,8 +4,11 @@ import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.StorageProvider.Part;
 import io.quorate.spi.storage.tck.BlackBoxContract;
 
+import org.junit.jupiter.api.Tag;
+
 import java.util.Map;
 
+@Tag("scaled")
 class FileBlackBoxIT extends BlackBoxContract {
     @Override
     protected StorageProvider provider() {

@@ -3,8 +3,11 @@ package io.quorate.backend.file;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.tck.FullDiskContract;
 
+import org.junit.jupiter.api.Tag;
+
 import java.util.Map;
 
+@Tag("scaled")
 class FileFullDiskIT extends FullDiskContract {
     @Override
     protected StorageProvider provider() {

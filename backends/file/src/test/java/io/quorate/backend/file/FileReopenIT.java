@@ -3,8 +3,11 @@ package io.quorate.backend.file;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.tck.ReopenContract;
 
+import org.junit.jupiter.api.Tag;
+
 import java.util.Map;
 
+@Tag("scaled")
 class FileReopenIT extends ReopenContract {
     @Override
     protected StorageProvider provider() {

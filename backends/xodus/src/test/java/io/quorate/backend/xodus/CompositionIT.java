@@ -6,10 +6,13 @@ import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.StorageProvider.Part;
 import io.quorate.spi.storage.tck.CompositionContract;
 
+import org.junit.jupiter.api.Tag;
+
 import java.util.List;
 import java.util.Map;
 
 /** Runs the composition contract on all combinations of the bundled backends. */
+@Tag("ci")
 class CompositionIT extends CompositionContract {
     @Override
     protected List<StorageProvider> providers() {

@@ -3,8 +3,11 @@ package io.quorate.backend.xodus;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.tck.RaftLogContract;
 
+import org.junit.jupiter.api.Tag;
+
 import java.util.Map;
 
+@Tag("scaled")
 class XodusRaftLogTest extends RaftLogContract {
     @Override
     protected StorageProvider provider() {

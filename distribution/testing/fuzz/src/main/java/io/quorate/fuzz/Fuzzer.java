@@ -25,8 +25,7 @@ public final class Fuzzer {
      * Classes that are not instrumented, because tracing the comparisons behind "did you mean"
      * hints would take most of a target's time.
      */
-    private static final String EDIT_DISTANCE_CLASSES =
-            "io.quorate.spi.plugin.ClosestMatch:io.quorate.cli.CommandSuggestions";
+    private static final String EDIT_DISTANCE_CLASSES = "io.quorate.spi.plugin.ClosestMatch";
 
     private static final Pattern EXECUTIONS = Pattern.compile("executed_units: (\\d+)");
     private static final Pattern COVERAGE = Pattern.compile(" cov: (\\d+)");

@@ -22,6 +22,7 @@ import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.spi.storage.tck.SimulatedDisk;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -35,6 +36,7 @@ import java.util.Optional;
 import java.util.Random;
 
 /** Tests that a member with an index checkpoint has the state of one that reads all records. */
+@Tag("scaled")
 class IndexCheckpointTest {
     private static final Path DIRECTORY = Path.of("/index");
     private static final int MIN_CHANGES = 100;

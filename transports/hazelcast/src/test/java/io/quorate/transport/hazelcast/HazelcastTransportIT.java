@@ -6,9 +6,12 @@ import io.quorate.spi.transport.TransportHandler;
 import io.quorate.spi.transport.TransportProvider;
 import io.quorate.spi.transport.tck.TransportContract;
 
+import org.junit.jupiter.api.Tag;
+
 import java.util.Map;
 
 /** Runs the transport TCK. Members with odd and even IDs use different Hazelcast members. */
+@Tag("ci")
 final class HazelcastTransportIT extends TransportContract {
     @Override
     protected TransportProvider provider() {

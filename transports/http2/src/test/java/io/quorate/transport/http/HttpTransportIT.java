@@ -3,8 +3,11 @@ package io.quorate.transport.http;
 import io.quorate.spi.transport.TransportProvider;
 import io.quorate.spi.transport.tck.TransportContract;
 
+import org.junit.jupiter.api.Tag;
+
 import java.util.Map;
 
+@Tag("ci")
 final class HttpTransportIT extends TransportContract {
     @Override
     protected TransportProvider provider() {

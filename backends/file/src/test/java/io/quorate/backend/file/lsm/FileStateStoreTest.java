@@ -4,8 +4,11 @@ import io.quorate.backend.file.FileStorageProvider;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.tck.StateStoreContract;
 
+import org.junit.jupiter.api.Tag;
+
 import java.util.Map;
 
+@Tag("scaled")
 class FileStateStoreTest extends StateStoreContract {
     @Override
     protected StorageProvider provider() {

@@ -31,6 +31,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Runs plugins that use libraries, JDK modules, logging and metrics in the shipped programs. */
+@Tag("ci")
 class PluginLibrariesIT {
     private static final String JDK = System.getProperty("java.home");
     private static final String USE_JDK =

@@ -11,6 +11,7 @@ import io.quorate.engine.backup.catalog.Generation;
 import io.quorate.engine.backup.catalog.History;
 import io.quorate.engine.backup.catalog.SegmentName;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -290,6 +291,7 @@ class UploaderTest {
     /** The log has three directories. The segments are at their edges and in their middle. */
     @ParameterizedTest
     @CsvSource({"0, 1", "60, 1", "127, 1", "128, 1", "128, 128", "256, 1", "280, 1", "0, 290"})
+    @Tag("ci")
     void lostSegmentsAreReportedAndFollowedByOneSnapshot(int first, int count) {
         simulation.policy = new BackupPolicy(Duration.ofHours(1), Duration.ofDays(1));
         load(ofSeconds(150));

@@ -322,8 +322,9 @@ public final class RaftLoop implements EventLoop {
 
     private void stepPeerMessage(Message message) {
         if (raftState.isSuspended()) return;
-        if (raftState.isLeader() || message.from() == raftState.leader())
+        if (raftState.isLeader() || message.from() == raftState.leader()) {
             raftState.onLeaderContact();
+        }
         if (witness != null) witness.onMessage(message);
         if (writes.backlog() >= MAX_WRITE_BACKLOG && mayWaitForLog(message)) return;
         // Even an empty append, because a response would make the leader send the entries again.

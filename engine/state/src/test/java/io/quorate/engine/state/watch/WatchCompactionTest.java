@@ -66,6 +66,7 @@ class WatchCompactionTest {
 
     @Test
     @Tag("KV-45")
+    @Tag("ci")
     void watcherThatKeepsReadingReceivesEveryEvent() {
         long seed = Long.getLong("quorate.state.seed", new Random().nextLong());
         System.out.println("seed " + seed);

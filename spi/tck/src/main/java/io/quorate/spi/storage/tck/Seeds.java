@@ -7,15 +7,23 @@ import java.util.Random;
 
 /**
  * Runs randomized tests with reproducible seeds. {@code -Dstorage.seed=N} replays one seed, and
- * {@code -Dstorage.scale=K} runs K times as many.
+ * {@code -Dstorage.scale=K} runs K times as many. {@code -Dstorage.seedPercent=P} runs only that
+ * share of the seeds, for a quick check.
  */
 final class Seeds {
     private static final @Nullable Long REPLAY_SEED = Long.getLong("storage.seed");
+
+    private static final int SEED_PERCENT = Integer.getInteger("storage.seedPercent", 100);
 
     /** Keeps seeds far apart, because adjacent seeds produce nearly identical first values. */
     private static final long SEED_STRIDE = 0x9e37_79b9_7f4a_7c15L;
 
     private Seeds() {}
+
+    /** Returns whether so few seeds run that they may all miss a likely outcome. */
+    static boolean isQuickCheck() {
+        return SEED_PERCENT < 100;
+    }
 
     static int scaled(int count) {
         return count * Integer.getInteger("storage.scale", 1);
@@ -62,7 +70,8 @@ final class Seeds {
             return;
         }
         long start = new Random().nextLong() >>> 16;
-        for (int i = 0; i < scaled(count); i++) run(start + i * SEED_STRIDE, body);
+        int seeds = Math.ceilDiv(scaled(count) * SEED_PERCENT, 100);
+        for (int i = 0; i < seeds; i++) run(start + i * SEED_STRIDE, body);
     }
 
     private static void run(long seed, SeededTest body) {

@@ -7,6 +7,7 @@ import io.quorate.engine.simulator.Simulation;
 import io.quorate.engine.simulator.scenario.Scenario;
 
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.HashSet;
@@ -32,6 +33,7 @@ class AutomationTest {
     }
 
     @Test
+    @Tag("ci")
     void invariantsHoldWithEveryFaultAtEveryStep() {
         Set<StepFault> uncovered = new HashSet<>(StepFault.all());
         int seeds = 0;

@@ -3,6 +3,7 @@ package io.quorate.engine.simulator.cluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.ArrayList;
@@ -14,6 +15,7 @@ import java.util.Random;
  * Tests leader priority (ADR 47). All times are simulated. {@code -Dsimulator.prioritySeeds=N} runs
  * the seeds 1 to N.
  */
+@Tag("scaled")
 class LeaderPriorityTest extends ScriptedClusterTest {
     private static final int SEEDS = Integer.getInteger("simulator.prioritySeeds", 8);
     private static final long FOREVER = 3_600_000 * MILLI;

@@ -302,6 +302,7 @@ class KvTxnTest {
 
     /** The store has 20 values of 1 MB, and 20,000 small keys that may have been deleted. */
     @Test
+    @Tag("ci")
     void txnThatScansTooMuchIsRejectedBeforeItIsProposed() {
         for (int i = 0; i < 20; i++) server.kv.put(put("big" + i, "v".repeat(1_000_000)));
         for (int batch = 0; batch < 160; batch++) {

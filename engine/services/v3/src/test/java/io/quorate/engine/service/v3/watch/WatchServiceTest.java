@@ -459,6 +459,7 @@ class WatchServiceTest {
 
     /** A client that sends requests without reading the responses must experience backpressure. */
     @Test
+    @Tag("ci")
     void requestsAreNotReadWhileResponsesAreBacklogged() {
         try (WatchClient slowClient = new WatchClient(channel, new Metadata(), 1)) {
             // The responses exceed the client's flow-control window.
