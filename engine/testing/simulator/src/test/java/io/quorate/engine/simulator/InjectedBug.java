@@ -25,22 +25,22 @@ enum InjectedBug {
             "} else if (message.type() == MessageType.VOTE) {\n"
                     + "                peers.send(message);"),
     VOTE_NOT_PERSISTED(
-            1,
+            2,
             "node/src/main/java/io/quorate/engine/node/storage/RaftLogStorage.java",
             "latestHardState.term(), latestHardState.vote(), commit)",
             "latestHardState.term(), 0, commit)"),
     TERM_NOT_REWRITTEN_AFTER_ROLLBACK(
-            1,
+            37,
             "node/src/main/java/io/quorate/engine/node/storage/RaftLogStorage.java",
             "        writtenHardState = null;\n",
             ""),
     READ_WITHOUT_QUORUM(
-            1,
+            6,
             "raft/src/main/java/io/quorate/engine/raft/Leader.java",
             "raft.tracker.isSingleton()\n",
             "true || raft.tracker.isSingleton()\n"),
     READ_CONFIRMED_BY_AN_OLD_ROUND(
-            1,
+            49,
             "raft/src/main/java/io/quorate/engine/raft/ReadOnly.java",
             """
                     if (context.length != Long.BYTES) return;
@@ -52,12 +52,12 @@ enum InjectedBug {
                     long readNumber = confirmedCount + pendingReads.size();
             """),
     READ_BEFORE_OWN_TERM_COMMITTED(
-            1,
+            12,
             "raft/src/main/java/io/quorate/engine/raft/Leader.java",
             "return log.committed() >= firstIndexOfTerm;",
             "return true;"),
     READ_AT_THE_COMMIT_INDEX(
-            1,
+            2,
             "raft/src/main/java/io/quorate/engine/raft/Leader.java",
             "long index = Math.max(log.committed(), announcedIndex);",
             "long index = log.committed();"),
@@ -67,17 +67,17 @@ enum InjectedBug {
             "        long lastIndex = log.append(entries);\n",
             "        long lastIndex = log.append(entries);\n        announce(lastIndex);\n"),
     ANNOUNCED_WITH_MORE_VOTERS(
-            1,
+            6,
             "raft/src/main/java/io/quorate/engine/raft/Leader.java",
             " && voters.ids().size() <= 3",
             ""),
     ANNOUNCED_TO_LEARNERS(
-            1,
+            10,
             "raft/src/main/java/io/quorate/engine/raft/Leader.java",
             " && !progress.isLearner() ? announcedIndex",
             " ? announcedIndex"),
     ANNOUNCED_ACROSS_A_MEMBERSHIP_CHANGE(
-            1,
+            14,
             "raft/src/main/java/io/quorate/engine/raft/Leader.java",
             "anyPairIsQuorum && pendingConfIndex <= log.applied()",
             "anyPairIsQuorum"),
@@ -87,7 +87,7 @@ enum InjectedBug {
             "raft.log.stableIndex()",
             "raft.log.lastIndex()"),
     FOLLOWER_COMMITS_ENTRIES_OF_ANY_TERM(
-            1,
+            3,
             "raft/src/main/java/io/quorate/engine/raft/Follower.java",
             "raft.log.maybeCommit(new EntryId(raft.term, index));",
             "raft.log.commitTo(index);"),
@@ -114,7 +114,7 @@ enum InjectedBug {
                     "MAX_MERGED_BYTES = 512 << 10;",
                     "MAX_MERGED_BYTES = 0;")),
     VOTE_FOR_AN_OLDER_LOG(
-            1,
+            3,
             "raft/src/main/java/io/quorate/engine/raft/Raft.java",
             " && log.isUpToDate(new EntryId(m.logTerm(), m.index()))) {",
             ") {"),
@@ -124,7 +124,7 @@ enum InjectedBug {
             "return applyUnstable ? committed : Math.min(committed, stableIndex());",
             "return committed;"),
     TWO_MEMBERSHIP_CHANGES_AT_ONCE(
-            1,
+            2,
             "raft/src/main/java/io/quorate/engine/raft/Leader.java",
             "if (pendingConfIndex > log.applied()) {",
             "if (false) {"),
@@ -139,7 +139,7 @@ enum InjectedBug {
             "ConfStates.of(view)",
             "io.quorate.engine.raft.protocol.ConfState.EMPTY"),
     LOG_COMPACTED_BEFORE_STATE_IS_DURABLE(
-            1,
+            3,
             "node/src/main/java/io/quorate/engine/node/apply/Checkpointer.java",
             "state.commit(Durability.SYNC);\n",
             "state.commit(Durability.LAZY);\n"),
@@ -149,7 +149,7 @@ enum InjectedBug {
             "        storage.reset(position.index(), position.term());\n",
             ""),
     ENTRY_APPLIED_AGAIN(
-            1,
+            2,
             new Mutant.Edit(
                     "node/src/main/java/io/quorate/engine/node/NodeComponents.java",
                     "                                state.applied().index(),\n",
@@ -160,7 +160,7 @@ enum InjectedBug {
                     "if (entry.index() <= state.applied().index()) {",
                     "if (entry.index() < state.applied().index()) {")),
     PROPOSAL_DUPLICATED(
-            1,
+            3,
             "node/src/main/java/io/quorate/engine/node/raft/ProposalQueue.java",
             "long term = raft.proposeInCurrentTerm(entries);",
             "raft.propose(entries); long term = raft.proposeInCurrentTerm(entries);"),
@@ -189,7 +189,7 @@ enum InjectedBug {
                     loaded.alarms(), loaded.downgrade(), components.auth(), loaded.meta());
             """),
     ROLE_REVOCATION_NOT_PERSISTED(
-            1,
+            3,
             "state/src/main/java/io/quorate/engine/state/auth/AuthStore.java",
             """
                         batch.put(
@@ -205,32 +205,32 @@ enum InjectedBug {
             "state.apply(command, proposal != null ? request.caller() : state.auth().root(),"
                     + " position, inlineBytes)"),
     COMPACTION_OVERTAKES_WATCHERS(
-            1,
+            22,
             "state/src/main/java/io/quorate/engine/state/watch/HistoryReader.java",
             "return pins.oldestRevision();",
             "return compactRevision();"),
     RENEWAL_IGNORES_UNAPPLIED_REVOCATION(
-            1,
+            3,
             "node/src/main/java/io/quorate/engine/node/lease/Lessor.java",
             "appendedRevocations.containsKey(id) ? null : queue.timer(id);",
             "queue.timer(id);"),
     RENEWAL_NEVER_SERVED(
-            1,
+            5,
             "node/src/main/java/io/quorate/engine/node/lease/Lessor.java",
             "return timer != null && timer.isDue(nanoTime.getAsLong());",
             "return timer != null;"),
     RENEWED_LEASE_EXPIRES_LATE(
-            1,
+            3,
             "node/src/main/java/io/quorate/engine/node/lease/LeaseTimer.java",
             "deadline = now + ttl * NANOS_PER_SECOND;",
             "deadline = now + 3 * ttl * NANOS_PER_SECOND;"),
     DEFERRED_RENEWAL_REPORTED_AS_EXPIRED(
-            1,
+            36,
             "node/src/main/java/io/quorate/engine/node/lease/LeaderSession.java",
             "renewals.get(i).ttlFuture.completeExceptionally(deferral);",
             "renewals.get(i).ttlFuture.complete(0L);"),
     SESSION_OUTLIVES_ITS_LEADER(
-            1,
+            3,
             "node/src/main/java/io/quorate/engine/node/lease/LeaseForwarder.java",
             "        closeStaleSession();\n",
             ""),
@@ -245,24 +245,24 @@ enum InjectedBug {
             "        controlMessages.release(step.controlBytes());\n",
             ""),
     STALLED_LEADER_STAYS(
-            1,
+            5,
             "node/src/main/java/io/quorate/engine/node/raft/RaftLoop.java",
             "stallDetector.tick(raft, now, !snapshotApplier.isIdle());",
             ""),
     JOINER_REJECTS_ITS_EARLIER_STATE(
-            1,
+            2,
             Scenario.MEMBERSHIP,
             "node/src/main/java/io/quorate/engine/node/membership/Bootstrap.java",
             "!mayPrecedeOwnAddition(log, state, identity.memberId())",
             "true"),
     INTERRUPTED_JOIN_CHECKED_AGAIN(
-            1,
+            2,
             Scenario.MEMBERSHIP,
             "node/src/main/java/io/quorate/engine/node/membership/FirstStartValidator.java",
             "if (logIdentity.isPresent()) {",
             "if (false) {"),
     INTERRUPTED_BOOTSTRAP_CHECKED_AGAIN(
-            1,
+            20,
             Scenario.MEMBERSHIP,
             "node/src/main/java/io/quorate/engine/node/membership/FirstStartValidator.java",
             "if (logIdentity.isPresent()) return;",
@@ -286,7 +286,7 @@ enum InjectedBug {
             "metrics.reloadStateGauges(identity.memberId(), state);",
             ""),
     SILENCE_COUNTS_AS_CONSENT(
-            1,
+            4,
             Scenario.AUTOMATION,
             "node/src/main/java/io/quorate/engine/node/automation/MembershipController.java",
             "Optional<Origin> origin = current.step(desired, statuses);",
@@ -298,14 +298,14 @@ enum InjectedBug {
             Optional<Origin> origin = current.step(desired, statuses);
             """),
     ALONE_AFTER_READING_OWN_CLAIM(
-            1,
+            40,
             Scenario.WITNESS,
             "node/src/main/java/io/quorate/engine/node/witness/WitnessSession.java",
             "if (finished.isClaim) claimed",
             "if (record.is(HELD, memberId)) claimed"),
 
     WITNESS_FREED_BEFORE_THE_PEER_HAS_CAUGHT_UP(
-            1,
+            11,
             Scenario.WITNESS,
             "node/src/main/java/io/quorate/engine/node/witness/WitnessSession.java",
             "return raft.commitIndex() >= barrier.index;",
@@ -319,7 +319,7 @@ enum InjectedBug {
             ""),
 
     ALONE_DESPITE_A_PENDING_CHANGE(
-            1,
+            5,
             Scenario.WITNESS,
             "raft/src/main/java/io/quorate/engine/raft/Raft.java",
             "entry -> !mayCommitAlone(ConfChangeCodec.decode(entry))",
@@ -333,14 +333,14 @@ enum InjectedBug {
             "new WitnessRecord(State.FREE,"),
 
     WITNESS_RECORD_SHARED_BY_CONFIGURATIONS(
-            1,
+            446,
             Scenario.WITNESS,
             "node/src/main/java/io/quorate/engine/node/witness/VoterPair.java",
             "state.membership().removedCount()",
             "0"),
 
     CLAIM_FROM_BELOW_THE_RECORD(
-            1,
+            9,
             Scenario.DIVERGENCE,
             "node/src/main/java/io/quorate/engine/node/witness/WitnessSession.java",
             "mayClaim && raft.hasEntry(known.position())",
@@ -354,7 +354,7 @@ enum InjectedBug {
             ""),
 
     TIMELINE_ADOPTED_WITHOUT_A_CHECK(
-            1,
+            6,
             Scenario.DIVERGENCE,
             "node/src/main/java/io/quorate/engine/node/witness/TimelineGate.java",
             "other.forkFrom(own).covers(raft.committedEntry(), raft.lastEntry())",
@@ -368,13 +368,13 @@ enum InjectedBug {
             "return true ||"),
 
     UNUSABLE_DATA_CONSENTS(
-            1,
+            5,
             Scenario.AUTOMATION,
             "node/src/main/java/io/quorate/engine/node/automation/ClusterJoiner.java",
             "boolean empty = ",
             "boolean empty = true || "),
     BACKUP_HISTORY_IGNORED(
-            1,
+            15,
             Scenario.AUTOMATION,
             "node/src/main/java/io/quorate/engine/node/automation/ClusterJoiner.java",
             " && !backups.holdsHistory()",
@@ -386,43 +386,43 @@ enum InjectedBug {
             "new JoinState(random.nextLong(), List.of())",
             "new JoinState(peerUrl.hashCode(), List.of())"),
     CORRUPT_DATA_TREATED_AS_REMOVED(
-            1,
+            2,
             Scenario.AUTOMATION,
             "node/src/main/java/io/quorate/engine/node/automation/MembershipController.java",
             "Obsolescence.CORRUPT",
             "Obsolescence.REMOVED"),
     SILENT_VOTER_REMOVED(
-            1,
+            2,
             Scenario.AUTOMATION,
             "node/src/main/java/io/quorate/engine/node/automation/Reconciler.java",
             ".filter(this::isSuperseded)",
             ".filter(voter -> statusOf(voter).isEmpty())"),
     LATE_FOUNDER_REPLACED(
-            1,
+            84,
             Scenario.AUTOMATION,
             "node/src/main/java/io/quorate/engine/node/automation/Reconciler.java",
             "!isFounder(pendingMember)",
             "true"),
     LEARNER_NEVER_REPLACED(
-            1,
+            4,
             Scenario.AUTOMATION,
             "node/src/main/java/io/quorate/engine/node/automation/Reconciler.java",
             "if (isSuperseded(learner))",
             "if (false)"),
     RESTORE_REPEATED(
-            1,
+            26,
             Scenario.AUTOMATION,
             "node/src/main/java/io/quorate/engine/node/automation/RestoreCheck.java",
             "restore.id() > lastId",
             "true"),
     ROLLBACK_IGNORED(
-            1,
+            217,
             Scenario.AUTOMATION,
             "node/src/main/java/io/quorate/engine/node/automation/MembershipController.java",
             "if (origin.isEmpty()) endGuard(cluster);",
             "endGuard(cluster);"),
     MOVE_NOT_FOLLOWED(
-            1,
+            175,
             Scenario.AUTOMATION,
             "node/src/main/java/io/quorate/engine/node/automation/Reconciler.java",
             "newUrlOf(member).isPresent()",
@@ -448,7 +448,7 @@ enum InjectedBug {
             if (components.diskMonitor.isDiskFull()) components.proposer.spaceAlarm().raiseForQuota();
             """),
     LATE_FOUNDER_DOES_NOT_RESTORE(
-            1,
+            19,
             Scenario.AUTOMATION,
             "node/src/main/java/io/quorate/engine/node/automation/ClusterJoiner.java",
             "if (point.isEmpty() || ",
