@@ -57,7 +57,7 @@ import java.util.function.LongSupplier;
  * mode                 ticks  votes       campaigns    appends  quorum
  * -------------------  -----  ----------  -----------  -------  ---------------------------
  * suspended            none   none        none         ignored
- * election floor              above it    once there
+ * election floor              (4)         (4)
  * awaits former peers  none               none
  * stalled                                 deferred              cannot begin to act alone
  * out of space                            deferred (1)          cannot begin to act alone
@@ -69,6 +69,7 @@ import java.util.function.LongSupplier;
  * (1) It also ignores a transfer of the leadership to it.
  * (2) A vote is sent once it is durable, which a full disk can prevent.
  * (3) It forgets a leader that has been silent for an election timeout.
+ * (4) It votes only in a later term, and only for a log that reaches the floor, even its own.
  *
  * mode                 set by          thread      while
  * -------------------  --------------  ----------  ----------------------------------------
@@ -76,11 +77,11 @@ import java.util.function.LongSupplier;
  * election floor       RollbackGuard   Raft        its disk may have been rolled back
  * awaits former peers  IdentityGate    any         peers of a lost directory may connect
  * stalled              StallDetector   Raft        its log or apply loop makes no progress
- * out of space         LocalSpace      any         it exceeds a local limit, or as below
+ * out of space         LocalSpace      any         it exceeds a local limit, or is full
  * replication paused   LocalSpace      any         its disk or memory is exhausted
  * read replica         NodeComponents  starting    it has --replica, and is not a voter
  * alone                WitnessSession  Raft        it holds the witness, and its peer lags
- * follower commit      RollbackFence   Raft        it trusts its leader, and no etcd can join
+ * follower commit      RollbackFence   Raft        it trusts its leader, in native mode
  * </pre>
  *
  * <p>A message may also not reach this loop: {@code IdentityGate} drops it if its sender or
