@@ -274,7 +274,7 @@ enum InjectedBug {
             "identityGate.check(from, envelope);",
             "List.of();"),
     STORED_COMMIT_INDEX_TRUSTED(
-            1,
+            103,
             Scenario.MEMBERSHIP,
             "node/src/main/java/io/quorate/engine/node/storage/RaftLogStorage.java",
             "commit = lastChange;",
@@ -326,7 +326,7 @@ enum InjectedBug {
             "entry -> false"),
 
     WITNESS_RECORD_STARTS_FREE(
-            1,
+            140,
             Scenario.WITNESS,
             "node/src/main/java/io/quorate/engine/node/witness/WitnessRecord.java",
             "new WitnessRecord(State.ABSENT,",
@@ -428,7 +428,7 @@ enum InjectedBug {
             "newUrlOf(member).isPresent()",
             "false"),
     RESTORE_POINT_NOT_COMPARED(
-            1,
+            2342,
             Scenario.AUTOMATION,
             "node/src/main/java/io/quorate/engine/node/automation/Formation.java",
             "    List<String> peerUrls() {",
