@@ -25,6 +25,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -38,6 +39,7 @@ final class SimulatedNetwork {
     private final SimulatedCluster cluster;
     private final Map<Long, Endpoint> endpoints = new HashMap<>();
     private final Map<Long, Long> hostByMemberId = new HashMap<>();
+    private final Map<Long, Long> clusterIdByMemberId = new HashMap<>();
     private final Set<Link> cutLinks = new HashSet<>();
     private final Set<Link> rejectingLinks = new HashSet<>();
     private long lastPartitionChangeTime;
@@ -54,6 +56,7 @@ final class SimulatedNetwork {
     Transport open(long clusterId, Peer self, PeerHandler handler) {
         Endpoint endpoint = new Endpoint(self, handler);
         endpoints.put(self.memberId(), endpoint);
+        clusterIdByMemberId.put(self.memberId(), clusterId);
         return endpoint;
     }
 
@@ -192,8 +195,11 @@ final class SimulatedNetwork {
         }
     }
 
+    /** Like a real transport, rejects another cluster, which can list the same member ID. */
     private boolean isReachable(long from, long to) {
-        return endpoints.containsKey(to) && !isCut(hostOf(from), hostOf(to));
+        return endpoints.containsKey(to)
+                && Objects.equals(clusterIdByMemberId.get(from), clusterIdByMemberId.get(to))
+                && !isCut(hostOf(from), hostOf(to));
     }
 
     private long hostOf(long memberId) {
