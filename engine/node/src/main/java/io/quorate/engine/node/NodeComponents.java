@@ -758,6 +758,11 @@ final class NodeComponents {
         }
 
         @Override
+        public void onHeartbeat() {
+            lessor.onHeartbeat();
+        }
+
+        @Override
         public void onLeaderAppend(List<Entry> entries) {
             lessor.onAppended(entries);
         }

@@ -47,15 +47,28 @@ public final class LeaderConfirmation {
      * @param now the monotonic time of the renewal, in nanoseconds
      */
     CompletableFuture<Void> covering(long now) {
-        Request last = lastRequest;
-        if (last == null || !last.isUsable(now, validityNanos / 2)) {
-            previousRequest = last;
-            last = new Request(now, confirmLeader.get());
-            lastRequest = last;
-        }
+        Request last = requestIfOlder(now, validityNanos / 2);
         Request previous = previousRequest;
         return previous != null && previous.isUsable(now, validityNanos)
                 ? previous.result
                 : last.result;
+    }
+
+    /**
+     * Requests a confirmation for future renewals, unless there is a very recent one.
+     *
+     * @param now the monotonic time, in nanoseconds
+     */
+    void refresh(long now) {
+        requestIfOlder(now, validityNanos / 4);
+    }
+
+    private Request requestIfOlder(long now, long maxAgeNanos) {
+        Request last = lastRequest;
+        if (last != null && last.isUsable(now, maxAgeNanos)) return last;
+        previousRequest = last;
+        var next = new Request(now, confirmLeader.get());
+        lastRequest = next;
+        return next;
     }
 }

@@ -73,6 +73,10 @@ final class LeaseExpiryQueue {
         return closeFuture;
     }
 
+    boolean isEmpty() {
+        return timers.isEmpty();
+    }
+
     boolean isClosed() {
         return closeFuture.isDone();
     }

@@ -221,6 +221,15 @@ public final class Lessor implements EventLoop {
         }
     }
 
+    /**
+     * Called on the Raft thread when the leader sends heartbeats. Keeps its confirmation recent
+     * while there are leases, so that an occasional renewal does not wait for a quorum.
+     */
+    public void onHeartbeat() {
+        LeaseExpiryQueue queue = servingQueue;
+        if (queue != null && !queue.isEmpty()) confirmation.refresh(nanoTime.getAsLong());
+    }
+
     /** Called on the apply thread for each applied command, before its proposal completes. */
     public void onApplied(Command command) {
         LeaseExpiryQueue queue = trackingQueue;

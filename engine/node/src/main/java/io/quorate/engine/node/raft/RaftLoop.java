@@ -179,6 +179,9 @@ public final class RaftLoop implements EventLoop {
         /** Called when this member stops being the leader. */
         void onLeadershipLost();
 
+        /** Called at each tick of the leader, which sends heartbeats. */
+        void onHeartbeat();
+
         /** Called with the entries that this member appends as the leader, before it sends them. */
         void onLeaderAppend(List<Entry> entries);
 
@@ -390,6 +393,11 @@ public final class RaftLoop implements EventLoop {
         if (writes.isEmpty()) stallDetector.onLogProgress();
         stallDetector.tick(raft, now, !snapshotApplier.isIdle());
         snapshotApplier.tick().ifPresent(this::onSnapshotInstalled);
+        if (raftState.isLeader()) {
+            callbacks.onHeartbeat();
+            // A ReadIndex round that this requests shares the socket writes of the heartbeats.
+            mailbox.drainTo(events);
+        }
     }
 
     /**

@@ -11,6 +11,7 @@ import io.quorate.engine.state.command.Command;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -222,10 +223,11 @@ class FailoverTest extends ScriptedClusterTest {
         }
     }
 
-    @Test
-    void frequentRenewalsNeverWaitForAQuorum() {
+    @ParameterizedTest(name = "{0} members, every {1} ms")
+    @CsvSource({"3, 10", "3, 130", "3, 1010", "5, 230"})
+    void renewalsDoNotWaitForAQuorum(int members, int intervalMillis) {
         seed = 1;
-        start(3);
+        start(members);
         CompletableFuture<?> grant = node(leader).leases().grant(7, 60);
         leader.incarnation().scheduleReadyLoops();
         await(1_000, grant::isDone);
@@ -233,7 +235,7 @@ class FailoverTest extends ScriptedClusterTest {
         for (int i = 0; i < 200; i++) {
             assertEquals(60, node(leader).leases().renew(7).getNow(0L), "renewal " + i);
             leader.incarnation().scheduleReadyLoops();
-            run(10);
+            run(intervalMillis);
         }
     }
 
