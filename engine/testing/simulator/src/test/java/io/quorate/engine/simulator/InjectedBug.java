@@ -428,7 +428,7 @@ enum InjectedBug {
             "newUrlOf(member).isPresent()",
             "false"),
     RESTORE_POINT_NOT_COMPARED(
-            1, // No detecting seed is known.
+            232,
             Scenario.AUTOMATION,
             "node/src/main/java/io/quorate/engine/node/automation/Formation.java",
             "    List<String> peerUrls() {",

@@ -18,6 +18,7 @@ import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.spi.discovery.DesiredMembership;
 
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -154,8 +155,37 @@ final class AutomationChecker {
         image.data().ifPresent(data -> data.formedCluster().rolledBackIds().add(data.id()));
     }
 
+    /** Tests whether two hosts may exchange their volumes. */
+    boolean maySwap(List<ManagedHost> pair) {
+        return pair.stream().allMatch(AutomationChecker::mayMove)
+                && pair.stream()
+                        .flatMap(host -> host.volume().data().stream())
+                        .noneMatch(data -> rollsBackWholeCluster(data, pair));
+    }
+
+    /**
+     * Detects a documented limit: the data is a cluster by itself, and the desired hosts that keep
+     * their volumes have no quorum of the restored cluster that has replaced it.
+     */
+    private boolean rollsBackWholeCluster(ManagedMachine old, List<ManagedHost> pair) {
+        FormedCluster ended = old.formedCluster();
+        if (ended.members().stream().filter(member -> !member.learner()).count() > 1) return false;
+        List<Long> remainingIds =
+                deployment.hosts().subList(0, deployment.desired().size()).stream()
+                        .filter(host -> !pair.contains(host))
+                        .flatMap(host -> host.volume().data().stream())
+                        .map(ManagedMachine::id)
+                        .toList();
+        return allData()
+                .map(ManagedMachine::formedCluster)
+                .max(Comparator.comparingLong(FormedCluster::restoreId))
+                .filter(latest -> latest.restoreId() > ended.restoreId())
+                .filter(latest -> !hasQuorum(latest, member -> remainingIds.contains(member.id())))
+                .isPresent();
+    }
+
     /** A join state is bound to its address, so only members and hosts without a proposal move. */
-    boolean mayMove(ManagedHost host) {
+    private static boolean mayMove(ManagedHost host) {
         return host.volume()
                 .joinState()
                 .filter(joinState -> !joinState.proposedUrls().isEmpty())

@@ -331,9 +331,7 @@ final class DeploymentNemesis {
 
     /** Makes two members, or a member and an empty host, exchange their addresses. */
     private void swapVolumes(ManagedHost first, ManagedHost second) {
-        if (first == second
-                || !deployment.checker().mayMove(first)
-                || !deployment.checker().mayMove(second)) return;
+        if (first == second || !deployment.checker().maySwap(List.of(first, second))) return;
         moveCount++;
         crash(first);
         crash(second);

@@ -86,6 +86,13 @@ final class SimulatedVolume implements Volume {
         staged = Optional.empty();
     }
 
+    /** Compares the components, because {@link Formation#equals} is under test. */
+    private boolean isStaged(Formation formation) {
+        return staged.filter(actual -> actual.founders().equals(formation.founders()))
+                .filter(actual -> actual.restorePoint().equals(formation.restorePoint()))
+                .isPresent();
+    }
+
     /** Stages the restored data of a formation. */
     void stage(Formation formation) {
         host.perform(Operation.STAGE, () -> staged = Optional.of(formation));
@@ -144,7 +151,7 @@ final class SimulatedVolume implements Volume {
         }
         if (origin instanceof Origin.Founded(Formation formation)
                 && origin.restoreId() > 0
-                && !staged.equals(Optional.of(formation))) {
+                && !isStaged(formation)) {
             throw new InvariantViolationError(
                     "wrong restore: %s founds %s with %s".formatted(host, formation, staged));
         }
