@@ -130,10 +130,10 @@
     <!-- The first test tier: tests with neither tag. The profiles ci and nightly select the others. -->
     <excludedGroups>ci,nightly</excludedGroups>
     <!-- The first tier's sizes of the tests tagged "scaled". The other tiers, and -Dtest, run them at their full size. -->
-    <test.sizes>-Dstorage.seedPercent=10 -Dquorate.raft.runs=10 -Dbackup.seeds=2
-      -Dquorate.state.rounds=3 -Dquorate.state.steps=500 -Dquorate.state.ranges=2 -Dquorate.state.txns=1000
+    <test.sizes>-Dstorage.seedPercent=10 -Dquorate.raft.runs=10 -Dbackup.seeds=2 -Dlistener.closes=50
+      -Dquorate.state.rounds=3 -Dquorate.state.steps=500 -Dquorate.state.ranges=2 -Dquorate.state.txns=1000 -Dquorate.state.watches=8
       -Dsimulator.seeds=5 -Dsimulator.prioritySeeds=1 -Dsimulator.lostVolumeSeeds=3 -Dsimulator.protocolSeeds=4
-      -Dsimulator.replicaSeeds=2 -Dsimulator.stallSeeds=1 -Dsimulator.witnessSeeds=4</test.sizes>
+      -Dsimulator.replicaSeeds=2 -Dsimulator.stallSeeds=1 -Dsimulator.witnessSeeds=3</test.sizes>
     <!-- Failsafe ignores -DskipTests since version 3.6. -->
     <skipTests>false</skipTests>
     <skipITs>${skipTests}</skipITs>

@@ -13,6 +13,7 @@ import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.proto.LeaseKeepAliveResponse;
 
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -78,6 +79,7 @@ final class LeaseKeepAliveTest {
     }
 
     @Test
+    @Tag("ci")
     void allLeasesShareOneStream() throws Exception {
         int leaseCount = 1_000;
         // Renewing this many leases can take a while on a slow machine.

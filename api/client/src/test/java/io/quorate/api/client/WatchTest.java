@@ -10,6 +10,7 @@ import io.quorate.api.proto.WatchResponse;
 import io.quorate.api.proto.mvcc.Event;
 
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -80,6 +81,7 @@ final class WatchTest {
      */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("ci")
     void deliversEachRevisionExactlyOnceAcrossReconnects(boolean fragment) throws Exception {
         System.out.println("seed " + seed);
         Random random = new Random(seed);

@@ -30,6 +30,7 @@ import io.quorate.proxy.upstream.UnaryCall;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -86,6 +87,7 @@ final class LargeResponseTest {
     }
 
     @Test
+    @Tag("ci")
     void responseWaitsForMemoryUntilAStalledClientIsEvicted() {
         var stalledStatus = new CompletableFuture<Status>();
         startWithoutReading(stalledStatus::complete);

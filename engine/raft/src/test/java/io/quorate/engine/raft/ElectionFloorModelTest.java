@@ -2,6 +2,7 @@ package io.quorate.engine.raft;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.ArrayDeque;
@@ -33,6 +34,7 @@ final class ElectionFloorModelTest {
     }
 
     @Test
+    @Tag("ci")
     void floorOfAllOtherVotersIsSafe() {
         assertEquals(SAFE, new Model(3, MAX_TERM, 2, Weakening.NONE).check());
         assertEquals(SAFE, new Model(5, 1, 0, Weakening.NONE).check());

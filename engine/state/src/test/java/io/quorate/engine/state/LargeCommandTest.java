@@ -19,6 +19,7 @@ import io.quorate.spi.storage.StateStore.Durability;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -100,6 +101,7 @@ class LargeCommandTest {
 
     @ParameterizedTest(name = "{index}")
     @MethodSource("commands")
+    @Tag("ci")
     void commandIsAtomicAcrossACrashAtAnySpill(Command command) {
         List<Object> before = describe(fixture.state);
         LogPosition position = fixture.nextPosition();

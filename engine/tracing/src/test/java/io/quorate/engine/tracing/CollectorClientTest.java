@@ -6,6 +6,7 @@ import io.opentelemetry.sdk.common.export.GrpcResponse;
 import io.opentelemetry.sdk.common.export.GrpcStatusCode;
 import io.opentelemetry.sdk.common.export.MessageWriter;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -43,6 +44,7 @@ class CollectorClientTest {
 
     @Test
     @Timeout(60)
+    @Tag("ci")
     void collectorThatStopsReadingIsDisconnected() throws IOException {
         try (var listener = new ServerSocket()) {
             listener.setReceiveBufferSize(4096);

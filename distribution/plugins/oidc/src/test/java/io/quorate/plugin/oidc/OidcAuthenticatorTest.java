@@ -27,6 +27,7 @@ import io.quorate.spi.plugin.Settings;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -252,6 +253,7 @@ class OidcAuthenticatorTest extends AuthenticatorContract {
     }
 
     @Test
+    @Tag("ci")
     void slowResponseIsAbandonedAndItsConnectionClosed() throws IOException {
         try (var server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             var disconnected =

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.StorageException;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -271,6 +272,7 @@ class BoltFileTest {
 
     /** The format has no checksums for values, so only structural corruption can be detected. */
     @Test
+    @Tag("ci")
     void bitFlipsCauseOnlyCorruptionExceptions() throws IOException {
         long seed = Long.getLong("seed", new Random().nextLong());
         Random random = new Random(seed);

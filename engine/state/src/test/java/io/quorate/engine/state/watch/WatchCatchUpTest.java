@@ -56,6 +56,7 @@ class WatchCatchUpTest {
         "w/,      w0,      300, 10000, true",
         "w/00000, w/00100, 1,   50000, true",
     })
+    @Tag("ci")
     void readsFollowTheEventsAndNotTheHistory(
             String key, String end, int events, int valueBytes, boolean prevKv) {
         putWideKeys();
@@ -202,6 +203,7 @@ class WatchCatchUpTest {
      */
     @Test
     @Tag("WA-22")
+    @Tag("scaled")
     void clientThatResumesAfterEachHeaderReceivesEveryEventOnce() {
         long seed = Long.getLong("quorate.state.seed", new Random().nextLong());
         System.out.println("replay with -Dquorate.state.seed=" + seed);
@@ -220,7 +222,7 @@ class WatchCatchUpTest {
         idle.watch("idle", compactRevision);
         int first = 0;
         int width = 1;
-        for (int i = 0; i < 80; i++) {
+        for (int i = 0; i < Integer.getInteger("quorate.state.watches", 80); i++) {
             long start = random.nextLong(compactRevision, fixture.state.revision());
             if (random.nextBoolean()) start = compactRevision;
             if (random.nextBoolean()) {

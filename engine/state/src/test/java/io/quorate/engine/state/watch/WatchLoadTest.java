@@ -100,6 +100,7 @@ class WatchLoadTest {
     @Tag("WA-26")
     @Tag("WA-33")
     @Tag("SE-31")
+    @Tag("ci")
     void everyWatchReceivesExactlyTheWrittenEvents(TestBackend testBackend) throws Exception {
         backend = testBackend;
         long seed = Long.getLong("quorate.state.seed", new Random().nextLong());

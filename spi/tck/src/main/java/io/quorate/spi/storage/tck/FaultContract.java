@@ -297,7 +297,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
             int unsyncedBytes = disk.unsyncedBytes();
             for (int tornOffset = 0;
                     tornOffset <= unsyncedBytes;
-                    tornOffset += 1 + unsyncedBytes / 150) {
+                    tornOffset += 1 + unsyncedBytes / Seeds.repetitions(150)) {
                 try (RaftLog reopened = openLog(disk.crashWithTornWrite(tornOffset))) {
                     String difference = durableState.difference(reopened);
                     if (!difference.isEmpty()) {
@@ -341,7 +341,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
             int unsyncedBytes = disk.unsyncedBytes();
             for (int tornOffset = 0;
                     tornOffset <= unsyncedBytes;
-                    tornOffset += 1 + unsyncedBytes / 60) {
+                    tornOffset += 1 + unsyncedBytes / Seeds.repetitions(60)) {
                 try (StateStore reopened = openState(disk.crashWithTornWrite(tornOffset))) {
                     boolean matchesCommit = false;
                     for (StateModel commit : commits.subList(lastDurableCommit, commits.size())) {

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
@@ -63,7 +64,7 @@ public abstract class RaftLogContract {
 
     static LogEntry entry(long index, long term, int bytes) {
         byte[] data = new byte[bytes];
-        new Random(index * 31 + term).nextBytes(data);
+        new SplittableRandom(index * 31 + term).nextBytes(data);
         return new LogEntry(index, term, (int) (index % 3), data);
     }
 
@@ -255,7 +256,7 @@ public abstract class RaftLogContract {
     @Test
     void acceptsSerializedWritesFromMultipleThreads() throws InterruptedException {
         int threadCount = 4;
-        int stepsPerThread = 50;
+        int stepsPerThread = Seeds.repetitions(50);
         Queue<CompletableFuture<Void>> appendFutures = new ConcurrentLinkedQueue<>();
         Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
         AtomicInteger step = new AtomicInteger();

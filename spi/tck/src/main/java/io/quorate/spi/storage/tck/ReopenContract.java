@@ -279,7 +279,7 @@ public abstract class ReopenContract {
         assumePart(Part.LOG);
         Random random = new Random();
         long acknowledgedIndex = 0;
-        for (int i = 0; i < Seeds.scaled(KILL_COUNT); i++) {
+        for (int i = 0; i < Seeds.repetitions(Seeds.scaled(KILL_COUNT)); i++) {
             Path logDirectory = directory;
             WriterProcess child =
                     WriterProcess.start(provider(), "log", logDirectory, smallLogSettings());
@@ -298,7 +298,7 @@ public abstract class ReopenContract {
         assumePart(Part.STATE);
         Random random = new Random();
         long acknowledgedIndex = 0;
-        for (int i = 0; i < Seeds.scaled(KILL_COUNT); i++) {
+        for (int i = 0; i < Seeds.repetitions(Seeds.scaled(KILL_COUNT)); i++) {
             WriterProcess child =
                     WriterProcess.start(provider(), "state", directory, smallStateSettings());
             assertThrows(StorageException.LockedException.class, this::openState);

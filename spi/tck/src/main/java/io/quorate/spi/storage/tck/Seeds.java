@@ -8,7 +8,7 @@ import java.util.Random;
 /**
  * Runs randomized tests with reproducible seeds. {@code -Dstorage.seed=N} replays one seed, and
  * {@code -Dstorage.scale=K} runs K times as many. {@code -Dstorage.seedPercent=P} runs only that
- * share of the seeds, for a quick check.
+ * share of the seeds and other repetitions, and fewer fault points, for a quick check.
  */
 final class Seeds {
     private static final @Nullable Long REPLAY_SEED = Long.getLong("storage.seed");
@@ -27,6 +27,14 @@ final class Seeds {
 
     static int scaled(int count) {
         return count * Integer.getInteger("storage.scale", 1);
+    }
+
+    /**
+     * Returns how many of {@code count} repetitions to run: fewer in a quick check, but one at
+     * least.
+     */
+    static int repetitions(int count) {
+        return Math.ceilDiv(count * SEED_PERCENT, 100);
     }
 
     /**
@@ -51,7 +59,7 @@ final class Seeds {
         boolean[] faultInjected = {true};
         for (int k = 0; faultInjected[0]; ) {
             run(k, faultPoint -> faultInjected[0] = scenario.runWithFaultAt((int) faultPoint));
-            k += scaled(1) > 1 ? 1 : 1 + random.nextInt(1 + k / 4);
+            k += scaled(1) > 1 ? 1 : 1 + random.nextInt(1 + (isQuickCheck() ? 2 * k : k / 4));
         }
     }
 
@@ -70,7 +78,7 @@ final class Seeds {
             return;
         }
         long start = new Random().nextLong() >>> 16;
-        int seeds = Math.ceilDiv(scaled(count) * SEED_PERCENT, 100);
+        int seeds = repetitions(scaled(count));
         for (int i = 0; i < seeds; i++) run(start + i * SEED_STRIDE, body);
     }
 

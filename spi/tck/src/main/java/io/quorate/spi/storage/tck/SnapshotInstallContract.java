@@ -101,7 +101,7 @@ public abstract class SnapshotInstallContract {
         writeOldState();
         long initialBytes = diskBytes();
         Random random = new Random();
-        for (int i = 0; i < 6; i++) {
+        for (int i = 0; i < Seeds.repetitions(6); i++) {
             WriterProcess child = startInstall();
             // The child prints one line per percent of progress, one before the commit and one
             // after it.

@@ -15,6 +15,7 @@ import io.quorate.api.http.ResponseHead;
 import io.quorate.api.http.memory.ServerMemory;
 
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -82,6 +83,7 @@ final class ConnectionMemoryTest {
     }
 
     @Test
+    @Tag("ci")
     void stalledClientsAreDisconnectedWhenMemoryIsContended() throws Exception {
         Socket reader = connect();
         send(reader, "GET /endless HTTP/1.1\r\nHost: a\r\n\r\n");

@@ -10,6 +10,7 @@ import io.quorate.api.tls.TlsConfig;
 import io.quorate.api.tls.TlsContexts;
 import io.quorate.api.tls.TlsPolicy;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,6 +41,7 @@ final class TlsWriteTest {
     @ParameterizedTest
     @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
     @Timeout(60)
+    @Tag("ci")
     void blockedConnectionsNeitherDelayNorCorruptOthers(String protocol, @TempDir Path directory)
             throws Exception {
         var identity = SelfSignedCertificates.loadOrGenerate(directory, List.of("127.0.0.1"), 1);

@@ -9,6 +9,7 @@ import io.quorate.engine.node.Node;
 import io.quorate.engine.raft.protocol.MessageType;
 import io.quorate.engine.state.command.Command;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -88,6 +89,7 @@ class FailoverTest extends ScriptedClusterTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("ci")
     void linkFaultsCauseNoMoreElectionsThanWithoutReports(LinkFault fault) {
         long withReports = 0;
         long withoutReports = 0;

@@ -38,6 +38,7 @@ class LeaderPriorityTest extends ScriptedClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void preferredMemberWithASlowDiskLeadsOncePerHoldDown() {
         seed = 1;
         startWithPriorities(3);

@@ -588,6 +588,7 @@ final class GrpcServerConnectionTest {
 
     /** grpc-go estimates the bandwidth with one PING per round trip while it receives data. */
     @Test
+    @Tag("ci")
     void pingsThatFollowResponsesAreNotAFlood() {
         RawHttp2Client client = connect();
         for (int i = 0; i < 11_000; i++) {

@@ -210,6 +210,7 @@ class LeaseServiceTest {
 
     /** A client that sends without reading must cause backpressure, not unbounded buffering. */
     @Test
+    @Tag("ci")
     void slowReaderReceivesAllRenewalResponses() throws InterruptedException {
         int renewalCount = 20_000;
         for (int id = 1; id <= 100; id++) {

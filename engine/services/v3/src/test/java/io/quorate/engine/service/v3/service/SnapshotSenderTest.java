@@ -173,6 +173,7 @@ class SnapshotSenderTest {
 
     @Test
     @Timeout(120)
+    @Tag("ci")
     void stalledClientIsAbortedWhenAnotherSnapshotWaits() {
         putKeys(20_000);
         List<Iterator<SnapshotResponse>> stalledStreams =

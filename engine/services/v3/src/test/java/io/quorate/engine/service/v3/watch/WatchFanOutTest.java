@@ -18,6 +18,7 @@ import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.TestServer;
 import io.quorate.engine.service.v3.response.StreamedResponse;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -36,6 +37,7 @@ final class WatchFanOutTest {
 
     @Test
     @Timeout(120)
+    @Tag("ci")
     void requestsAreServedWhileStreamsThatNeverBlockOccupyAllCarriers() throws Exception {
         try (var server = new TestServer(Configuration.DEFAULT)) {
             // Loads the classes of the request.
