@@ -89,7 +89,9 @@ class ExternalProjectsIT {
                 "pom.xml",
                 POM.formatted(
                         "all", "<packaging>pom</packaging><modules>" + modules + "</modules>"));
-        VendorGuideIT.runScript("mvn -B -ntp package", directory, release.environment(directory));
+        // Overrides the checkout's -T3: Maven 3.8 can fail if two modules download the same file.
+        String command = "mvn -B -ntp -T1 package";
+        VendorGuideIT.runScript(command, directory, release.environment(directory));
     }
 
     private static String codeBlock(String page, String marker) {
