@@ -35,12 +35,12 @@ enum InjectedBug {
             "        writtenHardState = null;\n",
             ""),
     READ_WITHOUT_QUORUM(
-            6,
+            26,
             "raft/src/main/java/io/quorate/engine/raft/Leader.java",
             "raft.tracker.isSingleton()\n",
             "true || raft.tracker.isSingleton()\n"),
     READ_CONFIRMED_BY_AN_OLD_ROUND(
-            49,
+            72,
             "raft/src/main/java/io/quorate/engine/raft/ReadOnly.java",
             """
                     if (context.length != Long.BYTES) return;
@@ -72,7 +72,7 @@ enum InjectedBug {
             " && voters.ids().size() <= 3",
             ""),
     ANNOUNCED_TO_LEARNERS(
-            10,
+            35,
             "raft/src/main/java/io/quorate/engine/raft/Leader.java",
             " && !progress.isLearner() ? announcedIndex",
             " ? announcedIndex"),
@@ -87,7 +87,7 @@ enum InjectedBug {
             "raft.log.stableIndex()",
             "raft.log.lastIndex()"),
     FOLLOWER_COMMITS_ENTRIES_OF_ANY_TERM(
-            3,
+            15,
             "raft/src/main/java/io/quorate/engine/raft/Follower.java",
             "raft.log.maybeCommit(new EntryId(raft.term, index));",
             "raft.log.commitTo(index);"),
@@ -100,7 +100,7 @@ enum InjectedBug {
      * Visible only with one entry per message; larger messages also carry an entry of the new term.
      */
     OLD_TERM_COMMITTED_BY_COUNTING(
-            1,
+            2,
             new Mutant.Edit(
                     "raft/src/main/java/io/quorate/engine/raft/RaftLogView.java",
                     "if (id.index() <= committed || id.term() == 0 || !matches(id)) return false;",
@@ -189,7 +189,7 @@ enum InjectedBug {
                     loaded.alarms(), loaded.downgrade(), components.auth(), loaded.meta());
             """),
     ROLE_REVOCATION_NOT_PERSISTED(
-            3,
+            34,
             "state/src/main/java/io/quorate/engine/state/auth/AuthStore.java",
             """
                         batch.put(
@@ -205,7 +205,7 @@ enum InjectedBug {
             "state.apply(command, proposal != null ? request.caller() : state.auth().root(),"
                     + " position, inlineBytes)"),
     COMPACTION_OVERTAKES_WATCHERS(
-            22,
+            37,
             "state/src/main/java/io/quorate/engine/state/watch/HistoryReader.java",
             "return pins.oldestRevision();",
             "return compactRevision();"),
@@ -215,12 +215,12 @@ enum InjectedBug {
             "appendedRevocations.containsKey(id) ? null : queue.timer(id);",
             "queue.timer(id);"),
     RENEWAL_NEVER_SERVED(
-            5,
+            6,
             "node/src/main/java/io/quorate/engine/node/lease/Lessor.java",
             "return timer != null && timer.isDue(nanoTime.getAsLong());",
             "return timer != null;"),
     RENEWED_LEASE_EXPIRES_LATE(
-            3,
+            6,
             "node/src/main/java/io/quorate/engine/node/lease/LeaseTimer.java",
             "deadline = now + ttl * NANOS_PER_SECOND;",
             "deadline = now + 3 * ttl * NANOS_PER_SECOND;"),
@@ -245,12 +245,12 @@ enum InjectedBug {
             "        controlMessages.release(step.controlBytes());\n",
             ""),
     STALLED_LEADER_STAYS(
-            5,
+            6,
             "node/src/main/java/io/quorate/engine/node/raft/RaftLoop.java",
             "stallDetector.tick(raft, now, !snapshotApplier.isIdle());",
             ""),
     JOINER_REJECTS_ITS_EARLIER_STATE(
-            2,
+            6,
             Scenario.MEMBERSHIP,
             "node/src/main/java/io/quorate/engine/node/membership/Bootstrap.java",
             "!mayPrecedeOwnAddition(log, state, identity.memberId())",
@@ -262,7 +262,7 @@ enum InjectedBug {
             "if (logIdentity.isPresent()) {",
             "if (false) {"),
     INTERRUPTED_BOOTSTRAP_CHECKED_AGAIN(
-            20,
+            39,
             Scenario.MEMBERSHIP,
             "node/src/main/java/io/quorate/engine/node/membership/FirstStartValidator.java",
             "if (logIdentity.isPresent()) return;",
@@ -274,7 +274,7 @@ enum InjectedBug {
             "identityGate.check(from, envelope);",
             "List.of();"),
     STORED_COMMIT_INDEX_TRUSTED(
-            103,
+            105,
             Scenario.MEMBERSHIP,
             "node/src/main/java/io/quorate/engine/node/storage/RaftLogStorage.java",
             "commit = lastChange;",
@@ -298,14 +298,14 @@ enum InjectedBug {
             Optional<Origin> origin = current.step(desired, statuses);
             """),
     ALONE_AFTER_READING_OWN_CLAIM(
-            40,
+            56,
             Scenario.WITNESS,
             "node/src/main/java/io/quorate/engine/node/witness/WitnessSession.java",
             "if (finished.isClaim) claimed",
             "if (record.is(HELD, memberId)) claimed"),
 
     WITNESS_FREED_BEFORE_THE_PEER_HAS_CAUGHT_UP(
-            11,
+            16,
             Scenario.WITNESS,
             "node/src/main/java/io/quorate/engine/node/witness/WitnessSession.java",
             "return raft.commitIndex() >= barrier.index;",
@@ -319,7 +319,7 @@ enum InjectedBug {
             ""),
 
     ALONE_DESPITE_A_PENDING_CHANGE(
-            5,
+            37,
             Scenario.WITNESS,
             "raft/src/main/java/io/quorate/engine/raft/Raft.java",
             "entry -> !mayCommitAlone(ConfChangeCodec.decode(entry))",
