@@ -326,14 +326,14 @@ enum InjectedBug {
             "entry -> false"),
 
     WITNESS_RECORD_STARTS_FREE(
-            140,
+            211,
             Scenario.WITNESS,
             "node/src/main/java/io/quorate/engine/node/witness/WitnessRecord.java",
             "new WitnessRecord(State.ABSENT,",
             "new WitnessRecord(State.FREE,"),
 
     WITNESS_RECORD_SHARED_BY_CONFIGURATIONS(
-            446,
+            601,
             Scenario.WITNESS,
             "node/src/main/java/io/quorate/engine/node/witness/VoterPair.java",
             "state.membership().removedCount()",
@@ -439,7 +439,7 @@ enum InjectedBug {
             List<String> peerUrls() {
             """),
     FULL_DISK_RAISES_AN_ALARM(
-            1,
+            3,
             Scenario.REPLICAS,
             "node/src/main/java/io/quorate/engine/node/Node.java",
             "components.localSpace.tick();",
