@@ -126,7 +126,8 @@ public final class Settings {
         String range = formatSize(min) + " to " + formatSize(max);
         String text = declareAndGet(key, formatSize(defaultValue), range);
         if (text == null) return defaultValue;
-        String expected = "a size from " + range + ", such as 64MiB";
+        long example = Math.max(min, Math.min(64 << 20, max));
+        String expected = "a size from " + range + ", such as " + formatSize(example);
         Matcher matcher = SIZE_PATTERN.matcher(text.strip());
         if (!matcher.matches()) throw invalidValue(key, text, expected);
         long unit =

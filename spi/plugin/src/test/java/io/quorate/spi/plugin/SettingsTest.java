@@ -1,5 +1,6 @@
 package io.quorate.spi.plugin;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -51,6 +52,17 @@ class SettingsTest {
                     IllegalArgumentException.class,
                     () -> settingsWith("k", invalidValue).getByteSize("k", 0, 0, max),
                     invalidValue);
+        }
+    }
+
+    @Test
+    void sizeErrorSuggestsAValidValue() {
+        for (long min : new long[] {1 << 10, 1 << 30}) {
+            String message =
+                    errorMessage(() -> settingsWith("k", "x").getByteSize("k", min, min, 2 * min));
+            String example = message.substring(message.lastIndexOf(' ') + 1);
+            assertDoesNotThrow(
+                    () -> settingsWith("k", example).getByteSize("k", min, min, 2 * min));
         }
     }
 
