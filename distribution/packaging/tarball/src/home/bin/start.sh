@@ -175,6 +175,21 @@ isolate_environment() {
   case ${QUORATE_JAVA_OPTS-} in *-XX:+UseZGC*) cached= unused_cache=off ;; esac
 }
 
+# The JVM would take a word without a dash for the main class, unless it is the value of an option such as --add-opens.
+check_java_options() {
+  takes_value=
+  for option in ${QUORATE_JAVA_OPTS-}; do
+    case $takes_value$option in
+      yes* | -*=* | -[DX]* | @*) takes_value= ;;
+      -*) takes_value=yes ;;
+      *)
+        echo "$tool: invalid option \"${option%%=*}\" in QUORATE_JAVA_OPTS; start it with a dash, and put an option with spaces in an @FILE" >&2
+        exit 1
+        ;;
+    esac
+  done
+}
+
 # Replaces the shell with the JVM. Its command line begins with the program's name, which is how pidof and pgrep -f find
 # it. "exec -a" is not POSIX, and dash lacks it. The JVM decodes arguments, variables and file names with the locale's
 # charset; no option overrides that.
@@ -195,6 +210,7 @@ exec_java() {
 
 # The property quorate.aot tells AotCacheStatus the path of the cache, or why none is used.
 start() {
+  check_java_options
   cached=yes unused_cache=missing
   if ! select_cache "$home/lib" && ! select_user_cache; then
     cached=

@@ -152,6 +152,21 @@ final class StartScriptIT {
         assertEquals("", shell(script, options, Binaries.home()));
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "Xmx256m, '\"Xmx256m\" in QUORATE_JAVA_OPTS'",
+        "-Xmx256m Da=b, '\"Da\" in QUORATE_JAVA_OPTS'",
+        "--add-modules java.base -Da=b, etcd Version"
+    })
+    void javaOptionNeedsADashUnlessItIsAValue(String options, String expected) {
+        String output =
+                shell(
+                        "\"$1\"/bin/etcd --version 2>&1 || true",
+                        Map.of("QUORATE_JAVA_OPTS", options),
+                        Binaries.home());
+        assertTrue(output.contains(expected), output);
+    }
+
     /** The JDK is a script that prints its arguments, and that creates the cache when asked to. */
     @ParameterizedTest
     @CsvSource({
