@@ -1,5 +1,9 @@
 package io.quorate.packager;
 
+import static java.util.Objects.requireNonNull;
+
+import io.quorate.cli.system.DistributionConfig.Default;
+
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
@@ -38,23 +42,12 @@ final class DefaultPlugins {
         while (matcher.find()) {
             String flag = matcher.group(1);
             String value = matcher.group(2);
-            List<String> installed =
-                    pluginTable
-                            .lines()
-                            .map(line -> line.split(" {2,}", -1))
-                            .filter(row ->
-                                    row.length > 1 && row[1].matches(KINDS_BY_FLAG.get(flag)))
-                            .map(row -> row[0])
-                            .toList();
-            if (!installed.containsAll(List.of(value.split(",")))) {
-                throw new PackagingException(
-                        "the default of --%s is \"%s\", but the installed plugins of that kind are: %s; add the plugin or change the default"
-                                .formatted(
-                                        flag,
-                                        value,
-                                        installed.isEmpty()
-                                                ? "none"
-                                                : String.join(", ", installed)));
+            for (String plugin : value.split(",")) {
+                requireInstalled(
+                        plugin,
+                        requireNonNull(KINDS_BY_FLAG.get(flag)),
+                        pluginTable,
+                        "the default of --%s is \"%s\"".formatted(flag, value));
             }
             if (flag.equals("service-plugin") && !hasServiceHost) {
                 throw new PackagingException(
@@ -62,5 +55,42 @@ final class DefaultPlugins {
                                 .formatted(value));
             }
         }
+    }
+
+    /**
+     * Checks the plugins that default settings name. The server ignores those of a plugin that is
+     * not selected, so it cannot report a misspelled name.
+     *
+     * @param defaults the defaults, which the server has found well-formed
+     * @param pluginTable the output of {@code etcd plugins}
+     * @throws PackagingException if a plugin is missing or is of another kind
+     */
+    static void checkSettings(List<Default> defaults, String pluginTable) {
+        for (Default entry : defaults) {
+            if (!entry.flag().endsWith("-setting") || entry.value().isEmpty()) continue;
+            String plugin = entry.value().substring(0, entry.value().indexOf('.'));
+            requireInstalled(
+                    plugin,
+                    entry.flag().replace("-setting", ".*"),
+                    pluginTable,
+                    "a default of --%s names the plugin \"%s\"".formatted(entry.flag(), plugin));
+        }
+    }
+
+    private static void requireInstalled(
+            String plugin, String kindPattern, String pluginTable, String reason) {
+        List<String> installed =
+                pluginTable
+                        .lines()
+                        .map(line -> line.split(" {2,}", -1))
+                        .filter(row -> row.length > 1 && row[1].matches(kindPattern))
+                        .map(row -> row[0])
+                        .toList();
+        if (installed.contains(plugin)) return;
+        throw new PackagingException(
+                "%s, but the installed plugins of that kind are: %s; add the plugin or change the default"
+                        .formatted(
+                                reason,
+                                installed.isEmpty() ? "none" : String.join(", ", installed)));
     }
 }

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 
 /**
  * Derives a distribution's installation directory from the base installation, and validates it by
@@ -35,11 +36,12 @@ final class InstallationAssembler {
     }
 
     /** Populates a new directory and returns its SBOM. */
-    static Sbom assemble(Path baseInstallation, Recipe recipe, Path directory) throws IOException {
-        return new InstallationAssembler(recipe, directory).assemble(baseInstallation);
+    static Sbom assemble(Path baseInstallation, Recipe recipe, Path directory, Consumer<String> log)
+            throws IOException {
+        return new InstallationAssembler(recipe, directory).assemble(baseInstallation, log);
     }
 
-    private Sbom assemble(Path baseInstallation) throws IOException {
+    private Sbom assemble(Path baseInstallation, Consumer<String> log) throws IOException {
         Sbom baseSbom = Sbom.read(baseInstallation);
         copyShippedFiles(baseInstallation);
         removeModules(baseSbom);
@@ -49,7 +51,7 @@ final class InstallationAssembler {
         applyBranding();
         Sbom sbom = baseSbom.forJars(recipe, FileTrees.findJars(home));
         sbom.write(home.resolve(Sbom.FILE_NAME));
-        Licenses.write(recipe, sbom, home);
+        Licenses.write(recipe, sbom, home, log);
         return sbom;
     }
 
@@ -107,7 +109,10 @@ final class InstallationAssembler {
                         .anyMatch(jar ->
                                 String.valueOf(jar.getFileName())
                                         .startsWith("quorate-engine-service-host-"));
-        DefaultPlugins.check(runEtcd("--help"), runEtcd("plugins"), hasServiceHost);
+        String help = runEtcd("--help");
+        String pluginTable = runEtcd("plugins");
+        DefaultPlugins.check(help, pluginTable, hasServiceHost);
+        DefaultPlugins.checkSettings(recipe.defaults(), pluginTable);
     }
 
     private void applyBranding() throws IOException {

@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
 import java.util.stream.Collectors;
@@ -21,7 +22,9 @@ final class Licenses {
 
     private Licenses() {}
 
-    static void write(Recipe recipe, Sbom sbom, Path home) throws IOException {
+    /** Writes the directory, and logs each third-party jar for which it has no license. */
+    static void write(Recipe recipe, Sbom sbom, Path home, Consumer<String> log)
+            throws IOException {
         Path directory = home.resolve("licenses");
         Set<String> lines = new TreeSet<>();
         for (Path jar : FileTrees.findJars(home)) {
@@ -31,12 +34,19 @@ final class Licenses {
                             .filter(component -> component.jarName().equals(name))
                             .flatMap(component -> component.licenses().stream())
                             .collect(Collectors.joining("; "));
+            Path texts = directory.resolve(name.replaceFirst("\\.jar$", ""));
+            extractLicenseFiles(jar, texts);
             if (licenses.isEmpty()) {
-                licenses =
-                        "part of " + home.relativize(jar.getParent()) + "; see its license files";
+                licenses = "part of " + home.relativize(jar.getParent());
+                if (Files.exists(texts)) {
+                    licenses += "; see its license files";
+                } else if (!name.startsWith("quorate-")) {
+                    log.accept(
+                            home.relativize(jar)
+                                    + " has no license file; unless it is your own, check that license-texts covers it");
+                }
             }
             lines.add("- " + name + ": " + licenses);
-            extractLicenseFiles(jar, directory.resolve(name.replaceFirst("\\.jar$", "")));
         }
         for (Path licenseFile : recipe.licenseFiles()) {
             Path target = directory.resolve(licenseFile.getFileName());

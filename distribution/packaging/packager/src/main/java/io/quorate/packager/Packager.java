@@ -83,7 +83,8 @@ final class Packager {
 
     private void build(Set<PackageFormat> formats, StagingArea staging) throws IOException {
         Files.createDirectories(staging.artifactsDirectory());
-        Sbom jarsSbom = InstallationAssembler.assemble(baseInstallation, recipe, staging.home());
+        Sbom jarsSbom =
+                InstallationAssembler.assemble(baseInstallation, recipe, staging.home(), log);
         if (formats.contains(PackageFormat.TARBALL)) {
             writeSbom(writeInstallation(staging, ""), jarsSbom);
         }

@@ -3,9 +3,14 @@ package io.quorate.packager;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.cli.system.DistributionConfig.Default;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+
+import java.util.List;
 
 class DefaultPluginsTest {
     private static final String PLUGINS =
@@ -38,6 +43,25 @@ class DefaultPluginsTest {
             })
     void pluginOfAnotherKindIsRejected(String help) {
         assertThrows(PackagingException.class, () -> DefaultPlugins.check(help, PLUGINS, true));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "storage, rocks.a=1",
+        "storage, encryption.a=1",
+        "admission, schema.a=1",
+        "audit, ''"
+    })
+    void settingOfAnInstalledPluginIsAccepted(String kind, String setting) {
+        DefaultPlugins.checkSettings(List.of(new Default(kind + "-setting", setting)), PLUGINS);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"storage, roks.a=1", "admission, registry.a=1", "backup, s3.a=1"})
+    void settingOfAnotherPluginIsRejected(String kind, String setting) {
+        var defaults = List.of(new Default(kind + "-setting", setting));
+        assertThrows(
+                PackagingException.class, () -> DefaultPlugins.checkSettings(defaults, PLUGINS));
     }
 
     @Test

@@ -110,6 +110,7 @@ class CustomDistributionIT {
                 "without: [engine/raft] | requires io.quorate.engine.raft",
                 "without: [transports/tcp] | the default of --transport is \"tcp\"",
                 "defaults: {admission-plugin: file} | the default of --admission-plugin is \"file\"",
+                "defaults: {storage-setting: [xodos.a=1]} | names the plugin \"xodos\"",
                 "defaults: {storage-stat: xodus} | not defined: -storage-stat"
             })
     void recipeThatCouldNotStartIsRejected(String line, String expected) throws IOException {
