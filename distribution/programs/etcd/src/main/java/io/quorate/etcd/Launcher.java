@@ -30,6 +30,7 @@ import io.quorate.etcd.config.DistributionDefaults;
 import io.quorate.etcd.config.EnvironmentVariables;
 import io.quorate.etcd.config.EnvironmentVariables.ShadowedVariableException;
 import io.quorate.etcd.config.RecordedPlugins;
+import io.quorate.etcd.config.SelectedPlugins;
 import io.quorate.etcd.config.ServerConfigFactory;
 import io.quorate.etcd.flags.CommandLine;
 import io.quorate.etcd.flags.CommandLine.Arguments;
@@ -210,8 +211,11 @@ public final class Launcher {
 
     private Configuration applyDefaults(Configuration values) {
         DistributionConfig distribution = DistributionDefaults.read(home);
-        return DistributionDefaults.apply(
-                distribution, RecordedPlugins.apply(distribution, values), log);
+        Configuration result =
+                DistributionDefaults.apply(
+                        distribution, RecordedPlugins.apply(distribution, values), log);
+        SelectedPlugins.rejectJoinedSettings(result);
+        return result;
     }
 
     private void logProduct(DistributionConfig.Product product) {

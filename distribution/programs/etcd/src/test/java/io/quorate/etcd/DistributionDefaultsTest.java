@@ -5,6 +5,7 @@ import static io.quorate.engine.node.settings.PluginSettings.ADMISSION_PLUGIN;
 import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_URLS;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.system.DistributionConfig;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -58,6 +60,29 @@ class DistributionDefaultsTest {
                 Map.of("rocks", Map.of("a", "1", "b", "3")),
                 buildConfig("--storage-setting=rocks.b=3").storage().settings());
         assertEquals(Map.of(), buildConfig("--storage-state=file").storage().settings());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {",rocks.b", ", rocks.b", ";rocks.b", " file.log.b", ",x.y=1,rocks.b"})
+    void joinedSettingsOfSelectedPluginsAreRejected(String second) throws IOException {
+        writeDistributionConfig("--storage-state=rocks");
+        environment.put("ETCD_STORAGE_SETTING", "rocks.a=hunter2" + second + "=hunter2");
+
+        assertEquals(1, launcher().run(List.of("--data-dir=" + home)));
+
+        assertTrue(
+                log.containsLine("--storage-setting takes one setting", ".b follows"), log::text);
+        assertFalse(log.text().contains("hunter2"), log::text);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"ou=a,dc=b", "linger.ms=1,batch.size=2", "a && rocks.b==2", "rocks.b=2"})
+    void settingMayContainOtherAssignments(String value) throws Exception {
+        writeDistributionConfig("--storage-state=rocks");
+        assertEquals(
+                Map.of("rocks", Map.of("a", value)),
+                buildConfig("--storage-setting=rocks.a=" + value).storage().settings());
     }
 
     @Test

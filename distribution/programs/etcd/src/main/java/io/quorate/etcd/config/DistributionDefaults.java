@@ -1,16 +1,7 @@
 package io.quorate.etcd.config;
 
-import static io.quorate.engine.node.settings.BackupSettings.BACKUP_URL;
-import static io.quorate.engine.node.settings.PluginSettings.ADMISSION_PLUGIN;
-import static io.quorate.engine.node.settings.PluginSettings.AUTHENTICATION_PLUGIN;
 import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_URLS;
 import static io.quorate.engine.node.settings.PluginSettings.SERVICE_PLUGIN;
-import static io.quorate.engine.node.settings.PluginSettings.STORAGE_DECORATOR;
-import static io.quorate.engine.node.settings.PluginSettings.STORAGE_LOG;
-import static io.quorate.engine.node.settings.PluginSettings.STORAGE_STATE;
-import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
-import static io.quorate.engine.node.settings.PolicySettings.AUDIT_PLUGIN;
-import static io.quorate.engine.node.settings.WitnessSettings.WITNESS_URL;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.cli.flag.UsageException;
@@ -113,27 +104,9 @@ public final class DistributionDefaults {
         String text = setting.value();
         String plugin = text.substring(0, text.indexOf('.'));
         String key = text.substring(plugin.length() + 1, text.indexOf('='));
-        return isPluginSelected(plugin, setting.flag(), values)
+        return SelectedPlugins.contains(plugin, setting.flag(), values)
                 && values.get(SettingCatalog.get(setting.flag())) instanceof PluginOptions explicit
                 && !explicit.of(plugin).containsKey(key);
-    }
-
-    private static boolean isPluginSelected(String plugin, String flag, Configuration values) {
-        return switch (flag) {
-            case "storage-setting" ->
-                    plugin.equals(values.get(STORAGE_LOG))
-                            || plugin.equals(values.get(STORAGE_STATE))
-                            || plugin.equals(values.get(STORAGE_DECORATOR));
-            case "authentication-setting" -> values.get(AUTHENTICATION_PLUGIN).contains(plugin);
-            case "transport-setting" -> plugin.equals(values.get(TRANSPORT));
-            case "audit-setting" -> plugin.equals(values.get(AUDIT_PLUGIN));
-            case "service-setting" -> values.get(SERVICE_PLUGIN).contains(plugin);
-            case "admission-setting" -> values.get(ADMISSION_PLUGIN).contains(plugin);
-            case "backup-setting" -> values.get(BACKUP_URL).startsWith(plugin + ":");
-            case "witness-setting" -> values.get(WITNESS_URL).startsWith(plugin + ":");
-            case "discovery-setting" -> plugin.equals(DiscoverySelection.of(values).plugin());
-            default -> true;
-        };
     }
 
     private static Configuration applyDefault(Default entry, Configuration values, Log log) {
