@@ -12,6 +12,8 @@ import io.quorate.engine.raft.protocol.EntryType;
 import io.quorate.engine.simulator.storage.LogImage;
 import io.quorate.engine.simulator.trace.InvariantViolationError;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -51,6 +53,8 @@ final class NodeIncarnation implements NodeListener, Workers {
     private long slowUntil;
     private long starvedUntil;
     private long burstsUntil;
+    // The first ticker that the node starts. The others run tasks with periods of their own.
+    private @Nullable SimulatedTicker raftTicker;
 
     // The number of snapshots being received. While it is positive, the log may not match the
     // commit index.
@@ -277,6 +281,7 @@ final class NodeIncarnation implements NodeListener, Workers {
     private Ticker.Handle startTicker(Duration period, Runnable tick) {
         SimulatedTicker ticker =
                 new SimulatedTicker(this, (long) (period.toNanos() / clockRate), tick);
+        if (raftTicker == null) raftTicker = ticker;
         ticker.scheduleNext();
         return ticker;
     }
@@ -292,6 +297,10 @@ final class NodeIncarnation implements NodeListener, Workers {
             this.incarnation = incarnation;
             this.period = period;
             this.tick = tick;
+        }
+
+        private boolean isRaftTicker() {
+            return this == incarnation.raftTicker;
         }
 
         private void scheduleNext() {
@@ -310,10 +319,10 @@ final class NodeIncarnation implements NodeListener, Workers {
                 tick.run();
                 if (!incarnation.hasCrashed()) {
                     incarnation.node().checkInvariants();
-                    incarnation
-                            .machine()
-                            .peerClient()
-                            .afterTick(incarnation.node().cluster().leader());
+                    if (isRaftTicker()) {
+                        long leaderId = incarnation.node().cluster().leader();
+                        incarnation.machine().peerClient().afterTick(leaderId);
+                    }
                 }
                 scheduleNext();
             }
@@ -326,7 +335,7 @@ final class NodeIncarnation implements NodeListener, Workers {
 
         @Override
         public String toString() {
-            return incarnation + ": tick";
+            return incarnation + (isRaftTicker() ? ": tick" : ": timer");
         }
     }
 

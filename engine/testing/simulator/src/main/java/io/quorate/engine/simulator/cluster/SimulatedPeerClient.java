@@ -35,7 +35,7 @@ import java.util.function.Function;
  * over the transport, like earlier builds.
  */
 final class SimulatedPeerClient implements PeerClient {
-    /** A member aborts its lease requests at its first tick under another leader. */
+    /** A member aborts its lease requests at its first Raft tick under another leader. */
     private static final int MAX_TICKS_UNDER_ANOTHER_LEADER = 2;
 
     private final SimulatedCluster cluster;
