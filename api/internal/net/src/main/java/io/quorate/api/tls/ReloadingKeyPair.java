@@ -10,8 +10,8 @@ import java.util.Arrays;
 
 /**
  * A certificate file and its key file, which are reread for each connection. They are parsed only
- * when their content has changed, because checking that they match takes a private key operation,
- * which is the most expensive part of a handshake. Thread-safe.
+ * when their content has changed, because checking that they match can take a private key
+ * operation, which is the most expensive part of a handshake. Thread-safe.
  */
 final class ReloadingKeyPair {
     private final Path certificate;

@@ -5,6 +5,7 @@ import io.quorate.api.tls.pem.Pem;
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
+import java.math.BigInteger;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -13,6 +14,8 @@ import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.Signature;
 import java.security.cert.X509Certificate;
+import java.security.interfaces.RSAPrivateCrtKey;
+import java.security.interfaces.RSAPublicKey;
 import java.util.List;
 
 import javax.net.ssl.SSLEngine;
@@ -58,10 +61,14 @@ final class SingleCertificateKeyManager extends X509ExtendedKeyManager {
         return new SingleCertificateKeyManager(chain.toArray(X509Certificate[]::new), privateKey);
     }
 
-    private static boolean isMatchingKeyPair(PublicKey publicKey, PrivateKey privateKey)
+    static boolean isMatchingKeyPair(PublicKey publicKey, PrivateKey privateKey)
             throws GeneralSecurityException {
         if (!keyType(publicKey.getAlgorithm()).equals(keyType(privateKey.getAlgorithm()))) {
             return false;
+        }
+        if (publicKey instanceof RSAPublicKey rsaPublic
+                && privateKey instanceof RSAPrivateCrtKey rsaPrivate) {
+            return isMatchingRsaKeyPair(rsaPublic, rsaPrivate);
         }
         byte[] challenge = {1};
         Signature signature = Signature.getInstance(signatureAlgorithm(privateKey));
@@ -71,6 +78,25 @@ final class SingleCertificateKeyManager extends X509ExtendedKeyManager {
         signature.initVerify(publicKey);
         signature.update(challenge);
         return signature.verify(signatureBytes);
+    }
+
+    /**
+     * Checks the relations of RFC 8017, section 3.2. A signature would cost a new JVM about 100 ms.
+     */
+    private static boolean isMatchingRsaKeyPair(RSAPublicKey publicKey, RSAPrivateCrtKey key) {
+        BigInteger e = key.getPublicExponent();
+        BigInteger p = key.getPrimeP();
+        BigInteger q = key.getPrimeQ();
+        return publicKey.getModulus().equals(key.getModulus())
+                && publicKey.getPublicExponent().equals(e)
+                && p.multiply(q).equals(key.getModulus())
+                && areInverses(e, key.getPrimeExponentP(), p.subtract(BigInteger.ONE))
+                && areInverses(e, key.getPrimeExponentQ(), q.subtract(BigInteger.ONE))
+                && areInverses(q, key.getCrtCoefficient(), p);
+    }
+
+    private static boolean areInverses(BigInteger a, BigInteger b, BigInteger modulus) {
+        return modulus.signum() > 0 && a.multiply(b).mod(modulus).equals(BigInteger.ONE);
     }
 
     private static String signatureAlgorithm(PrivateKey key) {
