@@ -22,12 +22,17 @@ public final class Main {
 
     /** Runs one command and exits with its exit code. */
     public static void main(String[] args) {
+        int code = run(setUpProcess(), environment(), Program.rawArguments(args));
+        Runtime.getRuntime().halt(code);
+    }
+
+    /** Applies the process-wide settings, and returns the terminal of the process. */
+    static Terminal setUpProcess() {
         ProcessName.set("etcdctl");
         NetworkDefaults.apply();
         Terminal terminal = Terminal.ofProcess();
         UncaughtFailures.exitProcess(terminal, RpcException.outOfMemoryMessage());
-        int code = run(terminal, environment(), Program.rawArguments(args));
-        Runtime.getRuntime().halt(code);
+        return terminal;
     }
 
     /**

@@ -7,12 +7,15 @@ import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCalls;
+import io.grpc.stub.StreamObserver;
 import io.quorate.api.client.Keys;
 import io.quorate.api.http.grpc.server.GrpcServer;
 import io.quorate.api.http.grpc.server.GrpcServerConnection;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
 import io.quorate.api.http.http2.ByteSink;
 import io.quorate.api.proto.AlarmResponse;
+import io.quorate.api.proto.AuthGrpc;
+import io.quorate.api.proto.AuthenticateResponse;
 import io.quorate.api.proto.ClusterGrpc;
 import io.quorate.api.proto.DeleteRangeResponse;
 import io.quorate.api.proto.KVGrpc;
@@ -26,12 +29,17 @@ import io.quorate.api.proto.RangeResponse;
 import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.StatusResponse;
 import io.quorate.api.proto.TxnResponse;
+import io.quorate.api.proto.WatchGrpc;
+import io.quorate.api.proto.WatchRequest;
+import io.quorate.api.proto.WatchResponse;
+import io.quorate.api.proto.mvcc.Event;
 import io.quorate.api.proto.mvcc.KeyValue;
 import io.quorate.api.tls.SelfSignedCertificates;
 import io.quorate.api.tls.TlsConfig;
 import io.quorate.api.tls.TlsContexts;
 import io.quorate.api.tls.TlsPolicy;
 import io.quorate.cli.Program;
+import io.quorate.cli.terminal.ExitException;
 import io.quorate.cli.terminal.Terminal;
 
 import java.io.ByteArrayInputStream;
@@ -75,8 +83,11 @@ public final class Warmup {
             return;
         }
         // Exercise the code that Main runs before each command.
+        Main.setUpProcess();
         Program.rawArguments(args);
         Main.environment();
+        // Only the outcome of the commands counts, not that of the fake server's threads.
+        Thread.setDefaultUncaughtExceptionHandler(null);
         try (ServerSocket listener = openListener()) {
             Thread.ofVirtual().start(() -> serve(listener, socket -> socket));
             Map<String, String> environment = Map.of("ETCDCTL_ENDPOINTS", address(listener));
@@ -92,6 +103,8 @@ public final class Warmup {
                 runCommand(environment, "endpoint", "status");
                 runCommand(environment, "endpoint", "health");
             }
+            runCommand(environment, "--user", "name:password", "--keepalive-time=1m", "get", "key");
+            runCommand(ExitException.INTERRUPTED, environment, "watch", "key");
             runOverTls();
             runCommand(environment, "help");
             runCommand(environment, "put", "--help");
@@ -164,6 +177,11 @@ public final class Warmup {
     }
 
     private static void runCommand(Map<String, String> environment, String... args) {
+        runCommand(0, environment, args);
+    }
+
+    private static void runCommand(
+            int expectedExitCode, Map<String, String> environment, String... args) {
         InputStream txnInput = new ByteArrayInputStream("\nput key value\n\n\n".getBytes());
         Terminal terminal = new Terminal(txnInput, OutputStream.nullOutputStream(), System.err);
         // The default timeouts are too short for a busy build machine.
@@ -171,7 +189,7 @@ public final class Warmup {
         variables.put("ETCDCTL_DIAL_TIMEOUT", "2m");
         variables.put("ETCDCTL_COMMAND_TIMEOUT", "2m");
         int exitCode = Main.run(terminal, variables, List.of(args));
-        if (exitCode != 0) {
+        if (exitCode != expectedExitCode) {
             throw new IllegalStateException(
                     String.join(" ", args) + " exited with code " + exitCode);
         }
@@ -236,6 +254,10 @@ public final class Warmup {
         var kv = KeyValue.newBuilder().setKey(Keys.of("key")).setValue(Keys.of("value"));
         var member = Member.newBuilder().setID(1).setName("m1");
         return List.of(
+                watchWithOneEvent(kv.build()),
+                answer(
+                        AuthGrpc.getAuthenticateMethod(),
+                        AuthenticateResponse.newBuilder().setToken("token").build()),
                 answer(KVGrpc.getPutMethod(), PutResponse.newBuilder().setHeader(header).build()),
                 answer(
                         KVGrpc.getRangeMethod(),
@@ -250,6 +272,38 @@ public final class Warmup {
                         MaintenanceGrpc.getStatusMethod(),
                         StatusResponse.newBuilder().setHeader(header).setDbSize(1).build()),
                 answer(MaintenanceGrpc.getAlarmMethod(), AlarmResponse.getDefaultInstance()));
+    }
+
+    /** Returns a service that creates each watch, sends one event, and cancels the watch. */
+    private static ServerServiceDefinition watchWithOneEvent(KeyValue kv) {
+        ServerCalls.BidiStreamingMethod<WatchRequest, WatchResponse> handler =
+                responses ->
+                        new StreamObserver<>() {
+                            @Override
+                            public void onNext(WatchRequest request) {
+                                if (!request.hasCreateRequest()) return;
+                                var response =
+                                        WatchResponse.newBuilder()
+                                                .setWatchId(
+                                                        request.getCreateRequest().getWatchId());
+                                responses.onNext(response.clone().setCreated(true).build());
+                                responses.onNext(
+                                        response.clone()
+                                                .addEvents(Event.newBuilder().setKv(kv))
+                                                .build());
+                                responses.onNext(
+                                        response.setCanceled(true).setCompactRevision(1).build());
+                            }
+
+                            @Override
+                            public void onError(Throwable cause) {}
+
+                            @Override
+                            public void onCompleted() {}
+                        };
+        return ServerServiceDefinition.builder(WatchGrpc.SERVICE_NAME)
+                .addMethod(WatchGrpc.getWatchMethod(), ServerCalls.asyncBidiStreamingCall(handler))
+                .build();
     }
 
     /** Returns a service with one unary method that always gives the same response. */

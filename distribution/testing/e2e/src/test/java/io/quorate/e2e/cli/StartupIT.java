@@ -3,6 +3,7 @@ package io.quorate.e2e.cli;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 
@@ -12,6 +13,7 @@ import io.quorate.api.proto.RangeResponse;
 import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.EtcdClient;
+import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.RawHttpConnection;
@@ -26,6 +28,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /** Tests what a member reads and loads at start-up. */
@@ -138,6 +141,33 @@ final class StartupIT {
             assertEquals(200, V2Request.get("/", "").exchange(connection).status());
         }
         assertNotEquals(List.of(), loadedJerseyClasses(classLoadLog));
+    }
+
+    /** A class that the training run misses makes every command open and search the JARs. */
+    @Test
+    void etcdctlLoadsItsClassesFromTheAotCache() throws Exception {
+        String etcdctl = Binaries.home().resolve("bin/etcdctl").toString();
+        Exec.Result recording = Exec.run(List.of(etcdctl), Map.of("QUORATE_AOT", "record"), "");
+        assertEquals(0, recording.exitCode(), recording::stderr);
+        Member member = members.start("member", Binaries.quorate());
+        Exec.Result put =
+                Exec.run(
+                        List.of(
+                                etcdctl,
+                                "--endpoints=127.0.0.1:" + member.clientPort(),
+                                "put",
+                                "key",
+                                "value"),
+                        Map.of("QUORATE_JAVA_OPTS", "-Xlog:class+load"),
+                        "");
+        assertEquals(0, put.exitCode(), put::stderr);
+        assertTrue(put.stdout().contains("io.quorate.etcdctl.Main source: shared objects file"));
+        assertEquals(
+                List.of(),
+                put.stdout()
+                        .lines()
+                        .filter(line -> line.matches(".* io\\.quorate\\.(cli|etcdctl)\\..*\\.jar"))
+                        .toList());
     }
 
     private static List<String> loadedJerseyClasses(Path classLoadLog) throws IOException {
