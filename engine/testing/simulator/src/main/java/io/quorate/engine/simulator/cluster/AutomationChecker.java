@@ -277,6 +277,13 @@ final class AutomationChecker {
         return clusters.values().stream().anyMatch(other -> other.restoreId() > formed.restoreId());
     }
 
+    /** Tests whether a member still runs in a cluster that the desired restore has replaced. */
+    boolean isReplacedClusterRunning() {
+        long restoreId = deployment.desired().restoreId();
+        return allData().anyMatch(data -> data.origin().restoreId() >= restoreId)
+                && allData().anyMatch(data -> data.isUp() && data.origin().restoreId() < restoreId);
+    }
+
     /** Tests whether a cluster keeps its quorum without this data. */
     boolean isSpare(ManagedMachine data) {
         return hasQuorum(data.formedCluster(), member -> member.id() != data.id());

@@ -233,9 +233,13 @@ final class Deployment {
                     .filter(host -> host.progress().description().contains("membership/anchor"))
                     .forEach(host -> host.volume().acceptCopy());
         }
-        // A restore that cannot be carried out leaves the cluster serving.
+        // A restore that cannot be carried out, or that missed a host, leaves the old cluster
+        // serving.
         boolean stuck =
-                (isIdleFor(PATIENCE_NANOS / 2) || isRestoreRefused()) && checker.needsOperator();
+                (isIdleFor(PATIENCE_NANOS / 2)
+                                || isRestoreRefused()
+                                || checker.isReplacedClusterRunning())
+                        && checker.needsOperator();
         if (!stuck && !checker.isSplitByWithdrawal()) return;
         interventionCount++;
         scheduler.note("---- the operator intervenes");
