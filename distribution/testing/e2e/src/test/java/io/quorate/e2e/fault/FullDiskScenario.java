@@ -32,6 +32,7 @@ import java.util.concurrent.TimeUnit;
 public final class FullDiskScenario {
     private static final int VALUE_BYTES = 256 << 10;
     private static final int MAX_PUTS = 2000;
+    private static final int MAX_FILLS = 10;
 
     private FullDiskScenario() {}
 
@@ -53,11 +54,7 @@ public final class FullDiskScenario {
             member.start();
             int acknowledgedPuts;
             try (EtcdClient client = new EtcdClient(member)) {
-                acknowledgedPuts = putUntilDiskFull(client, member, seed);
-                assertTrue(acknowledgedPuts > 0, member::diagnostics);
-                assertKeysPresent(client, acknowledgedPuts, seed);
-                assertEquals(1, countAlarms(client), member::diagnostics);
-                assertTrue(isRejectedForSpace(client, seed), member::diagnostics);
+                acknowledgedPuts = fillAndRead(client, member, seed);
 
                 runCommand("mount", "-o", "remount,size=512m", directory.toString());
 
@@ -96,9 +93,40 @@ public final class FullDiskScenario {
         assertEquals(0, result.exitCode(), result.stderr());
     }
 
-    /** Puts until the disk is full, and returns the number of acknowledged puts. */
-    private static int putUntilDiskFull(EtcdClient client, Member member, long seed) {
-        for (int i = 0; i < MAX_PUTS; i++) {
+    /**
+     * Fills the disk, and requires reads, an alarm and rejected writes while it stays full. Returns
+     * the number of acknowledged puts.
+     *
+     * <p>If the state store can still be flushed, the member frees space by compacting its Raft
+     * log. The disk is then filled again.
+     */
+    private static int fillAndRead(EtcdClient client, Member member, long seed) {
+        int acknowledgedPuts = 0;
+        for (int fill = 0; fill < MAX_FILLS; fill++) {
+            long recoveries = countRecoveries(member);
+            acknowledgedPuts = putUntilDiskFull(client, member, acknowledgedPuts, seed);
+            assertTrue(acknowledgedPuts > 0, member::diagnostics);
+            assertKeysPresent(client, acknowledgedPuts, seed);
+            if (countAlarms(client) == 1 && isRejectedForSpace(client, seed)) {
+                return acknowledgedPuts;
+            }
+            Cluster.await(
+                    () -> countRecoveries(member) > recoveries,
+                    () -> "no alarm or no rejection on a full disk" + member.diagnostics());
+        }
+        throw new AssertionError("the disk did not stay full" + member.diagnostics());
+    }
+
+    private static long countRecoveries(Member member) {
+        return member.log()
+                .lines()
+                .filter(line -> line.contains("disk space is available again"))
+                .count();
+    }
+
+    /** Puts keys from the given one until the disk is full, and returns the one that failed. */
+    private static int putUntilDiskFull(EtcdClient client, Member member, int first, long seed) {
+        for (int i = first; i < MAX_PUTS; i++) {
             try {
                 put(client, i, seed);
             } catch (StatusRuntimeException failure) {
