@@ -30,6 +30,7 @@ final class ElectionFloorModelTest {
         TERM_IGNORED,
         VOTE_IGNORES_LOG,
         CAMPAIGN_IGNORES_LOG,
+        LAST_VOTERS_LOG_IGNORED,
         LAST_VOTER_NOT_ASKED
     }
 
@@ -51,6 +52,12 @@ final class ElectionFloorModelTest {
     @Test
     void voterInEachQuorumIsNotEnough() {
         assertEquals(TWO_LEADERS, new Model(5, 1, 0, Weakening.LAST_VOTER_NOT_ASKED).check());
+    }
+
+    /** A copied volume may be current, and the only one with an entry that node 0 has forgotten. */
+    @Test
+    void logOfEachVoterIsNeeded() {
+        assertEquals(LOST_ENTRY, new Model(3, 2, 1, Weakening.LAST_VOTERS_LOG_IGNORED).check());
     }
 
     /**
@@ -134,6 +141,7 @@ final class ElectionFloorModelTest {
                     id++) {
                 Node voter = s.nodes.get(id);
                 if (weakening != Weakening.TERM_IGNORED) term = Math.max(term, voter.term);
+                if (weakening == Weakening.LAST_VOTERS_LOG_IGNORED && id == size - 1) continue;
                 if (isAtLeast(voter.log, log)) log = voter.log;
             }
             if (s.floor != null) {

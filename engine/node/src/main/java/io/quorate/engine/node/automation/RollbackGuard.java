@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 
 /**
  * Keeps a member whose volume may have been rolled back from undoing its votes and its
@@ -76,21 +77,13 @@ final class RollbackGuard {
                             : STARTING.because(
                                     "asking %s whether the data is current".formatted(missing)));
         }
-        lowerFloor(respondents);
+        lowerFloor(own, respondents);
         return Optional.empty();
     }
 
     /** The first floor covers all that was forgotten, so it need not follow the peers upward. */
-    private void lowerFloor(List<Running> respondents) {
-        // A learner cannot be elected, so nobody might reach its log.
-        EntryId last =
-                respondents.stream()
-                        .filter(peer ->
-                                peer.member(peer.memberId())
-                                        .filter(member -> !member.learner())
-                                        .isPresent())
-                        .map(peer -> peer.log().lastEntry())
-                        .reduce(NO_ENTRY, (a, b) -> a.isAtLeast(b) ? a : b);
+    private void lowerFloor(Running own, List<Running> respondents) {
+        EntryId last = requiredEntry(own, respondents);
         if (floor != null && last.isAtLeast(floor.lastEntry())) return;
         long term =
                 floor != null
@@ -100,15 +93,47 @@ final class RollbackGuard {
         cluster.participate(Optional.of(floor));
     }
 
+    /**
+     * Returns the last entry of the floor. It leaves out the logs of members that cannot be
+     * elected, because nobody might reach them.
+     */
+    static EntryId requiredEntry(Running own, List<Running> respondents) {
+        boolean withoutCopies = canElectWithoutWaitingCopies(own, respondents);
+        return respondents.stream()
+                .filter(peer ->
+                        peer.member(peer.memberId())
+                                .filter(member -> !member.learner())
+                                .isPresent())
+                .filter(peer -> !(withoutCopies && peer.log().unconfirmedCopy()))
+                .map(peer -> peer.log().lastEntry())
+                .reduce(NO_ENTRY, (a, b) -> a.isAtLeast(b) ? a : b);
+    }
+
+    /** Tests whether copies wait for an absent voter, while the remaining voters are a majority. */
+    private static boolean canElectWithoutWaitingCopies(Running own, List<Running> respondents) {
+        List<Long> voterIds = voters(own, respondents).map(Member::id).toList();
+        List<Running> present = Stream.concat(Stream.of(own), respondents.stream()).toList();
+        if (present.stream().map(Running::memberId).toList().containsAll(voterIds)) return false;
+        List<Long> remainingIds =
+                present.stream()
+                        .filter(peer -> !peer.log().unconfirmedCopy())
+                        .map(Running::memberId)
+                        .toList();
+        return voterIds.stream().filter(remainingIds::contains).count() > voterIds.size() / 2;
+    }
+
+    private static Stream<Member> voters(Running own, List<Running> respondents) {
+        return Peers.latest(own, respondents).cluster().members().stream()
+                .filter(member -> !member.learner());
+    }
+
     /** Returns the URLs of the peers that have yet to respond. */
     private static List<String> findMissing(
             List<String> desiredUrls, Running own, List<Running> respondents, Peers peers) {
         // The data may be from a time when this member was the only voter.
         List<String> silent = peers.silent(desiredUrls);
         if (respondents.isEmpty() && !silent.isEmpty()) return silent;
-        List<Member> members = Peers.latest(own, respondents).cluster().members();
-        List<Member> voters = members.stream().filter(member -> !member.learner()).toList();
-        return voters.stream()
+        return voters(own, respondents)
                 .filter(voter -> voter.id() != own.memberId())
                 .filter(voter ->
                         respondents.stream().noneMatch(peer -> peer.memberId() == voter.id()))

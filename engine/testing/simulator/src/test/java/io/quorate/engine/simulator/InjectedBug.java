@@ -421,6 +421,18 @@ enum InjectedBug {
             "node/src/main/java/io/quorate/engine/node/automation/MembershipController.java",
             "if (origin.isEmpty()) endGuard(cluster);",
             "endGuard(cluster);"),
+    WAITING_COPY_BLOCKS_ELECTION(
+            6259,
+            Scenario.AUTOMATION,
+            "node/src/main/java/io/quorate/engine/node/automation/RollbackGuard.java",
+            "canElectWithoutWaitingCopies(own, respondents);",
+            "false;"),
+    LOG_OF_A_COPY_ALWAYS_IGNORED(
+            4685,
+            Scenario.AUTOMATION,
+            "node/src/main/java/io/quorate/engine/node/automation/RollbackGuard.java",
+            "canElectWithoutWaitingCopies(own, respondents);",
+            "true;"),
     MOVE_NOT_FOLLOWED(
             175,
             Scenario.AUTOMATION,

@@ -289,6 +289,17 @@ final class AutomationChecker {
         return hasQuorum(data.formedCluster(), member -> member.id() != data.id());
     }
 
+    /** Tests whether a copy lacks nothing, and the running voters are no quorum without copies. */
+    boolean isNeededCopy(ManagedMachine copy) {
+        List<Long> otherIds =
+                allData()
+                        .filter(data -> data.isUp() && !data.host().volume().isCopy())
+                        .map(ManagedMachine::id)
+                        .toList();
+        return !lostIds.contains(copy.id())
+                && !hasQuorum(copy.formedCluster(), member -> otherIds.contains(member.id()));
+    }
+
     /**
      * Tests whether most voters are available and have their data. That must also hold for the
      * memberships of those that lag, which need a leader to learn of a newer one.

@@ -311,22 +311,35 @@ final class DeploymentNemesis {
         host.volume().mount(image);
     }
 
-    /** Lets a follower miss some writes, and then rolls back a host that has acknowledged them. */
+    /**
+     * Lets a follower miss some writes, and then rolls back a host that has acknowledged them. The
+     * leader crashes, and in half of the cases returns on a copy of its volume.
+     */
     private void rollBackSoleReplica(ManagedHost host) {
         ManagedHost lagging = randomHost();
         if (lagging == host || lagging.isLeader() || host.isLeader()) return;
         takeSnapshot(host);
         partition(1 << lagging.ordinal());
+        boolean copiesLeader = lagging.ordinal() < host.ordinal();
         scheduler.schedule(
                 (500 + random.nextInt(1000)) * MILLI,
                 "---- rollback",
                 () -> {
                     if (stopped) return;
                     network.heal();
+                    List<ManagedHost> leaders =
+                            deployment.hosts().stream().filter(ManagedHost::isLeader).toList();
                     rollBack(host);
-                    deployment.hosts().stream().filter(ManagedHost::isLeader).forEach(this::crash);
+                    leaders.stream().filter(ManagedHost::isUp).forEach(this::crash);
+                    if (copiesLeader) leaders.forEach(this::copyVolume);
                     deployment.startIfDeployed(host);
                 });
+    }
+
+    /** Gives a stopped host a copy of its volume that lacks nothing, as after a change of disks. */
+    private void copyVolume(ManagedHost host) {
+        scheduler.note("---- the volume of " + host + " is copied");
+        host.volume().mount(new Image(host.volume().data(), host.volume().joinState(), true));
     }
 
     /** Makes two members, or a member and an empty host, exchange their addresses. */
