@@ -72,7 +72,7 @@ final class RollbackGuard {
             return Optional.of(
                     isCopy
                             ? WAITING_FOR_PEERS.because(
-                                    "the data directory is a copy, and may lack acknowledged writes; start %s; if their data is lost, delete membership/anchor in this data directory to accept that"
+                                    "the data directory is a copy, and may lack acknowledged writes; start %s; if their data is lost, wait for the other voters to replace them; only if those are no majority, delete membership/anchor in this data directory to accept the loss"
                                             .formatted(missing))
                             : STARTING.because(
                                     "asking %s whether the data is current".formatted(missing)));

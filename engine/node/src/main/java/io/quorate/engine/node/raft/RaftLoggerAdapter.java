@@ -21,6 +21,16 @@ public final class RaftLoggerAdapter implements RaftLogger {
         LOG.log(toSystemLevel(level), message);
     }
 
+    /** Logs etcd's message for a change of the known leader, if any. An ID of 0 means none. */
+    static void logLeaderChange(long memberId, long from, long to, long term) {
+        if (from == to || !LOG.isLoggable(INFO)) return;
+        String change;
+        if (from == 0) change = "elected leader %x".formatted(to);
+        else if (to == 0) change = "lost leader %x".formatted(from);
+        else change = "changed leader from %x to %x".formatted(from, to);
+        LOG.log(INFO, "raft.node: %x %s at term %d".formatted(memberId, change, term));
+    }
+
     private static System.Logger.Level toSystemLevel(Level level) {
         return switch (level) {
             case DEBUG -> DEBUG;

@@ -582,6 +582,8 @@ public final class RaftLoop implements EventLoop {
 
     private void onSoftStateChanged(SoftState softState) {
         boolean isLeader = softState.role() == RaftRole.LEADER;
+        RaftLoggerAdapter.logLeaderChange(
+                raftState.memberId(), raftState.leader(), softState.leader(), raft.term());
         if (softState.leader() != 0 && softState.leader() != raftState.leader()) {
             peers.onLeaderChanged();
             readIndexNeedsResend = true;
