@@ -286,7 +286,7 @@ enum InjectedBug {
             "metrics.reloadStateGauges(identity.memberId(), state);",
             ""),
     SILENCE_COUNTS_AS_CONSENT(
-            4,
+            5,
             Scenario.AUTOMATION,
             "node/src/main/java/io/quorate/engine/node/automation/MembershipController.java",
             "Optional<Origin> origin = current.step(desired, statuses);",
