@@ -94,8 +94,9 @@ final class RollbackGuard {
     }
 
     /**
-     * Returns the last entry of the floor. It leaves out the logs of members that cannot be
-     * elected, because nobody might reach them.
+     * Returns the last entry of the floor. It excludes the logs of learners, and those of waiting
+     * copies if the other voters are a majority. Neither can be elected, so their logs could block
+     * every election.
      */
     static EntryId requiredEntry(Running own, List<Running> respondents) {
         boolean withoutCopies = canElectWithoutWaitingCopies(own, respondents);
