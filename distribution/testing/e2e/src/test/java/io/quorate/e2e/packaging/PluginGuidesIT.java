@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
  * templates outside the reactor, installs them, and runs a cluster on all three. It runs a subset
  * of each TCK; {@code -Dquorate.templates.tck='*'} runs every test.
  */
-@Tag("ci")
+@Tag("nightly")
 class PluginGuidesIT {
     private static final String TCK_TESTS =
             System.getProperty(
