@@ -1,6 +1,7 @@
 package io.quorate.engine.node;
 
 import static io.quorate.engine.node.settings.ClusteringSettings.PRE_VOTE;
+import static io.quorate.engine.node.settings.FeatureSettings.FORCE_NEW_CLUSTER;
 import static io.quorate.engine.node.settings.FeatureSettings.MAX_LEARNERS;
 import static io.quorate.engine.node.settings.FeatureSettings.WARNING_APPLY_DURATION;
 import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
@@ -18,6 +19,7 @@ import io.quorate.engine.node.apply.Checkpointer;
 import io.quorate.engine.node.apply.CompactionScheduler;
 import io.quorate.engine.node.apply.CompactionThrottle;
 import io.quorate.engine.node.apply.EntryApplier;
+import io.quorate.engine.node.apply.LogReplayer;
 import io.quorate.engine.node.codec.MemberRole;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.lease.LeaderConfirmation;
@@ -40,6 +42,8 @@ import io.quorate.engine.node.maintenance.V2StoreChecker;
 import io.quorate.engine.node.membership.Bootstrap;
 import io.quorate.engine.node.membership.ClusterEnvironment;
 import io.quorate.engine.node.membership.ClusterVersionMonitor;
+import io.quorate.engine.node.membership.FirstStartValidator;
+import io.quorate.engine.node.membership.ForceNewCluster;
 import io.quorate.engine.node.membership.IdentityGate;
 import io.quorate.engine.node.membership.LearnerPromoter;
 import io.quorate.engine.node.membership.MemberPublisher;
@@ -236,6 +240,10 @@ final class NodeComponents {
         var etcdApplySettings =
                 new EtcdApplySettings(config.minLeaseTtl(), config.get(MAX_LEARNERS));
 
+        if (config.get(FORCE_NEW_CLUSTER)
+                && !FirstStartValidator.isFirstStart(log, state.applied())) {
+            forceNewCluster(etcdApplySettings);
+        }
         var bootstrap = Bootstrap.of(config, cluster, log, state);
         writer.setEtcdSettings(etcdApplySettings);
         this.identity = bootstrap.identity();
@@ -423,6 +431,13 @@ final class NodeComponents {
                         peers.map(present -> createLeaseForwarder()),
                         raftState::isLeader,
                         nanoTime);
+    }
+
+    /** Applies the removals before any component can contact a former peer or the witness. */
+    private void forceNewCluster(EtcdApplySettings settings) {
+        ForceNewCluster.appendRemovals(log, state);
+        writer.setEtcdSettings(settings);
+        LogReplayer.replay(log, writer, _ -> true);
     }
 
     /** Ends all watches and discards uncommitted changes. The apply loop must have stopped. */

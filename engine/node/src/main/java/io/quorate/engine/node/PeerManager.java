@@ -1,6 +1,5 @@
 package io.quorate.engine.node;
 
-import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 import static java.util.Objects.requireNonNull;
 
@@ -11,6 +10,7 @@ import io.quorate.engine.node.codec.RaftMessageCodec;
 import io.quorate.engine.node.membership.IdentityGate;
 import io.quorate.engine.node.metrics.AppendStatistics;
 import io.quorate.engine.node.peer.PeerHandler;
+import io.quorate.engine.node.peer.PeerRegistry;
 import io.quorate.engine.node.peer.PeerRoles;
 import io.quorate.engine.node.peer.VoterConnections;
 import io.quorate.engine.node.proposal.ProposalValidator;
@@ -35,7 +35,6 @@ import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -53,9 +52,7 @@ import java.util.function.Function;
  * Keeps the transport's peers in sync with the cluster membership, and passes messages between the
  * transport and the Raft loop.
  *
- * <p>An unknown member is accepted and dialed at the URLs that it announces. It may have been added
- * by entries that this member has not received yet, and may be needed to receive them. Removed
- * members are rejected with a reason.
+ * <p>Removed members are rejected with a reason. The {@link PeerRegistry} decides about the others.
  */
 final class PeerManager implements PeerSender, AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
@@ -65,12 +62,6 @@ final class PeerManager implements PeerSender, AutoCloseable {
      * IDs.
      */
     private static final int MAX_LOGGED_PEERS = 256;
-
-    /** Bounds the peers that are dialed although they are not known to be members. */
-    private static final int MAX_UNKNOWN_PEERS = 16;
-
-    /** Ticks between two checks for peers whose recorded URLs may be stale. */
-    private static final int CONNECTION_CHECK_TICKS = 20;
 
     /** Ticks for which a peer's list of connected voters is used; it sends one at each tick. */
     private static final int VOTER_LIST_TICKS = 20;
@@ -109,17 +100,10 @@ final class PeerManager implements PeerSender, AutoCloseable {
     // Encoded messages awaiting the next flush, by member ID. Confined to the Raft thread.
     private final Map<Long, List<byte[]>> unsentMessages = new LinkedHashMap<>();
 
-    // Guarded by this: the peers registered with the transport.
-    private final Map<Long, Peer> registeredPeers = new HashMap<>();
-    // Guarded by this: the peers as recorded in the membership, and as they announced themselves
-    // when they connected.
-    private final Map<Long, Peer> recordedPeers = new HashMap<>();
-    private final Map<Long, Peer> announcedPeers = new LinkedHashMap<>();
+    // Guarded by this.
+    private final PeerRegistry registry;
     // Guarded by this: the attempts that have found another member since a peer was last connected.
     private final Map<Long, Integer> mismatchCounts = new HashMap<>();
-    // Guarded by this: the peers that automatic membership has found at a URL that is not recorded.
-    private final Map<Long, Peer> movedPeers = new HashMap<>();
-    private int ticks;
 
     /** Admits one thread at a time to decoding that needs much more memory than its input. */
     private final ReentrantLock largeDecodeLock = new ReentrantLock(/* fair= */ true);
@@ -164,12 +148,18 @@ final class PeerManager implements PeerSender, AutoCloseable {
         // the transport field is assigned.
         synchronized (this) {
             this.transport = transportOpener.apply(new InboundHandler());
+            this.registry = new PeerRegistry(localId, identityGate.isAutomatic(), state, transport);
         }
     }
 
     /** Sets the peers to the given members, excluding this one, and drops removed members. */
     synchronized void updatePeers(List<Member> members) {
-        Map<Long, Peer> desiredPeers = new HashMap<>();
+        registry.dropRemovedPeers();
+        // A member that joins replays the lists from before its addition. If its cluster was forced
+        // from
+        // a copy, those name the members of the original.
+        if (members.stream().noneMatch(member -> member.id() == localId)) return;
+        List<Peer> peers = new ArrayList<>();
         for (Member member : members) {
             if (member.peerUrls().stream().allMatch(url -> MemberUrl.tryParse(url).isEmpty())) {
                 // Keep using the member's previous or announced address. Otherwise a running voter
@@ -178,41 +168,15 @@ final class PeerManager implements PeerSender, AutoCloseable {
                         member.id(),
                         "member has no valid peer URL; correct it with \"etcdctl member update\"");
             } else if (member.id() != localId) {
-                desiredPeers.put(member.id(), new Peer(member.id(), member.peerUrls()));
+                peers.add(new Peer(member.id(), member.peerUrls()));
             }
         }
-        recordedPeers.clear();
-        recordedPeers.putAll(desiredPeers);
-        movedPeers
-                .values()
-                .removeIf(moved ->
-                        !recordedPeers.containsKey(moved.memberId())
-                                || moved.equals(recordedPeers.get(moved.memberId())));
-        // An unknown peer that has connected is kept until it is known to be removed.
-        registeredPeers.forEach((id, peer) -> {
-            if (!state.membership().isRemoved(id)) {
-                desiredPeers.putIfAbsent(id, peer);
-            }
-        });
-        registeredPeers.keySet().stream()
-                .filter(id -> !desiredPeers.containsKey(id))
-                .toList()
-                .forEach(this::removePeer);
-        desiredPeers.putAll(movedPeers);
-        desiredPeers.values().forEach(this::putPeer);
+        registry.record(peers);
     }
 
-    /** Dials a recorded peer at a URL, until that is recorded or the peer is located elsewhere. */
+    /** See {@link PeerRegistry#locate}. */
     synchronized void locate(long id, String url) {
-        Peer recorded = recordedPeers.get(id);
-        if (recorded == null) return;
-        if (!recorded.urls().contains(url)) {
-            var moved = new Peer(id, List.of(url));
-            movedPeers.put(id, moved);
-            putPeer(moved);
-        } else if (movedPeers.remove(id) != null) {
-            putPeer(recorded);
-        }
+        registry.locate(id, url);
     }
 
     /** Called at each Raft tick. */
@@ -236,68 +200,8 @@ final class PeerManager implements PeerSender, AutoCloseable {
     }
 
     private synchronized void checkConnections() {
-        if (++ticks % CONNECTION_CHECK_TICKS != 0) return;
-        mismatchCounts.keySet().removeIf(this::isConnected);
-        for (long id : announcedPeers.keySet()) {
-            if (!isConnected(id)) addAnnouncedUrls(id);
-        }
-    }
-
-    /**
-     * Adds the URLs that a peer has announced to the URLs that are dialed.
-     *
-     * <p>The state store lags behind the cluster after a restart or during a join, so it may record
-     * a URL that the peer no longer uses. Without the announced URLs, this member could never
-     * respond to that peer, and would never receive the entry that updates the URL.
-     */
-    private synchronized void addAnnouncedUrls(long id) {
-        Peer peer = announcedPeers.get(id);
-        if (peer == null
-                || movedPeers.containsKey(id)
-                || requireNonNull(registeredPeers.get(id)).urls().containsAll(peer.urls())) {
-            return;
-        }
-        var urls = new LinkedHashSet<>(recordedPeers.getOrDefault(id, peer).urls());
-        urls.addAll(peer.urls());
-        putPeer(new Peer(id, List.copyOf(urls)));
-    }
-
-    private synchronized void putPeer(Peer peer) {
-        Peer previousPeer = registeredPeers.get(peer.memberId());
-        if (peer.equals(previousPeer)) {
-            return;
-        }
-        transport.putPeer(peer);
-        registeredPeers.put(peer.memberId(), peer);
-        LOG.log(
-                INFO,
-                previousPeer == null ? "added remote peer" : "updated remote peer",
-                LogFields.of(
-                        "local-member-id",
-                        hex(localId),
-                        "remote-peer-id",
-                        hex(peer.memberId()),
-                        "remote-peer-urls",
-                        peer.urls()));
-    }
-
-    /** Drops the oldest unknown peer at the limit. If it is a member after all, it reconnects. */
-    private void makeRoomForUnknownPeer() {
-        var unknownIds = new LinkedHashSet<>(announcedPeers.keySet());
-        unknownIds.removeAll(recordedPeers.keySet());
-        state.membership().members().forEach(member -> unknownIds.remove(member.id()));
-        if (unknownIds.size() >= MAX_UNKNOWN_PEERS) removePeer(unknownIds.getFirst());
-    }
-
-    private void removePeer(long id) {
-        registeredPeers.remove(id);
-        announcedPeers.remove(id);
-        mismatchCounts.remove(id);
-        transport.removePeer(id);
-        LOG.log(
-                INFO,
-                "removed remote peer",
-                LogFields.of("local-member-id", hex(localId), "removed-remote-peer-id", hex(id)));
+        mismatchCounts.keySet().removeIf(id -> !registry.isDialed(id) || isConnected(id));
+        registry.tick();
     }
 
     @Override
@@ -343,7 +247,9 @@ final class PeerManager implements PeerSender, AutoCloseable {
             return;
         }
         // The peer may be connected only because it has dialed this member.
-        addAnnouncedUrls(to);
+        synchronized (this) {
+            registry.addAnnouncedUrls(to);
+        }
         snapshots.send(transport, message, encode(envelope), view);
     }
 
@@ -367,10 +273,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
 
     /** Returns the number of connected peers. */
     synchronized int connectedPeerCount() {
-        return (int)
-                registeredPeers.keySet().stream()
-                        .filter(id -> connectedSince(id).isPresent())
-                        .count();
+        return registry.connectedCount();
     }
 
     @Override
@@ -400,15 +303,20 @@ final class PeerManager implements PeerSender, AutoCloseable {
             if (state.membership().isRemoved(from.memberId())) {
                 return Optional.of(RejectionReason.REMOVED);
             }
+            Optional<Peer> original;
             synchronized (PeerManager.this) {
-                if (!registeredPeers.containsKey(from.memberId())) {
-                    identityGate.extendWait();
-                    makeRoomForUnknownPeer();
-                    putPeer(from);
-                }
-                announcedPeers.put(from.memberId(), from);
+                if (!registry.isDialed(from.memberId())) identityGate.extendWait();
+                original = registry.admit(from);
             }
-            return Optional.empty();
+            original.ifPresent(peer ->
+                    warnOnce(
+                            from.memberId(),
+                            "refused a member at another peer URL; stop it if it is a copy, or update its peer URL if it has moved",
+                            "remote-peer-urls",
+                            peer.urls(),
+                            "refused-peer-urls",
+                            from.urls()));
+            return original.map(_ -> RejectionReason.MEMBER_ID_MISMATCH);
         }
 
         @Override
@@ -536,6 +444,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
 
         @Override
         public void onUnreachable(long to) {
+            registry.onUnreachable(to);
             appendStatistics.recordFailure(to);
             raftEventSink.accept(new RaftEvent.Unreachable(to));
         }
@@ -553,7 +462,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
                 // etcd logs different messages on the dialing side and on the accepting side.
                 boolean isRegisteredPeer;
                 synchronized (PeerManager.this) {
-                    isRegisteredPeer = PeerManager.this.registeredPeers.containsKey(memberId);
+                    isRegisteredPeer = registry.isDialed(memberId);
                 }
                 if (isRegisteredPeer) {
                     // Deployment scripts match the whole error field.
@@ -581,24 +490,38 @@ final class PeerManager implements PeerSender, AutoCloseable {
         }
 
         /**
-         * Warns only if the mismatch persists. It is normal while a DNS cache holds an old address,
-         * and while a member that has replaced another replays the old member list.
+         * Warns only if the mismatch persists, or this member may be a copy. It is normal while a
+         * DNS cache holds an old address.
          */
         private void onMemberIdMismatch(long peerId, String explanation) {
             int count;
             synchronized (PeerManager.this) {
-                if (!registeredPeers.containsKey(peerId)) return;
+                if (!registry.isDialed(peerId)) return;
                 count = mismatchCounts.merge(peerId, 1, Integer::sum);
             }
-            if (count >= MISMATCHES_BEFORE_WARNING) warnOnce(peerId, explanation);
+            if (identityGate.isListedElsewhere() && connectedPeerCount() == 0) {
+                warnOnce(
+                        peerId,
+                        "the member list has another peer URL for this member; if it is a copy, stop it, and see docs/operations/staging-copy.md",
+                        "error",
+                        explanation);
+            } else if (count == MISMATCHES_BEFORE_WARNING) {
+                warnOnce(peerId, explanation);
+            }
         }
 
-        /** A restored member must not yield to a stranger from the cluster that it replaces. */
+        /**
+         * A copy that was started with {@code --force-new-cluster} also reports its former peers as
+         * removed, so a report must come from a URL in the member list. Only a member that may have
+         * lost its data yields to an unknown one.
+         */
         private boolean mayReportRemoval(long peerId) {
-            return identityGate.startedEmpty()
-                    ? !state.membership().isRemoved(peerId)
-                    : state.membership().members().stream()
-                            .anyMatch(member -> member.id() == peerId);
+            if (state.membership().isRemoved(peerId)) return false;
+            synchronized (PeerManager.this) {
+                if (registry.isRecorded(peerId)) return !registry.dropAnnouncedUrls(peerId);
+                return identityGate.startedEmpty()
+                        && (identityGate.hasNothingFromLeader() || !registry.hasRecordedPeers());
+            }
         }
     }
 }

@@ -1,7 +1,9 @@
 package io.quorate.engine.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 
@@ -26,15 +28,20 @@ import io.quorate.engine.raft.protocol.ConfState;
 import io.quorate.engine.raft.protocol.Message;
 import io.quorate.engine.raft.protocol.MessageType;
 import io.quorate.engine.state.StateWriter;
+import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogIdentity;
+import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.RejectionReason;
 import io.quorate.spi.transport.SnapshotBody;
 import io.quorate.spi.transport.Transport;
 
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -55,6 +62,9 @@ import java.util.stream.LongStream;
 
 @Timeout(60)
 final class PeerManagerTest {
+    private static final Member SELF =
+            new Member(1, "a", List.of("http://member:1"), List.of(), false);
+
     private final List<RaftEvent> events = new ArrayList<>();
     private final ShutdownCoordinator shutdown =
             new ShutdownCoordinator(1, false, TestMember.CONFIG.tick(), failure -> {}, () -> {});
@@ -92,7 +102,9 @@ final class PeerManagerTest {
                             });
             assertEquals(Optional.empty(), admissionResult.get(30, TimeUnit.SECONDS));
             peerManager.updatePeers(
-                    List.of(new Member(2, "b", List.of("http://member:2"), List.of(), false)));
+                    List.of(
+                            SELF,
+                            new Member(2, "b", List.of("http://member:2"), List.of(), false)));
             assertEquals(List.of(connectingPeer), transport.dialedPeers);
             peerManager.close();
         }
@@ -177,7 +189,7 @@ final class PeerManagerTest {
                                     handlers.add(handler);
                                     return transport;
                                 })) {
-            peerManager.updatePeers(List.of(new Member(2, "b", urls, List.of(), false)));
+            peerManager.updatePeers(List.of(SELF, new Member(2, "b", urls, List.of(), false)));
 
             for (long id = 2; id <= 40; id++) {
                 assertEquals(Optional.empty(), handlers.getFirst().admit(new Peer(id, urls)));
@@ -188,6 +200,107 @@ final class PeerManagerTest {
                             .boxed()
                             .toList(),
                     transport.dialedPeers.stream().map(Peer::memberId).toList());
+        }
+    }
+
+    /** Member 1 has run with member 2, whose ID also connects from another URL (ADR 51). */
+    @Nested
+    final class AnotherUrl {
+        private static final Peer ORIGINAL = new Peer(2, List.of("http://member:2"));
+        private static final Peer OTHER = new Peer(2, List.of("http://other:2"));
+
+        private final StateWriter state =
+                StateWriter.open(new MemoryStorageProvider().openState(TestStorage.env(null)));
+        private final RecordingTransport transport = new RecordingTransport();
+        private PeerManager manager;
+        private PeerHandler handler;
+
+        @BeforeEach
+        void start() {
+            manager =
+                    peerManager(
+                            state,
+                            false,
+                            opened -> {
+                                handler = opened;
+                                return transport;
+                            });
+            state.apply(new Command.MemberAdd(SELF), new LogPosition(1, 2));
+            state.apply(new Command.MemberAdd(member(ORIGINAL)), new LogPosition(2, 2));
+            manager.updatePeers(state.membership().members());
+        }
+
+        @AfterEach
+        void stop() {
+            manager.close();
+            state.close();
+        }
+
+        @Test
+        void isRefusedOnlyWhileTheOriginalIsConnected() {
+            transport.connected = true;
+            handler.admit(ORIGINAL);
+            tick();
+            try (var log = new CapturedLog()) {
+                assertEquals(Optional.of(RejectionReason.MEMBER_ID_MISMATCH), handler.admit(OTHER));
+                String message =
+                        "refused a member at another peer URL; stop it if it is a copy, or update its peer URL if it has moved";
+                assertEquals(ORIGINAL.urls(), log.field(message, "remote-peer-urls"));
+                assertEquals(OTHER.urls(), log.field(message, "refused-peer-urls"));
+            }
+
+            // The member restarts between two ticks, at the same address but with another flag.
+            transport.connected = false;
+            handler.onUnreachable(2);
+            transport.connected = true;
+            assertEquals(Optional.empty(), handler.admit(OTHER));
+        }
+
+        @Test
+        void isDialedUntilTheOriginalReturns() {
+            handler.admit(OTHER);
+            tick();
+            assertTrue(transport.dialedPeers.getLast().urls().containsAll(OTHER.urls()));
+
+            transport.connected = true;
+            assertEquals(Optional.empty(), handler.admit(ORIGINAL));
+            assertEquals(List.of(ORIGINAL), transport.dialedPeers);
+        }
+
+        @Test
+        void cannotReportARemoval() {
+            handler.admit(OTHER);
+            tick();
+            // A transport may have several dials in progress.
+            handler.onRejected(2, RejectionReason.REMOVED, "removed");
+            handler.onRejected(2, RejectionReason.REMOVED, "removed");
+            assertFalse(shutdown.isRemoved());
+
+            tick();
+            assertEquals(ORIGINAL, transport.dialedPeers.getLast());
+            handler.onRejected(2, RejectionReason.REMOVED, "removed");
+            assertTrue(shutdown.isRemoved());
+        }
+
+        @Test
+        void cannotReportARemovalThroughANewMember() {
+            handler.admit(new Peer(3, OTHER.urls()));
+            handler.onRejected(3, RejectionReason.REMOVED, "removed");
+            assertFalse(shutdown.isRemoved());
+        }
+
+        @Test
+        void isNotTakenFromAListThatPrecedesThisMember() {
+            manager.updatePeers(List.of(member(OTHER)));
+            assertEquals(List.of(ORIGINAL), transport.dialedPeers);
+        }
+
+        private void tick() {
+            for (int i = 0; i < 50; i++) manager.tick();
+        }
+
+        private static Member member(Peer peer) {
+            return new Member(peer.memberId(), "b", peer.urls(), List.of(), false);
         }
     }
 
@@ -267,6 +380,7 @@ final class PeerManagerTest {
     /** Records the peers that are registered for dialing. */
     private static final class RecordingTransport implements Transport {
         final List<Peer> dialedPeers = new CopyOnWriteArrayList<>();
+        boolean connected;
 
         @Override
         public void putPeer(Peer peer) {
@@ -288,7 +402,7 @@ final class PeerManagerTest {
 
         @Override
         public OptionalLong connectedSince(long memberId) {
-            return OptionalLong.empty();
+            return connected ? OptionalLong.of(0) : OptionalLong.empty();
         }
 
         @Override

@@ -4,7 +4,10 @@ package io.quorate.spi.transport;
 public enum RejectionReason {
     /** The remote member belongs to another cluster. */
     CLUSTER_ID_MISMATCH,
-    /** The member that listens at the address is not the intended one. */
+    /**
+     * The member that listens at the address is not the intended one, or the connecting member is
+     * expected at another address.
+     */
     MEMBER_ID_MISMATCH,
     /** The connecting member has been removed from the cluster. */
     REMOVED,

@@ -1,6 +1,5 @@
 package io.quorate.engine.node.membership;
 
-import static io.quorate.engine.node.settings.FeatureSettings.FORCE_NEW_CLUSTER;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static io.quorate.engine.node.settings.SiteSettings.REPLICA;
 
@@ -64,11 +63,7 @@ public record Bootstrap(
             checkTransportConfigured(config, cluster);
         }
         if (!FirstStartValidator.isFirstStart(log, state.applied())) {
-            Bootstrap restartedBootstrap = restart(log, state);
-            if (config.get(FORCE_NEW_CLUSTER)) {
-                ForceNewCluster.appendRemovals(log, state, restartedBootstrap.identity);
-            }
-            return restartedBootstrap;
+            return restart(log, state);
         }
         // A new log must not inherit the identity of the data that it replaces.
         if (log.identity() == null && !cluster.identityStore().read().isEmpty()) {

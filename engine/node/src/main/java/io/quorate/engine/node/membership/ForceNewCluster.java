@@ -25,8 +25,8 @@ import java.util.TreeMap;
  *
  * <p>All existing entries are kept and treated as committed. No other member remains to decide
  * which entries are committed, and an acknowledged write is in this log if this member was part of
- * its quorum. This deliberately violates Raft's safety guarantees: the other members must never be
- * started again.
+ * its quorum. This deliberately violates Raft's safety guarantees: if the other members still run,
+ * there are two clusters.
  */
 public final class ForceNewCluster {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
@@ -36,8 +36,11 @@ public final class ForceNewCluster {
     /**
      * Appends the removals and waits until they are durable. Appends no entries if this member is
      * already the only voter and member.
+     *
+     * @throws IllegalArgumentException if the log does not end with this member in the cluster
      */
-    static void appendRemovals(RaftLog log, StateReader state, LogIdentity identity) {
+    public static void appendRemovals(RaftLog log, StateReader state) {
+        LogIdentity identity = Bootstrap.recover(log, state);
         Map<Long, Member> members = membersAfterReplay(log, state);
         Member self = members.get(identity.memberId());
         if (self == null) {

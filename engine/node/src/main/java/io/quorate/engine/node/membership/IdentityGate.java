@@ -1,5 +1,6 @@
 package io.quorate.engine.node.membership;
 
+import static io.quorate.engine.node.settings.FeatureSettings.FORCE_NEW_CLUSTER;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static io.quorate.engine.node.settings.SiteSettings.REPLICA;
 
@@ -23,6 +24,7 @@ import io.quorate.spi.storage.StorageException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -98,7 +100,7 @@ public final class IdentityGate {
     private volatile long refusedBy;
 
     /**
-     * Loads the identity, and assigns the directory's ID if it has none.
+     * Loads the identity, and assigns the directory's ID if it has none or starts a new cluster.
      *
      * @param log initialized, and not in use by Raft yet
      * @throws StorageException if the identity cannot be read or written
@@ -132,6 +134,14 @@ public final class IdentityGate {
                     new DirectoryId(
                             runtime.random().nextLong(), runtime.wallClock().millis(), origin);
             stored = ClusterIdentity.of(memberId, directory);
+            store.write(stored.encoded());
+        } else if (config.get(FORCE_NEW_CLUSTER) && state.applied().index() > 0) {
+            // The original of a copy keeps the old ID. Being the earlier one, it never yields.
+            long createdMillis =
+                    Math.max(runtime.wallClock().millis(), directory.createdMillis() + 1);
+            directory =
+                    new DirectoryId(runtime.random().nextLong(), createdMillis, Origin.IMPORTED);
+            stored = ClusterIdentity.of(memberId, directory).merge(stored);
             store.write(stored.encoded());
         }
         this.ownDirectory = directory;
@@ -173,6 +183,26 @@ public final class IdentityGate {
     /** Returns the encoded identity, for an outgoing message or request. */
     public ByteString identity() {
         return identity.encoded();
+    }
+
+    /** Returns whether this member runs with automatic membership. */
+    public boolean isAutomatic() {
+        return automatic;
+    }
+
+    /** Returns whether the member list has this member, but none of its configured peer URLs. */
+    public boolean isListedElsewhere() {
+        return state.membership().members().stream()
+                .anyMatch(member ->
+                        member.id() == memberId
+                                && Collections.disjoint(member.peerUrls(), config.peerUrls()));
+    }
+
+    /**
+     * Returns whether this member has started without the entries of any leader, and applied none.
+     */
+    public boolean hasNothingFromLeader() {
+        return startedWithoutEntries && state.applied().term() <= INITIAL_TERM;
     }
 
     /** Returns whether the directory was empty when it got its ID, unlike a restored one. */
@@ -220,7 +250,7 @@ public final class IdentityGate {
 
     /** Returns whether another directory of this member takes precedence over its own. */
     private boolean mustYieldTo(DirectoryId other) {
-        if (startedWithoutEntries && state.applied().term() <= INITIAL_TERM) return true;
+        if (hasNothingFromLeader()) return true;
         return startedEmpty() && ownDirectory.createdMillis() > other.createdMillis();
     }
 

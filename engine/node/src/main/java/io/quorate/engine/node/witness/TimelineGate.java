@@ -302,6 +302,11 @@ public final class TimelineGate {
         return VoterPair.find(state, identities.memberId(), identities::directoryOf);
     }
 
+    /** See {@link IdentityGate#isListedElsewhere}. */
+    boolean isListedElsewhere() {
+        return identities.isListedElsewhere();
+    }
+
     long id() {
         return current.id();
     }

@@ -43,6 +43,9 @@ import java.util.random.RandomGenerator;
  * <p>A process acts alone only if it has sent no release since a confirmed claim, and on a timeline
  * that it has forked since (ADR 50). A read is not enough, because an earlier release that timed
  * out may still take effect. It enrolls and frees only while the peer is on its timeline.
+ *
+ * <p>A copy of a member finds the same record (ADR 51). A process that may be a copy claims
+ * nothing, and one that finds the writes of a copy does not report that it is protected.
  */
 final class WitnessSession {
     /** A call that takes longer than this many election timeouts is reported as a failure. */
@@ -56,8 +59,14 @@ final class WitnessSession {
      */
     private static final int REFRESH_TIMEOUTS = 900;
 
+    /** The election timeouts for which the write of a copy stays in place, for the peer to read. */
+    private static final int FOREIGN_WRITE_TIMEOUTS = 3;
+
+    /** The election timeouts without such a write after which the copy counts as stopped. */
+    private static final int COPY_TIMEOUTS = 15;
+
     private static final String CLAIM_OVERWRITTEN =
-            "the store has overwritten a confirmed claim, so it is not atomic or has gone back in time; set --witness-url to a new location, on a store that passes the TCK";
+            "the store has overwritten a confirmed claim, so it is not atomic, has gone back in time, or is shared with a copy of this cluster; stop any copy and restart this member, or set --witness-url to a new location, on a store that passes the TCK";
 
     final VoterPair pair;
     final PeerMonitor peer;
@@ -79,6 +88,14 @@ final class WitnessSession {
     private OptionalLong claimedTimeline = OptionalLong.empty();
 
     private boolean claimOverwritten;
+
+    /** Whether this process has had a leader, or its peer URL in the member list. */
+    private boolean isOriginal;
+
+    /** The last record that was read or written. Unlike {@link #record}, it survives a failure. */
+    private WitnessRecord lastRecord = WitnessRecord.ABSENT;
+
+    private OptionalLong foreignWriteTick = OptionalLong.empty();
 
     /** The saves of the timeline that are too old to show that the disk has room for a fork. */
     private long staleSaveCount;
@@ -129,6 +146,7 @@ final class WitnessSession {
     /** Takes the next step. Returns the status, unless it depends on a call in progress. */
     Optional<WitnessStatus> update(RawNode raft) {
         if (call != null && call.result.isDone()) finish(call);
+        detectCopies(raft);
         updateQuorum(raft);
         if (call == null) startCall(raft);
         if (call != null && ticksSinceCall >= overdueTimeouts * electionTicks) {
@@ -165,6 +183,31 @@ final class WitnessSession {
             giveUpClaim();
         }
         if (finished.isClaim) claimed = true;
+    }
+
+    /**
+     * This member has every committed entry while the record is free or its own. If a new version
+     * names another entry, it is from another history. The first version may follow a rollback.
+     */
+    private void detectCopies(RawNode raft) {
+        isOriginal =
+                isOriginal
+                        || !timelines.isListedElsewhere()
+                        || raft.status().softState().leader() != 0;
+        WitnessRecord known = record;
+        if (known == null) return;
+        if (lastRecord.state() != ABSENT
+                && !known.position().equals(lastRecord.position())
+                && (known.state() == FREE || known.is(HELD, memberId))
+                && !raft.hasEntry(known.position())) {
+            foreignWriteTick = OptionalLong.of(ticks);
+        }
+        lastRecord = known;
+    }
+
+    private boolean sawForeignWriteWithin(int timeouts) {
+        return foreignWriteTick.isPresent()
+                && ticks - foreignWriteTick.getAsLong() < (long) timeouts * electionTicks;
     }
 
     private void giveUpClaim() {
@@ -207,12 +250,14 @@ final class WitnessSession {
             return Optional.of(HELD).filter(_ -> isHolder && isOutdated(raft, known));
         }
         if (!peer.keepsUp()) {
+            if (!isOriginal || claimOverwritten) return Optional.empty();
             boolean mayClaim = !claimed && (isHolder || known.state() == FREE);
             return Optional.of(HELD)
                     .filter(_ -> mayClaim && raft.hasEntry(known.position()))
                     .filter(_ -> raft.canActAlone() && canFork());
         }
         if (!timelines.isShared()) return Optional.empty();
+        if (sawForeignWriteWithin(FOREIGN_WRITE_TIMEOUTS)) return Optional.empty();
         if (known.state() == ABSENT || known.is(ENROLLING, pair.peerId())) {
             // Raft must have applied the configuration too, or its commit index would not be saved.
             return Optional.of(known.state() == ABSENT ? ENROLLING : ENROLLED)
@@ -325,6 +370,16 @@ final class WitnessSession {
             return status(
                     degraded,
                     "the witness cannot be used, so this member cannot continue without member %x");
+        }
+        if (sawForeignWriteWithin(COPY_TIMEOUTS)) {
+            return status(
+                    degraded,
+                    "a copy of this cluster writes to the same witness, so this member cannot continue without member %x; stop the copy, or give it another --witness-url");
+        }
+        if (!isOriginal) {
+            return status(
+                    degraded,
+                    "the member list has another peer URL for this member, so it may be a copy; if it is the original, start member %x, or set --initial-advertise-peer-urls to the listed URL");
         }
         boolean hasPosition = raft.hasEntry(record.position());
         if (peer.keepsUp()) {

@@ -1,5 +1,6 @@
 package io.quorate.engine.node.membership;
 
+import static io.quorate.engine.node.settings.FeatureSettings.FORCE_NEW_CLUSTER;
 import static io.quorate.engine.node.settings.SiteSettings.REPLICA;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -90,6 +91,22 @@ final class IdentityGateTest {
         assertFalse(newB.send(c));
         assertEquals(List.of(newB), exitsAmong(c, newB));
         assertTrue(c.send(b), "the original directory can return");
+    }
+
+    @Test
+    void clusterOfAForcedCopyIsIgnoredAndStopsNoOriginalWhateverItsClock() {
+        millis = 0;
+        var copy = new Directory(3, Origin.BOOTSTRAPPED);
+        copy.store.write(c.store.read());
+        copy.applyAddition(3);
+        copy.forced = true;
+        copy.appendAndRestart();
+        var added = new Directory(4, Origin.JOINED);
+        form(copy, added);
+
+        assertFalse(copy.send(a));
+        assertFalse(added.send(c));
+        assertEquals(List.of(), exitsAmong(a, c, added));
     }
 
     @Test
@@ -252,6 +269,7 @@ final class IdentityGateTest {
         final ClusterEnvironment settings;
         IdentityGate gate;
         boolean replica;
+        boolean forced;
 
         Directory(long id, Origin origin) {
             this.id = id;
@@ -270,7 +288,13 @@ final class IdentityGateTest {
             var runtime =
                     new NodeRuntime(() -> 0, clock, Ticker.system(), random, Workers.threads());
             var config = TestMember.memberConfig("m", Map.of("m", List.of("http://m:2380")), "t");
-            gate = new IdentityGate(config.with(REPLICA, replica), settings, log, state, runtime);
+            gate =
+                    new IdentityGate(
+                            config.with(REPLICA, replica).with(FORCE_NEW_CLUSTER, forced),
+                            settings,
+                            log,
+                            state,
+                            runtime);
         }
 
         void appendAndRestart() {

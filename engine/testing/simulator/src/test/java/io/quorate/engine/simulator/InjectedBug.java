@@ -459,6 +459,38 @@ enum InjectedBug {
             components.localSpace.tick();
             if (components.diskMonitor.isDiskFull()) components.proposer.spaceAlarm().raiseForQuota();
             """),
+
+    /** A forced copy dials its former peers, which then take it for the member that has moved. */
+    STAGING_COPY_REPORTS_REMOVAL(
+            4,
+            Scenario.COPY,
+            new Mutant.Edit(
+                    "node/src/main/java/io/quorate/engine/node/NodeComponents.java",
+                    "LogReplayer.replay(log, writer, _ -> true);",
+                    ""),
+            new Mutant.Edit(
+                    "node/src/main/java/io/quorate/engine/node/PeerManager.java",
+                    "!registry.dropAnnouncedUrls(peerId)",
+                    "true")),
+
+    /** A copy forks a timeline, and the peer of its original hears of it. */
+    CLONE_DIVERGES_A_PAIR(
+            9,
+            Scenario.COPY,
+            new Mutant.Edit(
+                    "node/src/main/java/io/quorate/engine/node/peer/PeerRegistry.java",
+                    "if (mayBeCopy(from))",
+                    "if (false)"),
+            new Mutant.Edit(
+                    "node/src/main/java/io/quorate/engine/node/witness/WitnessSession.java",
+                    "!timelines.isListedElsewhere()",
+                    "true")),
+    CLONED_CLUSTER_ADMITTED(
+            13,
+            Scenario.COPY,
+            "node/src/main/java/io/quorate/engine/node/peer/PeerRegistry.java",
+            "this.automatic = automatic;",
+            "this.automatic = false;"),
     LATE_FOUNDER_DOES_NOT_RESTORE(
             19,
             Scenario.AUTOMATION,
@@ -475,15 +507,17 @@ enum InjectedBug {
     }
 
     InjectedBug(long seed, Mutant.Edit... edits) {
-        this.seed = seed;
-        this.scenario = Scenario.GENERAL;
-        this.edits = List.of(edits);
+        this(seed, Scenario.GENERAL, edits);
     }
 
     InjectedBug(long seed, Scenario scenario, String source, String original, String mutated) {
+        this(seed, scenario, new Mutant.Edit(source, original, mutated));
+    }
+
+    InjectedBug(long seed, Scenario scenario, Mutant.Edit... edits) {
         this.seed = seed;
         this.scenario = scenario;
-        this.edits = List.of(new Mutant.Edit(source, original, mutated));
+        this.edits = List.of(edits);
     }
 
     long seed() {

@@ -16,6 +16,9 @@ final class FramedConnection implements AutoCloseable {
     // Null if writes block. Set before the connection is shared with another thread.
     private @Nullable SpillingSocket spillingSocket;
 
+    /** The ID of the process that has accepted this connection, if this member has dialed it. */
+    long dialedProcessId = CopyDetector.UNKNOWN;
+
     FramedConnection(Pipe pipe) {
         this.pipe = pipe;
         this.codec = new FrameCodec(pipe.in(), pipe.out());

@@ -17,6 +17,7 @@ import io.quorate.transport.common.TransportSettings;
 
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.security.SecureRandom;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -37,6 +38,7 @@ public final class FramedTransport implements Transport {
     private final PipeFactory pipeFactory;
     private final TransportHandler handler;
     private final SocketDeadlines deadlines = new SocketDeadlines();
+    private final long processId = new SecureRandom().nextLong() | 1;
     private final PeerDialer dialer;
     private final PeerListeners listeners;
     private final InboundSockets inboundSockets;
@@ -64,7 +66,7 @@ public final class FramedTransport implements Transport {
         this.listeners = listeners;
         this.inboundSockets = new InboundSockets(settings.maxIncoming());
         this.receiver = new MessageReceiver(env, guardedHandler, settings.receiveLimit(env));
-        this.dialer = new PeerDialer(env, settings, deadlines, pipeFactory);
+        this.dialer = new PeerDialer(env, settings, deadlines, pipeFactory, processId);
     }
 
     /**
@@ -113,7 +115,8 @@ public final class FramedTransport implements Transport {
                         deadlines,
                         pipeFactory,
                         receiver,
-                        links::get);
+                        links::get,
+                        processId);
         inboundSockets.serve(
                 socket,
                 onRole -> {
@@ -181,7 +184,12 @@ public final class FramedTransport implements Transport {
                                     settings,
                                     handler,
                                     dialer,
-                                    url -> offerReverseConnection(peer, url));
+                                    url -> {
+                                        // A copy may have connected before this member reached the
+                                        // original.
+                                        inboundConnections.forEach(open -> open.closeIfCopyOf(id));
+                                        offerReverseConnection(peer, url);
+                                    });
                 });
         if (closed) removePeer(peer.memberId());
     }

@@ -5,6 +5,7 @@ import io.quorate.transport.common.PeerUrls;
 
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -16,8 +17,10 @@ import java.util.List;
  * @param to the ID of the intended receiver
  * @param version the sender's release
  * @param type the purpose of the connection
+ * @param processId the random ID of the sending process; see {@link CopyDetector}
  */
-record Handshake(long clusterId, Peer from, long to, String version, ConnectionType type) {
+record Handshake(
+        long clusterId, Peer from, long to, String version, ConnectionType type, long processId) {
     /** The purpose of a connection. The ordinal is the value on the wire. */
     enum ConnectionType {
         /** Carries the messages of the dialing member. */
@@ -37,7 +40,20 @@ record Handshake(long clusterId, Peer from, long to, String version, ConnectionT
             List<String> urls = PeerUrls.advertisedUrls(from);
             out.writeByte(urls.size());
             for (String url : urls) out.writeUTF(url);
+            out.writeLong(processId);
         });
+    }
+
+    /** Returns the payload of the WELCOME frame: a zero byte, and the accepting process's ID. */
+    static byte[] encodeWelcome(long processId) {
+        return ByteBuffer.allocate(1 + Long.BYTES).putLong(1, processId).array();
+    }
+
+    /** Returns the process ID in a WELCOME frame. Earlier releases send their version instead. */
+    static long decodeWelcome(byte[] payload) {
+        return payload.length > Long.BYTES && payload[0] == 0
+                ? ByteBuffer.wrap(payload).getLong(1)
+                : CopyDetector.UNKNOWN;
     }
 
     static Handshake decode(byte[] payload) throws IOException {
@@ -51,7 +67,8 @@ record Handshake(long clusterId, Peer from, long to, String version, ConnectionT
             for (int count = in.readUnsignedByte(); count > 0; count--) {
                 urls.add(in.readUTF());
             }
-            return new Handshake(clusterId, new Peer(from, urls), to, version, type);
+            long processId = in.available() >= Long.BYTES ? in.readLong() : CopyDetector.UNKNOWN;
+            return new Handshake(clusterId, new Peer(from, urls), to, version, type, processId);
         } catch (IllegalArgumentException | ArrayIndexOutOfBoundsException e) {
             throw new IOException("malformed handshake", e);
         }

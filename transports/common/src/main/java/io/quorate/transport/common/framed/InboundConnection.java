@@ -51,6 +51,8 @@ final class InboundConnection implements AutoCloseable {
     private final PipeFactory pipeFactory;
     private final MessageReceiver receiver;
     private final LongFunction<@Nullable PeerLink> links;
+    private final long processId;
+    private volatile long peerProcessId;
     private volatile long peerId;
     private volatile boolean carriesMessages;
 
@@ -63,7 +65,9 @@ final class InboundConnection implements AutoCloseable {
             SocketDeadlines deadlines,
             PipeFactory pipeFactory,
             MessageReceiver receiver,
-            LongFunction<@Nullable PeerLink> links) {
+            LongFunction<@Nullable PeerLink> links,
+            long processId) {
+        this.processId = processId;
         this.receiver = receiver;
         this.links = links;
         this.pipeFactory = pipeFactory;
@@ -83,6 +87,12 @@ final class InboundConnection implements AutoCloseable {
     /** Returns whether this is the connection on which a peer sends its messages. */
     boolean carriesMessagesFrom(long memberId) {
         return carriesMessages && peerId == memberId;
+    }
+
+    /** Closes the connection if it is from a copy of the given member. */
+    void closeIfCopyOf(long memberId) {
+        PeerLink link = peerId == memberId ? links.apply(memberId) : null;
+        if (link != null && link.isCopy(peerProcessId)) close();
     }
 
     @Override
@@ -223,9 +233,10 @@ final class InboundConnection implements AutoCloseable {
             connection.awaitPeerClose();
             return Optional.empty();
         }
+        peerProcessId = handshake.processId();
         peerId = handshake.from().memberId();
         carriesMessages = handshake.type() == Handshake.ConnectionType.MESSAGES;
-        codec.write(FrameCodec.Kind.WELCOME, env.version());
+        codec.write(FrameCodec.Kind.WELCOME, Handshake.encodeWelcome(processId));
         codec.flush();
         return Optional.of(handshake);
     }
@@ -250,6 +261,18 @@ final class InboundConnection implements AutoCloseable {
                                     handshake.version(),
                                     env.version(),
                                     env.self().memberId()));
+        }
+        PeerLink link = links.apply(handshake.from().memberId());
+        if (link != null && link.isCopy(handshake.processId())) {
+            String explanation =
+                    "refused a second process of member %x, which runs at %s; the second connects from %s, and advertises %s; stop it if it is a copy, or update its peer URL if it has moved"
+                            .formatted(
+                                    handshake.from().memberId(),
+                                    link.peer().urls(),
+                                    rawSocket.getInetAddress(),
+                                    handshake.from().urls());
+            link.warnAboutCopy(explanation);
+            return rejectionOf(RejectionReason.MEMBER_ID_MISMATCH, explanation);
         }
         // Before the receiver is checked, so that the member learns of a cluster that has replaced
         // it.

@@ -28,12 +28,15 @@ final class PeerDialer {
     private final TransportSettings settings;
     private final SocketDeadlines deadlines;
     private final PipeFactory pipeFactory;
+    private final long processId;
 
     PeerDialer(
             TransportEnv env,
             TransportSettings settings,
             SocketDeadlines deadlines,
-            PipeFactory pipeFactory) {
+            PipeFactory pipeFactory,
+            long processId) {
+        this.processId = processId;
         this.pipeFactory = pipeFactory;
         this.env = env;
         this.settings = settings;
@@ -132,7 +135,7 @@ final class PeerDialer {
             FramedConnection connection =
                     new FramedConnection(
                             pipeFactory.connect(rawSocket, appSocket.getInputStream(), out, url));
-            performHandshake(connection.codec(), peer, connectionType);
+            connection.dialedProcessId = performHandshake(connection.codec(), peer, connectionType);
             if (rawSocket instanceof SpillingSocket socket) connection.enableSpilling(socket);
             return connection;
         } catch (SocketException | SSLException e) {
@@ -140,7 +143,8 @@ final class PeerDialer {
         }
     }
 
-    private void performHandshake(
+    /** Returns the ID of the process that has accepted the connection. */
+    private long performHandshake(
             FrameCodec codec, Peer peer, Handshake.ConnectionType connectionType)
             throws IOException {
         codec.writePreface();
@@ -151,15 +155,16 @@ final class PeerDialer {
                                 env.self(),
                                 peer.memberId(),
                                 env.version(),
-                                connectionType)
+                                connectionType,
+                                processId)
                         .encode());
         codec.flush();
         codec.readPreface();
         FrameCodec.Frame response = codec.read(FrameCodec.MAX_HANDSHAKE_BYTES);
-        switch (response.kind()) {
-            case WELCOME -> {}
+        return switch (response.kind()) {
+            case WELCOME -> Handshake.decodeWelcome(response.payload());
             case REJECTED -> throw RejectionCodec.decode(response.payload());
             default -> throw new IOException("unexpected handshake response " + response.kind());
-        }
+        };
     }
 }

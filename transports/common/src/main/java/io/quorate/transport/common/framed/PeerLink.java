@@ -24,8 +24,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 
 import javax.net.ssl.SSLException;
 
@@ -81,6 +83,8 @@ final class PeerLink {
     private final PeerDialer dialer;
     private final Consumer<MemberUrl> onResponse;
     private final MessageQueue queue;
+    private final CopyDetector copies = new CopyDetector();
+    private final AtomicLong nextCopyWarningNanos = new AtomicLong(System.nanoTime());
 
     /**
      * Held from dequeuing to flushing, to preserve the order of messages. Senders use {@code
@@ -127,6 +131,21 @@ final class PeerLink {
 
     Peer peer() {
         return peer;
+    }
+
+    /** Returns whether a connecting process has the peer's member ID, but is not the peer. */
+    boolean isCopy(long processId) {
+        return copies.refuses(processId, System.nanoTime());
+    }
+
+    /** Logs the refusal of a copy, at most once a minute, because the copy keeps dialing. */
+    void warnAboutCopy(String message) {
+        long now = System.nanoTime();
+        long due = nextCopyWarningNanos.get();
+        if (now - due >= 0
+                && nextCopyWarningNanos.compareAndSet(due, now + TimeUnit.MINUTES.toNanos(1))) {
+            LOG.log(WARNING, message);
+        }
     }
 
     /** Sends messages without blocking; see {@link io.quorate.spi.transport.Transport#sendAll}. */
@@ -207,7 +226,7 @@ final class PeerLink {
     void serveReverse(FramedConnection reverseConnection) {
         if (!attach(reverseConnection, /* isDialed= */ false)) return;
         LOG.log(INFO, "connected to peer " + peerIdHex() + " over a connection that it dialed");
-        readPongs(reverseConnection, () -> {});
+        readPongs(reverseConnection, _ -> {});
     }
 
     // ---- state transitions ----
@@ -291,21 +310,30 @@ final class PeerLink {
         MemberUrl url = urls.get(consecutiveFailures % urls.size());
         try (FramedConnection newConnection =
                 dialer.dial(peer, url, Handshake.ConnectionType.MESSAGES)) {
+            // The first URL is from the member list; a copy may have announced the others.
+            if (url.equals(urls.getFirst())) copies.setDialedProcess(newConnection.dialedProcessId);
             if (!attach(newConnection, /* isDialed= */ true)) return false;
             lastTlsError = "";
             LOG.log(INFO, "connected to peer " + peerIdHex() + " at " + url);
-            readPongs(newConnection, () -> onResponse.accept(url));
+            readPongs(
+                    newConnection,
+                    sentNanos -> {
+                        copies.onResponse(sentNanos);
+                        onResponse.accept(url);
+                    });
             return true;
         } catch (PeerRejectedException e) {
-            handler.onRejected(peer.memberId(), e.reason(), e.getMessage());
+            if (!closed) handler.onRejected(peer.memberId(), e.reason(), e.getMessage());
         } catch (IOException | RuntimeException | Error e) {
             if (!closed) logDialFailure(url, consecutiveFailures, e);
+        } finally {
+            copies.setDialedProcess(CopyDetector.UNKNOWN);
         }
         return false;
     }
 
     /** Reads the responses to pings until the connection fails. */
-    private void readPongs(FramedConnection activeConnection, Runnable onPong) {
+    private void readPongs(FramedConnection activeConnection, LongConsumer onPong) {
         try {
             while (true) {
                 FrameCodec.Frame frame =
@@ -314,7 +342,7 @@ final class PeerLink {
                 if (frame.kind() == FrameCodec.Kind.PONG && frame.payload().length == Long.BYTES) {
                     long sentNanos = ByteBuffer.wrap(frame.payload()).getLong();
                     env.metrics().roundTrip(peer.memberId(), System.nanoTime() - sentNanos);
-                    onPong.run();
+                    onPong.accept(sentNanos);
                 }
             }
         } catch (IOException | RuntimeException | Error e) {

@@ -137,6 +137,15 @@ final class Deployment {
                 cluster.trace().digest());
     }
 
+    /** Forms the desired cluster, for a scenario that injects its own faults. */
+    void formWithoutFaults() {
+        nemesis.stop();
+        setReplicas(replicas);
+        if (!runUntil(this::hasConverged)) {
+            throw new InvariantViolationError("no convergence: " + describeHosts());
+        }
+    }
+
     // ---- the operator
 
     /** Changes the size. The surplus hosts are turned off either at once or not at all. */

@@ -5,6 +5,7 @@ import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIEN
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
 import static io.quorate.engine.node.settings.ClusteringSettings.PRE_VOTE;
 import static io.quorate.engine.node.settings.ClusteringSettings.STRICT_RECONFIG_CHECK;
+import static io.quorate.engine.node.settings.FeatureSettings.FORCE_NEW_CLUSTER;
 import static io.quorate.engine.node.settings.FeatureSettings.MAX_LEARNERS;
 import static io.quorate.engine.node.settings.FeatureSettings.SNAPSHOT_CATCHUP_ENTRIES;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
@@ -47,7 +48,7 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /** The host of one member: its name, its disk and its running incarnation, if any. */
-sealed class Machine permits ManagedMachine {
+sealed class Machine permits CopyMachine, ManagedMachine {
     private static final int CHANGES_PER_CHECKPOINT = 40;
 
     private final SimulatedCluster cluster;
@@ -77,6 +78,9 @@ sealed class Machine permits ManagedMachine {
     boolean replica;
 
     int leaderPriority;
+
+    /** Whether the next start has {@code --force-new-cluster}. */
+    boolean forceNewCluster;
 
     /** The size limit of the log. Each entry counts as 64 bytes. */
     long maxLogBytes = Configuration.DEFAULT.get(BACKUP_MAX_LOG_SIZE);
@@ -240,6 +244,7 @@ sealed class Machine permits ManagedMachine {
                         .with(PRE_VOTE, settings.preVote())
                         .with(STRICT_RECONFIG_CHECK, settings.strictReconfigCheck())
                         .with(REPLICA, replica)
+                        .with(FORCE_NEW_CLUSTER, forceNewCluster)
                         .with(LEADER_PRIORITY, leaderPriority)
                         .with(MAX_LEARNERS, cluster.hasReplicas ? 3 : 2);
         var checkpoints = new CheckpointOptions(disk.checkpoints(), CHANGES_PER_CHECKPOINT, 0);
@@ -265,7 +270,8 @@ sealed class Machine permits ManagedMachine {
     private final class SimulatedTransportFactory implements TransportFactory {
         @Override
         public Transport open(long clusterId, Peer self, PeerHandler handler) {
-            return cluster.network().open(clusterId, self, handler);
+            return cluster.network()
+                    .open(clusterId, self, handler, Machine.this instanceof CopyMachine);
         }
 
         @Override

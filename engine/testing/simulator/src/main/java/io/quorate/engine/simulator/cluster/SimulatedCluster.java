@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
@@ -60,6 +61,7 @@ public final class SimulatedCluster {
     private final Set<Long> retiredIds = new HashSet<>();
     private long totalClockJumpNanos;
     private boolean finalWriteDone;
+    private boolean runsCopies;
 
     /** Whether the members that join run with {@code --replica}. */
     boolean hasReplicas;
@@ -80,12 +82,14 @@ public final class SimulatedCluster {
      */
     SimulatedCluster(Scenario scenario, long seed, StableStorage.Factory storageFactory) {
         this(
-                random -> SimulationSettings.generate(scenario, random),
+                random -> settingsOf(scenario, seed, random),
                 seed,
                 storageFactory,
                 scenario == Scenario.WITNESS
                         || scenario == Scenario.AUTOMATION_WITH_WITNESS
-                        || scenario == Scenario.DIVERGENCE);
+                        || scenario == Scenario.DIVERGENCE
+                        || (scenario == Scenario.COPY && CopyRun.Layout.of(seed).hasWitness));
+        runsCopies = scenario == Scenario.COPY;
         mayDiverge = scenario == Scenario.DIVERGENCE;
         hasReplicas =
                 scenario == Scenario.REPLICAS || (scenario == Scenario.WITNESS && seed % 5 == 0);
@@ -139,6 +143,14 @@ public final class SimulatedCluster {
         }
         this.deployment =
                 machines.isEmpty() ? Optional.of(new Deployment(this, seed)) : Optional.empty();
+    }
+
+    private static SimulationSettings settingsOf(
+            Scenario scenario, long seed, RandomGenerator random) {
+        SimulationSettings settings = SimulationSettings.generate(scenario, random);
+        return scenario == Scenario.COPY
+                ? settings.withReliableNetwork(CopyRun.Layout.of(seed).initialMembers)
+                : settings;
     }
 
     /** Returns the hosts of the {@link Scenario#AUTOMATION} scenario. */
@@ -288,6 +300,7 @@ public final class SimulatedCluster {
     /** Runs the given number of events with faults, then requires the cluster to recover. */
     public SimulationResult run(long events) {
         try {
+            if (runsCopies) return new CopyRun(this, seed).run();
             if (deployment.isPresent()) return deployment.get().run(events);
             machines.forEach(Machine::start);
             if (mayDiverge) return new DivergenceRun(this).run(seed);
@@ -375,6 +388,13 @@ public final class SimulatedCluster {
         }
         if (!mayDiverge) witness.ifPresent(SimulatedWitness::afterEvent);
         crashInjector.afterEvent();
+    }
+
+    /** Runs the events of the given time. */
+    void runFor(long nanos) {
+        var elapsed = new CompletableFuture<Void>();
+        scheduler.schedule(nanos, "---- next step", () -> elapsed.complete(null));
+        while (!elapsed.isDone()) step();
     }
 
     /** Runs events until a condition holds or the time is up, and returns whether it holds. */

@@ -114,6 +114,10 @@ final class SimulatedLog implements RaftLog {
         }
         CompletableFuture<Void> durable =
                 applyAndWrite(new LogImage.Append(List.copyOf(entries), hardState));
+        if (disk.isInForcedStart()) {
+            disk.flush();
+            return CompletableFuture.completedFuture(null);
+        }
         for (LogEntry entry : entries) {
             incarnation
                     .machine()

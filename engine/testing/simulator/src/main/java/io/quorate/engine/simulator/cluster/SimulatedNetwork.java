@@ -21,6 +21,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -38,12 +39,16 @@ final class SimulatedNetwork {
 
     private final SimulatedCluster cluster;
     private final Map<Long, Endpoint> endpoints = new HashMap<>();
+    private final Map<Long, Endpoint> copies = new HashMap<>();
     private final Map<Long, Long> hostByMemberId = new HashMap<>();
     private final Map<Long, Long> clusterIdByMemberId = new HashMap<>();
     private final Set<Link> cutLinks = new HashSet<>();
     private final Set<Link> rejectingLinks = new HashSet<>();
     private long lastPartitionChangeTime;
     private boolean faultsStopped;
+    private boolean sendsHandshakes;
+    private boolean copiesIsolated;
+    private boolean copyHasDialed;
     private Predicate<Message> dropFilter = message -> false;
 
     SimulatedNetwork(SimulatedCluster cluster) {
@@ -53,11 +58,31 @@ final class SimulatedNetwork {
     /** A directed link between two members, or between their hosts if they have any. */
     private record Link(long from, long to) {}
 
-    Transport open(long clusterId, Peer self, PeerHandler handler) {
-        Endpoint endpoint = new Endpoint(self, handler);
-        endpoints.put(self.memberId(), endpoint);
+    Transport open(long clusterId, Peer self, PeerHandler handler, boolean isCopy) {
+        Endpoint endpoint = new Endpoint(self, handler, isCopy);
+        endpoints(isCopy).put(self.memberId(), endpoint);
         clusterIdByMemberId.put(self.memberId(), clusterId);
         return endpoint;
+    }
+
+    private Map<Long, Endpoint> endpoints(boolean ofCopies) {
+        return ofCopies ? copies : endpoints;
+    }
+
+    /**
+     * Makes members dial their peers even if they have no message to send, as real transports do.
+     */
+    void startHandshakes() {
+        sendsHandshakes = true;
+    }
+
+    /** Puts the {@linkplain CopyMachine copies} on a network of their own. */
+    void isolateCopies() {
+        copiesIsolated = true;
+    }
+
+    boolean hasCopyDialed() {
+        return copyHasDialed;
     }
 
     /** Makes a member use the links of a host, on which other members may have run before. */
@@ -123,11 +148,17 @@ final class SimulatedNetwork {
      * constructed.
      */
     void onStart(NodeIncarnation incarnation) {
-        requireNonNull(endpoints.get(incarnation.machine().id())).incarnation = incarnation;
+        requireNonNull(
+                                endpoints(incarnation.machine() instanceof CopyMachine)
+                                        .get(incarnation.machine().id()))
+                        .incarnation =
+                incarnation;
     }
 
     void onCrash(NodeIncarnation incarnation) {
-        Endpoint endpoint = endpoints.remove(incarnation.machine().id());
+        Endpoint endpoint =
+                endpoints(incarnation.machine() instanceof CopyMachine)
+                        .remove(incarnation.machine().id());
         if (endpoint != null) {
             for (SnapshotTransfer transfer : List.copyOf(endpoint.incomingTransfers)) {
                 transfer.fail("the receiver crashed");
@@ -224,6 +255,8 @@ final class SimulatedNetwork {
     private final class Endpoint implements Transport {
         private final Peer self;
         private final PeerHandler handler;
+        private final boolean isCopy;
+        private final Map<Long, Peer> peers = new HashMap<>();
         private final Map<Long, Long> peerAddedTimes = new HashMap<>();
         private final Map<Long, Long> lastArrivalTimes = new HashMap<>();
         private final List<SnapshotTransfer> incomingTransfers = new ArrayList<>();
@@ -231,7 +264,8 @@ final class SimulatedNetwork {
         @SuppressWarnings("NullAway.Init") // Set by onStart.
         private NodeIncarnation incarnation;
 
-        private Endpoint(Peer self, PeerHandler handler) {
+        private Endpoint(Peer self, PeerHandler handler, boolean isCopy) {
+            this.isCopy = isCopy;
             this.self = self;
             this.handler = handler;
         }
@@ -249,11 +283,57 @@ final class SimulatedNetwork {
                                 "phantom peer: " + this + " dials its own URL"));
             }
             peerAddedTimes.put(peer.memberId(), cluster.scheduler().now());
+            peers.put(peer.memberId(), peer);
+            copyHasDialed |= isCopy;
+            if (sendsHandshakes) dialAfter(randomLatency(), peer);
+        }
+
+        private void dialAfter(long nanos, Peer peer) {
+            cluster.scheduler()
+                    .schedule(
+                            nanos,
+                            this + ": dials " + peer.urls(),
+                            () -> {
+                                if (!isOpen()) return;
+                                Endpoint target = route(peer);
+                                if (target != null) {
+                                    var _ = isAdmittedBy(target);
+                                }
+                                if (peer.equals(peers.get(peer.memberId())))
+                                    dialAfter(500 * MILLI, peer);
+                            });
+        }
+
+        private boolean isOpen() {
+            return endpoints(isCopy).get(self.memberId()) == this;
+        }
+
+        private @Nullable Endpoint route(long to) {
+            return route(peers.getOrDefault(to, new Peer(to, List.of())));
+        }
+
+        /**
+         * Returns who responds to a dial. URLs matter only for telling a copy from its original.
+         */
+        private @Nullable Endpoint route(Peer peer) {
+            long to = peer.memberId();
+            Endpoint original =
+                    isReachable(self.memberId(), to) && !(isCopy && copiesIsolated)
+                            ? endpoints.get(to)
+                            : null;
+            Endpoint copy = isCopy || !copiesIsolated ? copies.get(to) : null;
+            if (copy == null || !copy.listensAt(peer)) return original;
+            return original != null && original.listensAt(peer) ? original : copy;
+        }
+
+        private boolean listensAt(Peer peer) {
+            return !Collections.disjoint(self.urls(), peer.urls());
         }
 
         @Override
         public void removePeer(long memberId) {
             peerAddedTimes.remove(memberId);
+            peers.remove(memberId);
         }
 
         @Override
@@ -297,8 +377,8 @@ final class SimulatedNetwork {
         }
 
         private void deliver(long to, byte[] message) {
-            if (isReachable(self.memberId(), to)) {
-                Endpoint target = requireNonNull(endpoints.get(to));
+            Endpoint target = route(to);
+            if (target != null) {
                 cluster.scheduler()
                         .schedule(0, target.incarnation(), new Arrival(this, target, message));
             } else if (cluster.random().nextBoolean()) {
@@ -307,17 +387,22 @@ final class SimulatedNetwork {
         }
 
         private void arrive(Endpoint target, byte[] message) {
-            var rejection = target.handler.admit(self);
-            if (rejection.isEmpty()) {
+            if (isAdmittedBy(target)) {
                 SimulatedPeerClient client = target.incarnation().machine().peerClient();
                 target.handler.onMessage(self.memberId(), client.asSentByLeaderBuild(message));
-            } else {
+            }
+        }
+
+        private boolean isAdmittedBy(Endpoint target) {
+            var rejection = target.handler.admit(self);
+            if (rejection.isPresent()) {
                 cluster.scheduler()
                         .schedule(
                                 randomLatency(),
                                 incarnation(),
                                 new Rejected(this, target.self.memberId(), rejection.get()));
             }
+            return rejection.isEmpty();
         }
 
         @Override
@@ -332,8 +417,8 @@ final class SimulatedNetwork {
         public OptionalLong connectedSince(long memberId) {
             Long addedAt = peerAddedTimes.get(memberId);
             if (addedAt == null
-                    || !isReachable(self.memberId(), memberId)
-                    || !isReachable(memberId, self.memberId())) {
+                    || route(memberId) == null
+                    || !(isCopy || isReachable(memberId, self.memberId()))) {
                 return OptionalLong.empty();
             }
             long since = Math.max(addedAt, lastPartitionChangeTime);
@@ -347,7 +432,7 @@ final class SimulatedNetwork {
 
         @Override
         public void close() {
-            endpoints.remove(self.memberId(), this);
+            endpoints(isCopy).remove(self.memberId(), this);
         }
 
         @Override
@@ -450,14 +535,13 @@ final class SimulatedNetwork {
             if (finished) {
                 return;
             }
-            if (!isReachable(from.self.memberId(), to)
-                    || endpoints.get(from.self.memberId()) != from) {
+            Endpoint target = from.route(to);
+            if (target == null || !from.isOpen()) {
                 fail("partitioned");
             } else if (bytes == null) {
                 bytes = serializeBody();
                 cluster.scheduler().schedule(4 * randomLatency(), this);
             } else {
-                Endpoint target = requireNonNull(endpoints.get(to));
                 target.incomingTransfers.add(this);
                 cluster.scheduler()
                         .schedule(0, target.incarnation(), new SnapshotArrival(this, target));

@@ -189,6 +189,9 @@ final class SimulatedPeerClient implements PeerClient {
             Set<EtcdError> passedErrors,
             Function<Node, CompletableFuture<T>> handler) {
         if (closed) return CompletableFuture.failedFuture(new IOException("the client is closed"));
+        if (machine instanceof CopyMachine) {
+            return CompletableFuture.failedFuture(new IOException("not simulated for a copy"));
+        }
         // A crash can strike in the middle of an event.
         if (!machine.isUp()) return new CompletableFuture<>();
         NodeIncarnation sender = machine.incarnation();

@@ -168,9 +168,11 @@ final class SimulatedStore implements StateStore {
         if (position.index() < applied().index()) {
             throw new InvariantViolationError("commit at " + position + " after " + applied());
         }
-        if (disk.currentState().equals(StateVersion.EMPTY) && position.equals(LogPosition.NONE)) {
-            // A first start blocks on this commit, as it does on the initialization of the log.
-            disk.install(StateVersion.EMPTY.withBatch(batch, position));
+        if (disk.isInForcedStart()
+                || (disk.currentState().equals(StateVersion.EMPTY)
+                        && position.equals(LogPosition.NONE))) {
+            // A start blocks on this commit, as it does on the initialization of the log.
+            disk.install(disk.currentState().withBatch(batch, position));
             return COMPLETED_FUTURE;
         }
         disk.requireSpace();

@@ -84,7 +84,7 @@ public record SimulationSettings(
             case WITNESS, DIVERGENCE -> generalSettings.withTwoVoters(random);
             case AUTOMATION, AUTOMATION_WITH_WITNESS ->
                     generalSettings.withAutomaticMembership(random);
-            case RELIABLE -> generalSettings.withReliableNetwork(3);
+            case RELIABLE, COPY -> generalSettings.withReliableNetwork(3);
         };
     }
 

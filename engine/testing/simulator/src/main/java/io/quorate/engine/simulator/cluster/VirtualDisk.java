@@ -71,6 +71,13 @@ final class VirtualDisk implements IdentityStore {
         incarnation = owner;
     }
 
+    /** Returns whether the member is in a forced start, which blocks on its writes. */
+    boolean isInForcedStart() {
+        return incarnation != null
+                && incarnation.machine().forceNewCluster
+                && !incarnation.machine().isUp();
+    }
+
     /** Fills this new disk with the durable content of another. */
     void copyFrom(VirtualDisk original) {
         LogImage log = original.durableLog;

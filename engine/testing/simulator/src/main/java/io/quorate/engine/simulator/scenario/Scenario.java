@@ -26,6 +26,8 @@ public enum Scenario {
     /** {@link #AUTOMATION} with a witness, and usually a size of two. */
     AUTOMATION_WITH_WITNESS,
 
+    /** Copies of members that run beside their originals, in each layout. Has a fixed length. */
+    COPY,
     /** Three members on a network that loses nothing, for tests that inject their own faults. */
     RELIABLE
 }
