@@ -99,12 +99,13 @@ public final class MaintenanceClient {
     public long saveSnapshot(Path file) throws IOException {
         Path temporaryFile = file.resolveSibling(file.getFileName() + ".part");
         try {
+            // Another user may have left a link.
+            Files.deleteIfExists(temporaryFile);
             long size;
             try (FileChannel out =
                             FileChannel.open(
                                     temporaryFile,
-                                    StandardOpenOption.CREATE,
-                                    StandardOpenOption.TRUNCATE_EXISTING,
+                                    StandardOpenOption.CREATE_NEW,
                                     StandardOpenOption.WRITE);
                     ResponseStream<SnapshotResponse> chunks = snapshot()) {
                 size = SnapshotDownloader.copy(chunks, out);

@@ -200,12 +200,11 @@ public final class SnapshotCommand {
         var ownerOnly =
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
         try {
+            // Another user may have left a link, or a file that it can read.
+            Files.deleteIfExists(partFile);
             return FileChannel.open(
                     partFile,
-                    Set.of(
-                            StandardOpenOption.WRITE,
-                            StandardOpenOption.CREATE,
-                            StandardOpenOption.TRUNCATE_EXISTING),
+                    Set.of(StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW),
                     ownerOnly);
         } catch (IOException e) {
             String name = Latin1Strings.encodeUtf8(partFile.toString());
