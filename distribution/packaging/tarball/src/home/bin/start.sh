@@ -88,9 +88,20 @@ select_cache() {
   is_cache_current
 }
 
+# Fails for root, the owner of /, if another user owns a directory on the way to its cache and could replace the files.
+# That happens if it has the service's environment.
+controls_user_cache() {
+  [ -O / ] || return 0
+  ancestor= rest=$user_cache/
+  while [ -n "$rest" ]; do
+    ancestor=$ancestor${rest%%/*}/ rest=${rest#*/}
+    [ ! -e "$ancestor" ] || [ -O "$ancestor" ] || return 1
+  done
+}
+
 # Like select_cache, for a user who cannot write to lib. The stamp names a program to run, so it must be the user's own.
 select_user_cache() {
-  [ ! -w "$home/lib" ] && [ -O "$user_cache/$tool.aot.stamp" ] && select_cache "$user_cache"
+  [ ! -w "$home/lib" ] && controls_user_cache && [ -O "$user_cache/$tool.aot.stamp" ] && select_cache "$user_cache"
 }
 
 is_cache_current() {
@@ -116,6 +127,11 @@ record_cache() {
   umask 022
   directory=$home/lib
   [ -w "$directory" ] || directory=$user_cache
+  if [ "$directory" = "$user_cache" ] && ! controls_user_cache; then
+    echo "$tool: cannot record the AOT cache as root: $ancestor belongs to another user;" \
+      "run this command as that user, or set XDG_CACHE_HOME" >&2
+    exit 1
+  fi
   if ! mkdir -p "$directory" 2>/dev/null || [ ! -w "$directory" ]; then
     echo "$tool: cannot record the AOT cache: neither $home/lib nor $user_cache is writable;" \
       "run this command as the owner of the installation, or set XDG_CACHE_HOME" >&2
@@ -123,7 +139,7 @@ record_cache() {
   fi
   cache=$directory/$tool.aot stamp=$directory/$tool.aot.stamp
   rm -f "$stamp" "$cache"
-  delete_orphaned_caches
+  if controls_user_cache; then delete_orphaned_caches; fi
   # Computed first, so that a jar that changes during the training run invalidates the cache.
   if ! compute_fingerprint; then
     echo "$tool: cannot record the AOT cache: cksum is not installed, or cannot read the jars in $home/lib" >&2

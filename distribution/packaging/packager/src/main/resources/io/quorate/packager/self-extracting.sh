@@ -72,6 +72,8 @@ fi
 # execution works only with a JDK of the host.
 for is_suitable in allows_execution true; do
   for parent in ${TMPDIR:+"$TMPDIR"} /var/tmp /tmp ${HOME:+"$HOME"}; do
+    # The owner of the parent could replace root's installation.
+    [ "$(id -u)" != 0 ] || [ -O "$parent" ] || continue
     private=$parent/quorate-$(id -u)
     [ -e "$private" ] || mkdir -m 700 "$private" 2>/dev/null || true
     [ ! -h "$private" ] && [ -O "$private" ] && $is_suitable "$private" || continue

@@ -102,10 +102,18 @@ final class DeploymentScriptsIT {
                 # In a shared directory, anyone could have created .quorate.
                 cp -r bin/etcdctl bin/.quorate tmp/
                 tmp/etcdctl
+                # The owner of a temporary directory could replace root's installation.
+                sed 's, /var/tmp /tmp , ,' bin/etcdctl >tmp/etcdctl
+                HOME=$TMPDIR TMPDIR=$TMPDIR/quorate-65534 tmp/etcdctl
                 """;
 
         assertEquals(
-                List.of("tmp/quorate-65534", "bin/.quorate", "bin/.quorate", "tmp/quorate-0"),
+                List.of(
+                        "tmp/quorate-65534",
+                        "bin/.quorate",
+                        "bin/.quorate",
+                        "tmp/quorate-0",
+                        "tmp/quorate-0"),
                 ReleaseArtifacts.sh(directory, script)
                         .lines()
                         .map(line -> Path.of(line.substring("-Dquorate.home=".length())))
