@@ -5,6 +5,8 @@ import io.quorate.engine.node.apply.LogReplayer;
 import io.quorate.engine.node.membership.MemberIds;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.storage.DataDirectory;
+import io.quorate.engine.server.storage.MemberLayout;
+import io.quorate.engine.server.storage.Ownership;
 import io.quorate.engine.server.storage.StagedDataDirectory;
 import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
@@ -107,13 +109,21 @@ public final class MemberBackup {
     }
 
     private Result run() throws IOException {
-        try (var target = StagedDataDirectory.acquire(request.backupDir, request.backupWalDir);
-                var source = StoppedMember.open(stores, request.dataDir, request.walDir)) {
-            DataDirectory staged = target.begin();
+        var layout = new MemberLayout(request.dataDir, request.walDir);
+        try (var target = StagedDataDirectory.acquire(request.backupDir, request.backupWalDir)) {
+            // Root does not modify another user's member.
+            Optional<Path> copyDir =
+                    Ownership.otherOwner(layout).isPresent()
+                            ? Optional.of(target.createWorkDirectory())
+                            : Optional.empty();
             Result result;
-            try (RaftLog log = stores.openLog(source.logPlugin(), staged.logDir());
-                    StateStore state = stores.openState(source.statePlugin(), staged.stateDir())) {
-                result = copy(source, state, log);
+            try (var source = StoppedMember.open(stores, layout, copyDir)) {
+                DataDirectory staged = target.begin();
+                try (RaftLog log = stores.openLog(source.logPlugin(), staged.logDir());
+                        StateStore state =
+                                stores.openState(source.statePlugin(), staged.stateDir())) {
+                    result = copy(source, state, log);
+                }
             }
             target.commit();
             return result;

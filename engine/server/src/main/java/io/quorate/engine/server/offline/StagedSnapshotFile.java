@@ -1,10 +1,13 @@
 package io.quorate.engine.server.offline;
 
+import static java.util.Objects.requireNonNull;
+
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.DurableFiles;
 import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.formats.bbolt.BoltWriter;
 import io.quorate.engine.formats.bbolt.SnapshotExporter;
+import io.quorate.engine.server.storage.PathResolver;
 import io.quorate.spi.storage.DirectoryLock;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StorageException;
@@ -29,6 +32,8 @@ final class StagedSnapshotFile implements AutoCloseable {
     private static final int BUFFER_BYTES = 1 << 20;
 
     private final Path file;
+    private final PathResolver resolver = new PathResolver();
+    private final Path target;
     private final Path stagingDir;
     private final Path stagedFile;
     private final Path workDir;
@@ -42,18 +47,25 @@ final class StagedSnapshotFile implements AutoCloseable {
      */
     StagedSnapshotFile(Path file) throws IOException {
         this.file = file;
-        this.stagingDir = file.resolveSibling(file.getFileName() + ".incomplete");
-        this.stagedFile = stagingDir.resolve("db");
-        this.workDir = stagingDir.resolve("work");
-        this.lockFile = stagingDir.resolve("LOCK");
         requireAbsent();
-        DurableFiles.createDirectories(stagingDir, permissions("rwx------"));
         try {
+            Path parent =
+                    resolver.createDirectories(requireNonNull(file.toAbsolutePath().getParent()));
+            this.target = parent.resolve(requireNonNull(file.getFileName()));
+            this.stagingDir = parent.resolve(file.getFileName() + ".incomplete");
+            Path stable = resolver.createPrivateDirectory(stagingDir);
+            this.stagedFile = stable.resolve("db");
+            this.workDir = stable.resolve("work");
+            this.lockFile = stable.resolve("LOCK");
             this.lock = new NioFileIo().lock(lockFile);
         } catch (StorageException.LockedException e) {
+            resolver.close();
             throw new ConfigException(
                     "another command is writing " + file + "; wait for it to finish, or stop it",
                     e);
+        } catch (IOException | RuntimeException e) {
+            resolver.close();
+            throw e;
         }
     }
 
@@ -86,7 +98,7 @@ final class StagedSnapshotFile implements AutoCloseable {
             throw StorageException.of("cannot write " + file, e);
         }
         requireAbsent();
-        DurableFiles.publish(stagedFile, file);
+        DurableFiles.publish(stagedFile, target);
     }
 
     private void discardTemporaryData() throws IOException {
@@ -96,7 +108,7 @@ final class StagedSnapshotFile implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        try {
+        try (resolver) {
             discardTemporaryData();
             Files.deleteIfExists(lockFile);
             Files.deleteIfExists(stagingDir);

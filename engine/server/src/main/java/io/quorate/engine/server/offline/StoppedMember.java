@@ -4,6 +4,7 @@ import io.quorate.api.common.ConfigException;
 import io.quorate.engine.server.plugin.PluginRegistry.StoragePlugin;
 import io.quorate.engine.server.storage.DataDirectory;
 import io.quorate.engine.server.storage.MemberLayout;
+import io.quorate.engine.server.storage.StoreCopy;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
@@ -34,16 +35,26 @@ record StoppedMember(
      */
     static StoppedMember open(OfflineStores stores, Path dataDir, Optional<Path> walDir)
             throws IOException {
+        return open(stores, new MemberLayout(dataDir, walDir), Optional.empty());
+    }
+
+    /**
+     * Opens both stores, or a copy of them.
+     *
+     * @param copyDir an empty directory for a copy, if the member's files must not be modified
+     */
+    static StoppedMember open(OfflineStores stores, MemberLayout source, Optional<Path> copyDir)
+            throws IOException {
+        Path dataDir = source.dataDir();
         DataDirectory.requireQuorateFormat(dataDir);
-        var layout = new MemberLayout(dataDir, walDir);
-        Path logDir = layout.logDir();
-        Path stateDir = layout.stateDir();
-        StoragePlugin logPlugin = stores.detectPlugin(logDir, Part.LOG);
-        StoragePlugin statePlugin = stores.detectPlugin(stateDir, Part.STATE);
+        StoragePlugin logPlugin = stores.detectPlugin(source.logDir(), Part.LOG);
+        StoragePlugin statePlugin = stores.detectPlugin(source.stateDir(), Part.STATE);
+        MemberLayout layout = copyDir.isPresent() ? MemberLayout.of(copyDir.get()) : source;
         try {
-            RaftLog log = stores.openLog(logPlugin, logDir);
+            if (copyDir.isPresent()) StoreCopy.copy(source, layout);
+            RaftLog log = stores.openLog(logPlugin, layout.logDir());
             try {
-                StateStore state = stores.openState(statePlugin, stateDir);
+                StateStore state = stores.openState(statePlugin, layout.stateDir());
                 return new StoppedMember(layout, logPlugin, log, statePlugin, state);
             } catch (RuntimeException | Error e) {
                 log.close();
@@ -58,10 +69,9 @@ record StoppedMember(
     }
 
     @Override
-    public void close() throws IOException {
+    public void close() {
         try (log) {
             state.close();
         }
-        layout.inheritOwnerOfStores();
     }
 }

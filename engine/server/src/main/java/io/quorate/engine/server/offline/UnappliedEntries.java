@@ -52,8 +52,6 @@ public final class UnappliedEntries {
         try (var stores = new OfflineStores(storage);
                 RaftLog log = stores.openLog(stores.detectPlugin(directory, Part.LOG), directory)) {
             return log.lastIndex();
-        } finally {
-            layout.inheritOwnerOfStores();
         }
     }
 

@@ -41,12 +41,8 @@ final class EtcdGuard {
     static void install(MemberLayout layout) throws IOException {
         for (Path guard : guards(layout)) {
             if (Files.isDirectory(guard)) continue;
-            Path parent = Objects.requireNonNull(guard.getParent());
-            boolean existed = Files.exists(parent);
             Files.deleteIfExists(guard); // a killed etcd may have left its .touch file
             create(guard);
-            if (!existed) layout.inheritOwner(parent);
-            layout.inheritOwner(guard);
         }
     }
 

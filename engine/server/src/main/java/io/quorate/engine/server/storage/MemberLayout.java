@@ -3,15 +3,12 @@ package io.quorate.engine.server.storage;
 import static io.quorate.engine.node.settings.MemberSettings.WAL_DIR;
 
 import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.spi.storage.DecoratedStorageProvider;
 import io.quorate.spi.storage.FormatMarker;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.toolkit.NioFileIo;
 
 import java.io.IOException;
-import java.nio.file.FileSystemException;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -244,36 +241,6 @@ public record MemberLayout(Path dataDir, Optional<Path> configuredWalDir) {
             return FormatMarker.find(new NioFileIo(), directory).map(FormatMarker::plugin);
         } catch (IOException e) {
             throw StorageException.of("cannot read the STAMP file in " + directory, e);
-        }
-    }
-
-    /**
-     * Gives a file to the owner of the member directory, so that a member can still use its files
-     * after root has run an offline command.
-     */
-    void inheritOwner(Path path) throws IOException {
-        try {
-            Object owner = Files.getAttribute(memberDir(), "unix:uid");
-            if (owner.equals(Files.getAttribute(path, "unix:uid"))) return;
-            Object group = Files.getAttribute(memberDir(), "unix:gid");
-            Files.setAttribute(path, "unix:uid", owner, LinkOption.NOFOLLOW_LINKS);
-            Files.setAttribute(path, "unix:gid", group, LinkOption.NOFOLLOW_LINKS);
-        } catch (FileSystemException e) {
-            // Only root can change the owner, and only root needs to.
-        }
-    }
-
-    /**
-     * Gives the files of the log and the state store to the owner of the member directory. Opening
-     * a store can create files, even if the caller only reads.
-     */
-    public void inheritOwnerOfStores() throws IOException {
-        for (Path store : List.of(logDir(), stateDir())) {
-            Path decorated = store.resolve(DecoratedStorageProvider.BACKEND_DIRECTORY);
-            for (Path directory : List.of(store, decorated)) {
-                if (!Files.isDirectory(directory)) continue;
-                for (String name : listData(directory)) inheritOwner(directory.resolve(name));
-            }
         }
     }
 

@@ -44,7 +44,7 @@ public final class MemberLock implements AutoCloseable {
         if (!Files.isDirectory(layout.memberDir())) return new MemberLock(file, null);
         MemberLock lock;
         try {
-            lock = new MemberLock(file, lock(layout, file));
+            lock = new MemberLock(file, lock(file));
         } catch (IOException e) {
             throw new ConfigException(
                     "cannot access data directory: open %s: %s"
@@ -66,14 +66,11 @@ public final class MemberLock implements AutoCloseable {
     }
 
     /** Locks the file, and retries if its previous holder has deleted it in the meantime. */
-    private static AutoCloseable lock(MemberLayout layout, Path file) throws IOException {
+    private static AutoCloseable lock(Path file) throws IOException {
         while (true) {
             Object keyBefore = fileKey(file);
             AutoCloseable lock = new NioFileIo().lock(file);
-            if (keyBefore != null && keyBefore.equals(fileKey(file))) {
-                layout.inheritOwner(file);
-                return lock;
-            }
+            if (keyBefore != null && keyBefore.equals(fileKey(file))) return lock;
             DirectoryLock.release(lock);
         }
     }

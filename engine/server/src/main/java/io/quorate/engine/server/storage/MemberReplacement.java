@@ -152,9 +152,6 @@ public final class MemberReplacement implements AutoCloseable {
     public List<Path> commit(MemberDescriptor descriptor) throws IOException {
         List<Path> directories = stagedDirectories(layout);
         for (Path directory : directories) {
-            try (Stream<Path> paths = Files.walk(directory.resolve(STAGED))) {
-                for (Path path : paths.toList()) layout.inheritOwner(path);
-            }
             DurableFiles.syncTree(directory.resolve(STAGED));
         }
         String backup = unusedBackupName();
@@ -164,7 +161,6 @@ public final class MemberReplacement implements AutoCloseable {
                         KIND_KEY, kind.name(),
                         BACKUP_KEY, backup,
                         DIRECTORIES_KEY, String.valueOf(directories.size())));
-        layout.inheritOwner(layout.descriptorFile());
         afterStep.run();
         install(descriptor, backup);
         cleanUp(layout, afterStep);
@@ -205,7 +201,6 @@ public final class MemberReplacement implements AutoCloseable {
             DurableFiles.syncDirectory(layout.memberDir());
         } else {
             descriptor.write(layout.memberDir());
-            layout.inheritOwner(layout.descriptorFile());
         }
         afterStep.run();
     }
@@ -245,7 +240,6 @@ public final class MemberReplacement implements AutoCloseable {
     private void createDirectory(Path directory) throws IOException {
         if (Files.isDirectory(directory)) return;
         DurableFiles.createDirectories(directory, DataDirectory.OWNER_ONLY);
-        layout.inheritOwner(directory);
         afterStep.run();
     }
 

@@ -1,5 +1,7 @@
 package io.quorate.engine.server.storage;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.protobuf.ByteString;
 
 import io.quorate.api.common.ConfigException;
@@ -28,6 +30,8 @@ import java.util.UUID;
  * rename. An empty token file with the same random name in both directories proves that the WAL
  * directory's content belongs to the unfinished command. Without that proof, the content is never
  * deleted.
+ *
+ * <p>Root may write into the service user's directory, so all changes use a {@link PathResolver}.
  */
 public final class StagedDataDirectory implements AutoCloseable {
     private static final String LOCK_FILE_NAME = "LOCK";
@@ -35,12 +39,15 @@ public final class StagedDataDirectory implements AutoCloseable {
     private static final String TOKEN_FILE_PREFIX = "incomplete-";
 
     private final Path dataDir;
-    private final Path memberDir;
-    private final Path stagingDir;
-    private final Path logDir;
+    private final PathResolver resolver = new PathResolver();
     private final boolean hasSeparateLogDir;
     private final boolean dataDirExisted;
     private final String tokenFileName;
+
+    // Replaced by their stable paths before anything is written to them.
+    private Path memberDir;
+    private Path stagingDir;
+    private Path logDir;
 
     @SuppressWarnings("NullAway.Init") // set by acquire() before the instance can be closed
     private AutoCloseable lock;
@@ -101,15 +108,18 @@ public final class StagedDataDirectory implements AutoCloseable {
         }
         walDir.ifPresent(log -> DataDirectory.requireSeparateLogDir(dataDir, log));
         requireUnoccupied(dataDir, walDir);
-        DurableFiles.createDirectories(target.stagingDir, DataDirectory.OWNER_ONLY);
         try {
-            target.lock = new NioFileIo().lock(target.stagingDir.resolve(LOCK_FILE_NAME));
+            target.createAndLock();
         } catch (StorageException.LockedException e) {
+            target.resolver.close();
             throw new ConfigException(
                     "another command is writing to "
                             + dataDir
                             + "; wait for it to finish, or stop it",
                     e);
+        } catch (IOException | RuntimeException e) {
+            target.resolver.close();
+            throw e;
         }
         try {
             // Another command may have committed between the check and the lock.
@@ -120,6 +130,19 @@ public final class StagedDataDirectory implements AutoCloseable {
                 throw e;
             }
         }
+    }
+
+    private void createAndLock() throws IOException {
+        memberDir = MemberLayout.of(resolver.createDirectories(dataDir)).memberDir();
+        Path stable = resolver.createPrivateDirectory(stagingEntry());
+        if (!hasSeparateLogDir) logDir = stable.resolve(stagingDir.relativize(logDir));
+        stagingDir = stable;
+        lock = new NioFileIo().lock(stagingDir.resolve(LOCK_FILE_NAME));
+    }
+
+    /** Returns the path by which the staging directory is renamed or deleted. */
+    private Path stagingEntry() {
+        return memberDir.resolveSibling(MemberLayout.INCOMPLETE_MEMBER_DIR);
     }
 
     private static void requireUnoccupied(Path dataDir, Optional<Path> walDir) {
@@ -182,12 +205,14 @@ public final class StagedDataDirectory implements AutoCloseable {
         discardIncompleteData();
         createTokenFile(stagingDir);
         if (hasSeparateLogDir) {
-            DurableFiles.createDirectories(logDir, DataDirectory.OWNER_ONLY);
+            logDir = resolver.createPrivateDirectory(logDir);
             createTokenFile(logDir);
         }
         DataDirectory directory =
                 DataDirectory.ofNewMember(
-                        dataDir, logDir, stagingDir.resolve(MemberLayout.STATE_DIR));
+                        requireNonNull(memberDir.getParent()),
+                        logDir,
+                        stagingDir.resolve(MemberLayout.STATE_DIR));
         directory.createDirectories();
         return directory;
     }
@@ -218,11 +243,13 @@ public final class StagedDataDirectory implements AutoCloseable {
         EtcdGuard.create(stagingDir.resolve(MemberLayout.SNAP_DIR).resolve(EtcdGuard.SNAP_NAME));
         EtcdGuard.create(stagingDir.resolve(MemberLayout.DEFAULT_WAL_DIR).resolve(EtcdGuard.NAME));
         if (hasSeparateLogDir) EtcdGuard.create(logDir.resolve(EtcdGuard.NAME));
-        DurableFiles.publish(stagingDir, memberDir);
+        DurableFiles.publish(stagingEntry(), memberDir);
         committed = true;
+        // The path of a descriptor follows the rename.
+        Path published = stagingDir.equals(stagingEntry()) ? memberDir : stagingDir;
         // A crash may leave these three empty files behind; nothing reads them after the rename.
-        Files.deleteIfExists(memberDir.resolve(tokenFileName));
-        Files.deleteIfExists(memberDir.resolve(LOCK_FILE_NAME));
+        Files.deleteIfExists(published.resolve(tokenFileName));
+        Files.deleteIfExists(published.resolve(LOCK_FILE_NAME));
         if (hasSeparateLogDir) Files.deleteIfExists(logDir.resolve(tokenFileName));
     }
 
@@ -234,6 +261,9 @@ public final class StagedDataDirectory implements AutoCloseable {
             DurableFiles.deleteTree(stagingDir.resolve(name));
         }
         if (!ownsLogDir()) return;
+        logDir = resolver.createPrivateDirectory(logDir);
+        // The directory may have been replaced until now.
+        if (!ownsLogDir()) return;
         for (String name : DataDirectory.listNamesExceptLostAndFound(logDir)) {
             if (!name.equals(tokenFileName)) DurableFiles.deleteTree(logDir.resolve(name));
         }
@@ -242,17 +272,21 @@ public final class StagedDataDirectory implements AutoCloseable {
     /** Releases the target. A command that failed before {@link #begin} leaves nothing behind. */
     @Override
     public void close() throws IOException {
-        try {
+        try (resolver) {
             // The rename may have happened even if the commit failed afterwards.
-            if (committed || !Files.exists(stagingDir)) return;
+            if (committed || !Files.exists(stagingEntry())) return;
             if (writingStarted) {
                 deleteWorkDirectory();
                 discardIncompleteData();
             } else {
-                DurableFiles.deleteTree(stagingDir);
+                for (String name : DataDirectory.listNames(stagingDir)) {
+                    DurableFiles.deleteTree(stagingDir.resolve(name));
+                }
+                Files.delete(stagingEntry());
                 if (!dataDirExisted
                         && DataDirectory.listNamesExceptLostAndFound(dataDir).isEmpty()) {
-                    Files.delete(dataDir);
+                    Path parent = resolver.resolve(requireNonNull(dataDir.getParent()));
+                    Files.delete(parent.resolve(requireNonNull(dataDir.getFileName())));
                 }
             }
         } finally {
