@@ -25,6 +25,8 @@ import io.quorate.engine.server.Server;
 import io.quorate.engine.server.StartException;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.process.SignalExit;
+import io.quorate.engine.server.storage.MemberLayout;
+import io.quorate.engine.server.storage.Ownership;
 import io.quorate.etcd.config.ConfigFile;
 import io.quorate.etcd.config.DistributionDefaults;
 import io.quorate.etcd.config.EnvironmentVariables;
@@ -43,7 +45,9 @@ import io.quorate.spi.storage.StorageException;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
+import java.nio.file.attribute.UserPrincipal;
 import java.security.GeneralSecurityException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -233,6 +237,7 @@ public final class Launcher {
 
     private int runServer(ServerConfig config) {
         AotCacheStatus.log(log);
+        if (!checkOwnership(MemberLayout.of(config))) return EXIT_FAILURE;
         var hookAdded = new CompletableFuture<Void>();
         Server server;
         try {
@@ -275,6 +280,34 @@ public final class Launcher {
             }
             return EXIT_FAILURE;
         }
+    }
+
+    /**
+     * Returns false if another user's symbolic link would redirect the writes of root. That user's
+     * data causes only a warning, because kubeadm and Kubespray run etcd as root on such data.
+     */
+    private boolean checkOwnership(MemberLayout layout) {
+        List<UserPrincipal> owners = new ArrayList<>();
+        for (Path directory :
+                List.of(
+                        layout.memberDir(),
+                        layout.walDir(),
+                        layout.automationDir(),
+                        layout.fixturesDir())) {
+            try {
+                owners.addAll(Ownership.otherOwners(directory, Integer.MAX_VALUE));
+            } catch (ConfigException | IOException e) {
+                log.fatal("failed to start", "error", String.valueOf(e.getMessage()));
+                return false;
+            }
+        }
+        if (!owners.isEmpty()) {
+            log.warn(
+                    "running as root on data that another user controls; run the member as that user, or see docs/operations/hardening.md",
+                    "user",
+                    owners.getFirst().getName());
+        }
+        return true;
     }
 
     private static boolean usesTls(ServerConfig config) {

@@ -48,6 +48,7 @@ final class BackupCommand {
                         SnapshotCommands.optionalPath(flags, BACKUP_WAL_DIR),
                         flags.getBoolean(WITH_V3),
                         StorageFlags.forExistingData(flags, installation));
+        StorageFlags.checkPlugins(invocation, installation);
         OfflineErrors.runAndTranslate(() -> {
             MemberBackup.Result result = MemberBackup.run(request);
             ConsoleLog consoleLog =

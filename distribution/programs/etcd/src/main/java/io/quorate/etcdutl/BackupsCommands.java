@@ -250,6 +250,7 @@ final class BackupsCommands {
                                 ? Optional.of(stringFlag(flags, HISTORY))
                                 : Optional.empty(),
                         StorageFlags.forBackups(flags, installation));
+        StorageFlags.checkPlugins(invocation, installation);
         Console console = System.console();
         boolean isInteractive = console != null && console.isTerminal();
         return OfflineErrors.callAndTranslate(() -> {

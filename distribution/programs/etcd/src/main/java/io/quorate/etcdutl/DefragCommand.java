@@ -5,6 +5,7 @@ import io.quorate.cli.Command;
 import io.quorate.cli.Invocation;
 import io.quorate.cli.flag.Flag;
 import io.quorate.engine.server.offline.OfflineState;
+import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.spi.storage.StateStore;
 
 import java.time.Clock;
@@ -27,6 +28,8 @@ final class DefragCommand {
 
     private static void defrag(Invocation invocation, Installation installation) {
         String dataDir = invocation.flags().getString(DATA_DIR);
+        StorageFlags.checkOwner(
+                MemberLayout.of(SnapshotCommands.toPath(dataDir)), invocation, installation);
         OfflineErrors.runAndTranslate(
                 "Failed to defragment etcd data[" + dataDir + "] (",
                 ")",

@@ -6,6 +6,7 @@ import io.quorate.cli.flag.Flag;
 import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.formats.bbolt.BoltStateStore;
 import io.quorate.engine.server.offline.OfflineState;
+import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.engine.state.StateWriter;
 import io.quorate.spi.storage.StateStore;
 
@@ -48,6 +49,7 @@ final class HashKvCommand {
     private static void printDirectoryHash(
             Path dataDir, Installation installation, Invocation invocation, OutputFormat format)
             throws IOException {
+        StorageFlags.checkOwner(MemberLayout.of(dataDir), invocation, installation);
         try (OfflineState state =
                 StorageFlags.openState(dataDir, invocation.flags(), installation)) {
             StorageFlags.warnIfStale(dataDir, state, invocation, installation);

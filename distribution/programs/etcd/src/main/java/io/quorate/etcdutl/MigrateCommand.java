@@ -121,6 +121,8 @@ final class MigrateCommand {
                         !flags.getBoolean(NO_TTL),
                         transformer,
                         StorageFlags.forExistingData(flags, installation));
+        StorageFlags.checkOwner(
+                new MemberLayout(request.dataDir(), request.walDir()), invocation, installation);
         OfflineErrors.runAndTranslate(() -> {
             if (transformer.isEmpty()) invocation.terminal().println("using default transformer");
             int changedKeyCount = KeyMigration.run(request);
@@ -138,6 +140,7 @@ final class MigrateCommand {
                 new MemberLayout(
                         SnapshotCommands.toPath(flags.getString(DATA_DIR)),
                         SnapshotCommands.optionalPath(flags, WAL_DIR));
+        StorageFlags.checkOwner(source, invocation, installation);
         OfflineErrors.runAndTranslate(() -> {
             StorageMigration.Request request =
                     new StorageMigration.Request(
@@ -166,6 +169,7 @@ final class MigrateCommand {
                 Latin1Strings.decodeUtf8(invocation.flags().getString(TARGET_VERSION));
         validateTargetVersion(targetVersion);
         Path dataDir = SnapshotCommands.toPath(invocation.flags().getString(DATA_DIR));
+        StorageFlags.checkOwner(MemberLayout.of(dataDir), invocation, installation);
         OfflineErrors.runAndTranslate(() -> {
             try (OfflineState state =
                             StorageFlags.openState(dataDir, invocation.flags(), installation);

@@ -1,6 +1,7 @@
 package io.quorate.etcdutl;
 
 import io.quorate.api.common.ConfigException;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.cli.terminal.ExitException;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.spi.storage.StorageException;
@@ -71,6 +72,15 @@ final class OfflineErrors {
             runAndTranslate(task);
         } catch (ExitException e) {
             throw new ExitException(e.code(), prefix + e.getMessage() + suffix);
+        }
+    }
+
+    /** Like {@link #runAndTranslate(Task)}, for a message with a command that the user copies. */
+    static void runCheck(Task task) {
+        try {
+            runAndTranslate(task);
+        } catch (ExitException e) {
+            throw new ExitException(e.code(), Latin1Strings.encodeUtf8(e.getMessage()));
         }
     }
 

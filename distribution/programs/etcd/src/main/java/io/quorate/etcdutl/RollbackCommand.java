@@ -8,6 +8,7 @@ import io.quorate.cli.flag.FlagValues;
 import io.quorate.cli.terminal.Terminal;
 import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.server.offline.MemberRollback;
+import io.quorate.engine.server.storage.MemberLayout;
 
 import java.nio.file.Path;
 import java.time.Clock;
@@ -42,6 +43,8 @@ final class RollbackCommand {
                         SnapshotCommands.optionalPath(flags, WAL_DIR),
                         StorageFlags.forExistingData(flags, installation));
         var log = new ConsoleLog(terminal, Clock.systemUTC(), "etcdutl/rollback");
+        StorageFlags.checkOwner(
+                new MemberLayout(request.dataDir(), request.walDir()), invocation, installation);
         OfflineErrors.runAndTranslate(() -> {
             Optional<MemberRollback.Result> result = MemberRollback.run(request, log);
             println(terminal, request.dataDir() + " is in etcd's format.");

@@ -132,6 +132,7 @@ final class SnapshotCommands {
                         restoredMember(flags, installation));
         ConsoleLog log =
                 new ConsoleLog(invocation.terminal(), Clock.systemUTC(), "snapshot/restore");
+        StorageFlags.checkPlugins(invocation, installation);
         OfflineErrors.runAndTranslate("open", () -> SnapshotRestore.run(request, log));
     }
 

@@ -11,6 +11,7 @@ import io.quorate.engine.server.offline.OfflineState;
 import io.quorate.engine.server.offline.UnappliedEntries;
 import io.quorate.engine.server.storage.MemberDescriptor;
 import io.quorate.engine.server.storage.MemberLayout;
+import io.quorate.privilege.RootGuard;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -179,6 +180,21 @@ final class StorageFlags {
                 new ArrayList<>(installation.distribution().defaultValues(SETTING.name()));
         settings.addAll(settingsFromFlags(flags));
         return groupByPlugin(settings);
+    }
+
+    /** Exits if root would run plugins that another user controls. */
+    static void checkPlugins(Invocation invocation, Installation installation) {
+        var guard = new RootGuard("etcdutl", installation.home(), invocation);
+        pluginsDirectory(invocation.flags(), installation)
+                .ifPresent(
+                        directory -> OfflineErrors.runCheck(() -> guard.checkPlugins(directory)));
+    }
+
+    /** Exits if root would open another user's member, or run another user's plugins. */
+    static void checkOwner(MemberLayout member, Invocation invocation, Installation installation) {
+        var guard = new RootGuard("etcdutl", installation.home(), invocation);
+        OfflineErrors.runCheck(() -> guard.checkMember(member));
+        checkPlugins(invocation, installation);
     }
 
     private static Optional<Path> pluginsDirectory(FlagValues flags, Installation installation) {

@@ -45,11 +45,9 @@ final class PluginDirectory {
     /**
      * The result of an installation.
      *
-     * @param signers the signers of the jars; empty if none is signed
      * @param shadowedJars the jars with classes that the server's copies replace
      */
-    record InstallResult(
-            Path path, List<PluginInfo> plugins, Set<String> signers, List<String> shadowedJars) {}
+    record InstallResult(Path path, List<PluginInfo> plugins, List<String> shadowedJars) {}
 
     /** Returns the names of the plugin subdirectories, sorted. */
     List<String> pluginNames() throws IOException {
@@ -77,7 +75,7 @@ final class PluginDirectory {
             Path stagingDirectory =
                     Files.createDirectories(transaction.installStaging().resolve("plugin"));
             source.fetch(stagingDirectory);
-            Set<String> signers = JarSignatures.verify(stagingDirectory);
+            JarSignatures.verify(stagingDirectory);
             PluginRegistry staged =
                     loadStaged(transaction.installStaging(), stagingDirectory, source);
             List<PluginInfo> plugins =
@@ -100,7 +98,7 @@ final class PluginDirectory {
             Checksums.write(stagingDirectory);
             makeReadable(stagingDirectory);
             DurableFiles.publish(stagingDirectory, target);
-            return new InstallResult(target, plugins, signers, staged.shadowedJars());
+            return new InstallResult(target, plugins, staged.shadowedJars());
         }
     }
 

@@ -55,8 +55,15 @@ record PluginSource(
             copyJars(file, directory);
             if (Files.isDirectory(file.resolve("lib"))) copyJars(file.resolve("lib"), directory);
         } else if (Files.exists(file)) {
-            verifyFileChecksum(file);
-            unpack(file, file.getFileName().toString(), directory);
+            // The file's owner could change it after the verification.
+            Path copy = directory.resolveSibling(".source");
+            try (InputStream in = Files.newInputStream(file)) {
+                Files.copy(in, copy);
+                verifyFileChecksum(file, copy);
+                unpack(copy, file.getFileName().toString(), directory);
+            } finally {
+                Files.deleteIfExists(copy);
+            }
         } else if (location.matches("https?://.*")) {
             download(URI.create(location), directory);
         } else if (location.matches("[^:/\\s]+:[^:/\\s]+:[^:/\\s]+")) {
@@ -84,14 +91,14 @@ record PluginSource(
     }
 
     /**
-     * Verifies a local file against the given checksum or an adjacent {@code .sha256} file. Both
-     * are optional.
+     * Verifies the copy of a local file against the given checksum or an adjacent {@code .sha256}
+     * file. Both are optional.
      */
-    private void verifyFileChecksum(Path file) throws IOException {
+    private void verifyFileChecksum(Path file, Path copy) throws IOException {
         Path checksumFile = file.resolveSibling(file.getFileName() + CHECKSUM_SUFFIX);
-        if (!checksum.isEmpty()) Checksums.requireMatch(file, checksum, location);
+        if (!checksum.isEmpty()) Checksums.requireMatch(copy, checksum, location);
         else if (Files.exists(checksumFile)) {
-            Checksums.requireMatch(file, Files.readString(checksumFile), location);
+            Checksums.requireMatch(copy, Files.readString(checksumFile), location);
         }
     }
 

@@ -15,6 +15,7 @@ import io.quorate.cli.terminal.ExitException;
 import io.quorate.cli.terminal.Terminal;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.plugin.PluginRegistry.PluginInfo;
+import io.quorate.privilege.RootGuard;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -153,16 +154,18 @@ public final class PluginsCommand {
         }
     }
 
-    private Path directory(Invocation invocation) {
+    private Path directory(Invocation invocation) throws IOException {
         String explicitDirectory = invocation.flags().getString("plugins-dir");
-        if (!explicitDirectory.isEmpty()) {
-            return Path.of(Latin1Strings.decodeUtf8(explicitDirectory));
-        }
-        return home.orElseThrow(() -> new ConfigException("--plugins-dir is required"))
-                .resolve("plugins");
+        Path directory =
+                explicitDirectory.isEmpty()
+                        ? home.orElseThrow(() -> new ConfigException("--plugins-dir is required"))
+                                .resolve("plugins")
+                        : Path.of(Latin1Strings.decodeUtf8(explicitDirectory));
+        new RootGuard("etcd", home, invocation).checkPlugins(directory);
+        return directory;
     }
 
-    private void list(Invocation invocation) {
+    private void list(Invocation invocation) throws IOException {
         if (!invocation.arguments().isEmpty()) {
             throw new ConfigException(
                     "unknown plugins command \""
@@ -183,7 +186,7 @@ public final class PluginsCommand {
      * Returns the plugin directory. The default directory may be absent, but an explicit one must
      * exist.
      */
-    private Optional<Path> directoryToList(Invocation invocation) {
+    private Optional<Path> directoryToList(Invocation invocation) throws IOException {
         boolean isExplicit = !invocation.flags().getString("plugins-dir").isEmpty();
         if (!isExplicit && home.isEmpty()) return Optional.empty();
         Path directory = directory(invocation);
@@ -218,10 +221,6 @@ public final class PluginsCommand {
             text.append(
                     "uses the server's version of the shared APIs in %s%n"
                             .formatted(String.join(", ", result.shadowedJars())));
-        }
-        text.append(result.signers().isEmpty() ? "not signed\n" : "");
-        for (String signer : result.signers()) {
-            text.append("signed by ").append(signer).append('\n');
         }
         terminal.print(Latin1Strings.encodeUtf8(text.toString()));
     }

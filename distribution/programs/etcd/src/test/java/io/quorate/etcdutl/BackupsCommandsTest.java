@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -55,6 +56,7 @@ import java.io.InputStream;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -628,6 +630,25 @@ class BackupsCommandsTest {
         Path file = Files.writeString(directory.resolve("existing.db"), "precious");
         assertFails(backups("restore", "--snapshot-file=" + file), "exists");
         assertEquals("precious", Files.readString(file));
+    }
+
+    @Test
+    void rootExportsToAnotherUsersDirectoryButNotThroughItsLink() throws IOException {
+        assumeTrue(Files.getAttribute(directory, "unix:uid").equals(0), "requires root");
+        Layout.upload(backup);
+        Path service = Files.createDirectory(directory.resolve("service"));
+        Path precious = Files.writeString(directory.resolve("db"), "precious");
+        Path link = Files.createSymbolicLink(service.resolve("a.db.incomplete"), directory);
+        Files.setAttribute(service, "unix:uid", 65534);
+        Files.setAttribute(link, "unix:uid", 65534, LinkOption.NOFOLLOW_LINKS);
+        String flag = "--snapshot-file=" + service.resolve("a.db");
+
+        assertFails(backups("restore", flag), "root does not follow");
+        assertEquals("precious", Files.readString(precious));
+
+        Files.delete(link);
+        assertEquals(0, backups("restore", flag).exitCode());
+        assertEquals(List.of("a.db"), names(service));
     }
 
     private TestBackup history(

@@ -3,6 +3,7 @@ package io.quorate.etcdutl;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.cli.terminal.Terminal;
 import io.quorate.engine.formats.bbolt.BoltFile;
@@ -16,6 +17,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -23,9 +27,11 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -274,6 +280,122 @@ class EtcdutlTest {
                 "default=" + PEER_URL,
                 "--initial-advertise-peer-urls",
                 PEER_URL);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "hashkv @/data",
+                "defrag --data-dir @/data",
+                "rollback --data-dir @/data",
+                "migrate --data-dir @/data --v2-keys",
+                "migrate --data-dir @/data --into @/new",
+                "migrate --data-dir @/data --target-version 3.7",
+                "snapshot restore @/snapshot.db --data-dir @/new --plugins-dir @/data/plugins",
+                "backup --data-dir @/data --backup-dir @/new --plugins-dir @/data/plugins",
+                "backups list file://@ --plugins-dir @/data/plugins"
+            })
+    void rootIsToldToUseAnotherUsersMemberOrPluginsAsThatUser(String line) throws IOException {
+        createMemberOfAnotherUser("file");
+        plantLink("data/member/state/backend");
+        List<String> before = describeTree(directory);
+
+        assertEquals(1, runLine(line + " --storage-setting=acme.password=secret"));
+
+        String command = " etcdutl " + line.replace("@", directory.toString());
+        assertTrue(err().endsWith(command + " --storage-setting=acme.password=VALUE\n"), this::err);
+        assertEquals(before, describeTree(directory));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"file", "xodus"})
+    void rootBacksUpAnotherUsersMemberWithoutModifyingIt(String backend) throws IOException {
+        Path data = createMemberOfAnotherUser(backend);
+        giveAway(Files.createDirectory(directory.resolve("service")));
+        List<String> before = describeTree(data);
+        assertEquals(0, runLine("hashkv @/snapshot.db"));
+        String hash = out();
+
+        for (String line :
+                List.of(
+                        "backup --data-dir @/data --backup-dir @/service/backup",
+                        "snapshot restore @/data/member/snap/db --data-dir @/service/restored")) {
+            assertEquals(0, runLine(line), this::err);
+            assertEquals(0, runLine("hashkv " + line.substring(line.lastIndexOf('@'))), this::err);
+            assertEquals(hash, out());
+        }
+        assertEquals(before, describeTree(data));
+
+        try (var _ = OfflineState.open(data, Optional.empty(), Map.of(), Duration.ZERO)) {
+            assertEquals(1, runLine("backup --data-dir @/data --backup-dir @/service/live"));
+            assertTrue(err().contains("is in use by a running member"), this::err);
+        }
+        assertFalse(Files.exists(directory.resolve("service/live")));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "data/member/state/backend, backup --data-dir @/data --backup-dir @/new",
+        "service/member.incomplete, backup --data-dir @/data --backup-dir @/service",
+        "service/member.incomplete, snapshot restore @/snapshot.db --data-dir @/service",
+        "service/link, snapshot restore @/snapshot.db --data-dir @/service/link/new",
+        "service/link, snapshot restore @/snapshot.db --data-dir @/new --wal-dir @/service/link/wal"
+    })
+    void rootDoesNotFollowAnotherUsersLink(String link, String line) throws IOException {
+        createMemberOfAnotherUser("file");
+        giveAway(Files.createDirectory(directory.resolve("service")));
+        Path outside = plantLink(link);
+        List<String> before = describeTree(outside);
+
+        assertEquals(1, runLine(line));
+
+        assertTrue(err().contains("root does not follow the symbolic link"), this::err);
+        assertEquals(before, describeTree(outside));
+    }
+
+    /** Restores into the user's empty directory, and changes the owner, as scripts for etcd do. */
+    private Path createMemberOfAnotherUser(String backend) throws IOException {
+        assumeTrue(Files.getAttribute(directory, "unix:uid").equals(0), "requires root");
+        Path data = giveAway(Files.createDirectory(directory.resolve("data")));
+        String flags = " --storage-log=" + backend + " --storage-state=" + backend;
+        assertEquals(
+                0, runLine("snapshot restore @/snapshot.db --data-dir @/data" + flags), this::err);
+        return giveAway(data);
+    }
+
+    /** Links to a new directory of root, and returns that. */
+    private Path plantLink(String name) throws IOException {
+        Path outside = Files.createDirectory(directory.resolve("outside"));
+        Files.createFile(outside.resolve("file"));
+        giveAway(Files.createSymbolicLink(directory.resolve(name), outside));
+        return outside;
+    }
+
+    private static Path giveAway(Path tree) throws IOException {
+        try (Stream<Path> paths = Files.walk(tree)) {
+            for (Path path : paths.toList()) {
+                Files.setAttribute(path, "unix:uid", 65534, LinkOption.NOFOLLOW_LINKS);
+            }
+        }
+        return tree;
+    }
+
+    private static List<String> describeTree(Path tree) throws IOException {
+        List<String> files = new ArrayList<>();
+        try (Stream<Path> paths = Files.walk(tree)) {
+            for (Path path : paths.sorted().toList()) {
+                files.add(path + " " + Files.readAttributes(path, "unix:uid,size,ctime"));
+            }
+        }
+        return files;
+    }
+
+    /** Runs a command line in which an at sign stands for the temporary directory. */
+    private int runLine(String line) {
+        return run(
+                Stream.of(line.split(" "))
+                        .map(word -> word.replace("@", directory.toString()))
+                        .toArray(String[]::new));
     }
 
     private int run(String... args) {

@@ -167,16 +167,15 @@ class PluginsIT {
                 keyStore);
         runJdkTool("jarsigner -storepass secret", "-keystore", keyStore, jar, "acme");
         Exec.Result installResult = runPluginsCommand(directory, "install", jar);
-        assertTrue(installResult.stdout().endsWith("signed by CN=Acme\n"), installResult::toString);
+        // Anyone can make a key with this name, so the output must not vouch for it.
+        assertTrue(installResult.stdout().matches("installed acme .*\n"), installResult::toString);
         // An unsigned library with the same file name.
         Path libraries = Files.createDirectory(buildDirectory.resolve("acme/lib"));
         Files.copy(jarWithoutClasses(), libraries.resolve("acme.jar"));
         Path other = members.newDirectory("plugins");
         Exec.Result partlySigned =
                 runPluginsCommand(other, "install", libraries.getParent().toString());
-        assertTrue(
-                partlySigned.stdout().endsWith("signed by CN=Acme (only acme.jar)\n"),
-                partlySigned::toString);
+        assertTrue(partlySigned.stdout().matches("installed acme .*\n"), partlySigned::toString);
         assertEquals(
                 List.of("SHA256SUMS", "acme.jar", "acme_2.jar"),
                 installedEntries(other.resolve("acme")));
