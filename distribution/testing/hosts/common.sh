@@ -60,7 +60,7 @@ share_release() {
 issue_certificates() (
   mkdir -p "$share/pki"
   cd "$share/pki"
-  issue() { openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj "/CN=$1" -out "$1.pem" -keyout "$1.key" "${@:2}" 2>/dev/null; }
+  issue() { openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj "/CN=${1/server/etcd-member}" -out "$1.pem" -keyout "$1.key" "${@:2}" 2>/dev/null; }
   issue ca
   issue server -CA ca.pem -CAkey ca.key -addext basicConstraints=CA:FALSE -addext subjectAltName=IP:10.0.0.1,IP:10.0.0.2,IP:10.0.0.3
 )

@@ -49,6 +49,19 @@ final class HardeningIT {
         assertTrue(open.lines().allMatch(line -> line.endsWith(": 200")), open);
     }
 
+    @Test
+    void twoHostsExampleHasEverySettingOfTheRunbook() throws Exception {
+        String example = Files.readString(Path.of("../../../docs/operations/two-hosts.md"));
+        List<String> settings =
+                Files.readAllLines(Path.of("../../../docs/operations", PAGE)).stream()
+                        .filter(line -> line.startsWith("ETCD_"))
+                        .map(line -> line.replace("pki/", "").replace("/member.", "/server."))
+                        .toList();
+
+        assertTrue(settings.contains("ETCD_PEER_CERT_ALLOWED_CN=etcd-member"));
+        settings.forEach(setting -> assertTrue(example.contains(setting + "\n"), setting));
+    }
+
     /** Returns a host that meets the page's prerequisites. Its member is not running. */
     private ServiceHost hostWithServerCertificate() throws Exception {
         Path keys = members.newDirectory("keys");
