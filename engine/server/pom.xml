@@ -16,7 +16,7 @@
     <!-- Most other modules wait for these tests, so they run in two JVMs. -->
     <forkCount>2</forkCount>
     <!-- Tests capture the output of System.Logger, and use the Java client to send requests. -->
-    <test.jvm.args>-Dquorate.fork=${surefire.forkNumber} --add-modules java.logging --add-reads io.quorate.engine.server=java.logging,io.quorate.api.client</test.jvm.args>
+    <test.jvm.args>-Dquorate.fork=${surefire.forkNumber} --add-modules java.logging --add-reads io.quorate.engine.server=java.logging,io.quorate.api.client --enable-native-access=io.quorate.engine.server</test.jvm.args>
   </properties>
 
   <dependencies>

@@ -15,6 +15,7 @@
   <properties>
     <!-- The commit hash for the version output: -Dgit.sha=... -->
     <git.sha>unknown</git.sha>
+    <test.jvm.args>--enable-native-access=io.quorate.engine.server</test.jvm.args>
   </properties>
 
   <dependencies>
