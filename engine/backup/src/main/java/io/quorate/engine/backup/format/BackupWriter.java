@@ -6,8 +6,10 @@ import io.quorate.engine.backup.catalog.ManifestName;
 import io.quorate.engine.backup.catalog.SegmentName;
 import io.quorate.spi.backup.BackupStore;
 import io.quorate.spi.storage.BackupDecorator;
+import io.quorate.spi.storage.LogEntry;
 
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -54,18 +56,28 @@ public final class BackupWriter {
         return put(name.generation().history(), name.path(), content, content.length);
     }
 
-    /** Uploads a segment. */
+    /** Uploads a segment, without the authentication tokens in its entries. */
     public int writeSegment(SegmentName name, Segment segment) throws IOException {
-        byte[] content = segment.encode();
-        return put(name.generation().history(), name.path(), content, content.length);
+        List<LogEntry> entries = segment.entries().stream().map(TokenRedaction::redact).toList();
+        boolean isRedacted =
+                entries.stream()
+                        .anyMatch(entry -> TokenRedaction.originalDigest(entry).isPresent());
+        byte[] content = new Segment(segment.previous(), entries, segment.marks()).encode();
+        byte version = isRedacted ? ObjectCodec.REDACTED_VERSION : ObjectCodec.BASE_VERSION;
+        return put(name.generation().history(), name.path(), version, content, content.length);
     }
 
     private int put(History history, String name, byte[] content, int length) throws IOException {
+        return put(history, name, ObjectCodec.BASE_VERSION, content, length);
+    }
+
+    private int put(History history, String name, byte version, byte[] content, int length)
+            throws IOException {
         if (history.encrypted() != encrypts()) {
             throw new IllegalArgumentException(
                     "cannot mix encrypted and plaintext objects: " + name);
         }
-        byte[] object = ObjectCodec.encode(name, content, length, decorator);
+        byte[] object = ObjectCodec.encode(name, version, content, length, decorator);
         store.put(name, object);
         return object.length;
     }

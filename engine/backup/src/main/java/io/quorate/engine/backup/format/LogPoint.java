@@ -31,9 +31,9 @@ public record LogPoint(long index, long digest) {
         return entry.type() == EntryType.NORMAL.ordinal() && entry.data().length > 0;
     }
 
-    /** Returns the digest of an anchor. */
+    /** Returns the digest of an anchor, which {@link TokenRedaction} does not change. */
     public static long digest(LogEntry anchor) {
-        return hash(anchor, anchor.data());
+        return TokenRedaction.originalDigest(anchor).orElseGet(() -> hash(anchor, anchor.data()));
     }
 
     /** Returns a hash of an anchor's position, ID and length, which does not reveal its data. */

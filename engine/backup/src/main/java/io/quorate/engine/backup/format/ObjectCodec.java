@@ -32,8 +32,12 @@ final class ObjectCodec {
     /** Leaves room for the expansion of incompressible content, which is 0.4%. */
     static final int MAX_CONTENT_BYTES = BackupStore.MAX_OBJECT_BYTES - (256 << 10);
 
+    static final byte BASE_VERSION = 1;
+
+    /** A segment with a {@link TokenRedaction}, whose digest a reader of version 1 gets wrong. */
+    static final byte REDACTED_VERSION = 2;
+
     private static final int MAGIC = 0x5142414B;
-    private static final byte VERSION = 1;
     private static final int HEADER_BYTES = Integer.BYTES + Byte.BYTES;
     private static final int MAX_COMPRESSION_RATIO = 255;
 
@@ -45,6 +49,16 @@ final class ObjectCodec {
     /** Encodes the first {@code length} bytes of {@code content}. */
     static byte[] encode(
             String name, byte[] content, int length, Optional<BackupDecorator> decorator) {
+        return encode(name, BASE_VERSION, content, length, decorator);
+    }
+
+    /** Encodes content that only the readers of a format version understand. */
+    static byte[] encode(
+            String name,
+            byte version,
+            byte[] content,
+            int length,
+            Optional<BackupDecorator> decorator) {
         LZ4Compressor compressor = LZ4.fastCompressor();
         byte[] body = new byte[Integer.BYTES + compressor.maxCompressedLength(length)];
         ByteBuffer.wrap(body).putInt(length);
@@ -55,7 +69,7 @@ final class ObjectCodec {
             bodyBytes = body.length;
         }
         ByteBuffer out = ByteBuffer.allocate(HEADER_BYTES + bodyBytes + Integer.BYTES);
-        out.putInt(MAGIC).put(VERSION).put(body, 0, bodyBytes);
+        out.putInt(MAGIC).put(version).put(body, 0, bodyBytes);
         return out.putInt(checksum(name, out.array())).array();
     }
 
@@ -76,10 +90,10 @@ final class ObjectCodec {
             throw CorruptObjectException.invalid(name, "its checksum does not match");
         }
         byte version = in.get();
-        if (version != VERSION) {
+        if (version != BASE_VERSION && version != REDACTED_VERSION) {
             throw new StorageException.IncompatibleFormatException(
-                    "backup object %s has format version %d, but this release reads version %d; use a later release"
-                            .formatted(name, Byte.toUnsignedInt(version), VERSION));
+                    "backup object %s has format version %d, but this release reads versions up to %d; use a later release"
+                            .formatted(name, Byte.toUnsignedInt(version), REDACTED_VERSION));
         }
         byte[] body = Arrays.copyOfRange(object, HEADER_BYTES, end);
         try {

@@ -10,6 +10,7 @@ import io.quorate.engine.backup.catalog.WriterId;
 import io.quorate.engine.backup.format.BackupReader;
 import io.quorate.engine.backup.format.LogPoint;
 import io.quorate.engine.backup.format.Segment;
+import io.quorate.engine.backup.format.TokenRedaction;
 import io.quorate.engine.backup.restore.HistoryIndex.Extent;
 import io.quorate.engine.backup.restore.HistoryIndex.Snapshot;
 import io.quorate.spi.storage.LogEntry;
@@ -240,7 +241,9 @@ final class LogChain implements AutoCloseable {
     }
 
     private static boolean isSame(LogEntry a, LogEntry b) {
-        return a.term() == b.term() && a.type() == b.type() && Arrays.equals(a.data(), b.data());
+        return a.term() == b.term()
+                && a.type() == b.type()
+                && Arrays.equals(TokenRedaction.redact(a).data(), TokenRedaction.redact(b).data());
     }
 
     /**

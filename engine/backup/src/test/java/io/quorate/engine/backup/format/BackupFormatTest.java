@@ -18,6 +18,10 @@ import io.quorate.engine.backup.catalog.LogDirectory;
 import io.quorate.engine.backup.catalog.ManifestName;
 import io.quorate.engine.backup.catalog.SegmentName;
 import io.quorate.engine.backup.catalog.WriterId;
+import io.quorate.engine.node.codec.CommandCodec;
+import io.quorate.engine.state.command.AuthCommand;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.model.Caller;
 import io.quorate.spi.backup.BackupStore;
 import io.quorate.spi.storage.BackupDecorator;
 import io.quorate.spi.storage.LogEntry;
@@ -38,6 +42,7 @@ import java.util.SplittableRandom;
 class BackupFormatTest {
     private static final Instant TIME = Instant.parse("2026-01-01T00:00:00Z");
     private static final WriterId WRITER = new WriterId(-2, 3);
+    private static final String TOKEN = "abcdefghIJKLMNOP";
 
     static final Manifest MANIFEST = new Manifest(new LogPosition(7, 2), 99, 4);
     static final Segment SEGMENT =
@@ -124,7 +129,7 @@ class BackupFormatTest {
     @Test
     void laterFormatIsNotReportedAsCorruption() throws IOException {
         byte[] object = writeSegment();
-        object[Integer.BYTES] = 2;
+        object[Integer.BYTES] = 3;
         ByteBuffer.wrap(object)
                 .putInt(object.length - Integer.BYTES, ObjectCodec.checksum(name.path(), object));
         assertThrows(
@@ -172,5 +177,65 @@ class BackupFormatTest {
         assertEquals(7, SEGMENT.lastIndexAt(TIME));
         assertEquals(8, SEGMENT.lastIndexAt(TIME.plusMillis(999)));
         assertEquals(10, SEGMENT.lastIndexAt(TIME.plusSeconds(1)));
+    }
+
+    private static LogEntry request(Command command) {
+        return new LogEntry(10, 2, 0, CommandCodec.encode(1, command, Caller.ANONYMOUS));
+    }
+
+    private static Segment endingIn(Command command) {
+        return new Segment(
+                SEGMENT.previous(),
+                List.of(entry(8, "a"), entry(9, ""), request(command)),
+                SEGMENT.marks());
+    }
+
+    @Test
+    void loginLosesItsTokenButKeepsItsLinks() throws IOException {
+        for (Command login :
+                List.of(
+                        new AuthCommand.Authenticate("root", TOKEN),
+                        new AuthCommand.ExternalLogin("alice", List.of("root"), 1, TOKEN))) {
+            Segment original = endingIn(login);
+            new BackupWriter(store, Optional.empty()).writeSegment(name, original);
+
+            Segment stored = reader.readSegment(name);
+            LogEntry redacted = stored.entries().getLast();
+            LogEntry logged = request(login);
+            assertFalse(new String(stored.encode(), ISO_8859_1).contains(TOKEN));
+            assertEquals(2, store.objects.get(name.path())[Integer.BYTES]);
+            assertEquals(
+                    login.getClass(),
+                    CommandCodec.decode(redacted.data()).requireCommand().getClass());
+            // What a member that writes format 1 computes from its own log.
+            assertEquals(LogPoint.hash(logged, logged.data()), stored.end().digest());
+            assertEquals(LogPoint.fingerprint(logged), LogPoint.fingerprint(redacted));
+            assertArrayEquals(redacted.data(), TokenRedaction.redact(redacted).data());
+            // The member's log shares this array.
+            assertArrayEquals(logged.data(), original.entries().getLast().data());
+        }
+    }
+
+    @Test
+    void segmentWithoutATokenIsUnchangedAndHasFormatVersion1() throws IOException {
+        byte[] lookalike = request(new AuthCommand.Authenticate("root", TOKEN)).data();
+        for (Command command :
+                List.of(
+                        new AuthCommand.Authenticate("with-a-jwt", ""),
+                        new Command.Put(lookalike, lookalike, 0))) {
+            new BackupWriter(store, Optional.empty()).writeSegment(name, endingIn(command));
+
+            assertArrayEquals(endingIn(command).encode(), reader.readSegment(name).encode());
+            assertEquals(1, store.objects.get(name.path())[Integer.BYTES]);
+        }
+    }
+
+    @Test
+    void truncatedLoginIsLeftAlone() {
+        byte[] login = request(new AuthCommand.Authenticate("root", TOKEN)).data();
+        for (int length = 0; length < login.length; length++) {
+            var entry = new LogEntry(10, 2, 0, Arrays.copyOf(login, length));
+            assertArrayEquals(entry.data(), TokenRedaction.redact(entry).data());
+        }
     }
 }

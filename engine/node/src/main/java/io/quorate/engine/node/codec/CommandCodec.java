@@ -285,6 +285,36 @@ public final class CommandCodec {
         }
     }
 
+    /**
+     * Returns the offset of the token prefix in a login entry, without decoding the rest of it.
+     *
+     * @return empty for other requests, for a prefix of another length, and for malformed data
+     */
+    public static OptionalInt findTokenPrefix(byte[] data, int length) {
+        try {
+            CodedInputStream in = CodedInputStream.newInstance(data);
+            boolean found =
+                    enterField(in, InternalRaftRequest.AUTHENTICATE_FIELD_NUMBER)
+                            && enterField(in, InternalAuthenticateRequest.SIMPLE_TOKEN_FIELD_NUMBER)
+                            && in.getBytesUntilLimit() == length;
+            return found ? OptionalInt.of(in.getTotalBytesRead()) : OptionalInt.empty();
+        } catch (IOException malformed) {
+            return OptionalInt.empty();
+        }
+    }
+
+    /** Limits a stream to the content of a length-delimited field, if it has that field. */
+    private static boolean enterField(CodedInputStream in, int fieldNumber) throws IOException {
+        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+            if (tag == LazyTxnDecoder.tag(fieldNumber)) {
+                var _ = in.pushLimit(in.readRawVarint32());
+                return true;
+            }
+            LazyTxnDecoder.skipField(in, tag);
+        }
+        return false;
+    }
+
     /** Returns the ID in a header or a revocation, which is field 1 of both, or 0. */
     private static long nestedId(byte[] data, int fieldNumber)
             throws InvalidProtocolBufferException {
