@@ -428,6 +428,47 @@ class BackupsCommandsTest {
     }
 
     @Test
+    void restoreWithAKeyTakesAPlaintextHistoryOnlyByName() throws IOException {
+        Layout.upload(backup);
+        String key = "--storage-setting=encryption.key-file=" + keyFile(1);
+        String named = "--history=" + backup.history().id();
+        String dataDir = "--data-dir=" + outputs.resolve("data");
+
+        for (String decorator : List.of("encryption", "none")) {
+            assertFails(
+                    backups("restore", dataDir, key, "--storage-decorator=" + decorator),
+                    "is not encrypted",
+                    named);
+        }
+        assertFails(restoreToFile(key), named);
+        // The target selects the plaintext history, although there is an encrypted one.
+        encryptedHistory(History.start(time(0), 7, 1, true)).snapshot(2, Origin.FIRST);
+        assertFails(restoreToFile(key, "--to-index=25"), "is not encrypted", named);
+
+        assertContains(assertRestores(LAST_INDEX, key, named).err(), "has not authenticated");
+        succeed(backups("restore", dataDir, key, "--storage-decorator=encryption", named));
+    }
+
+    @Test
+    void plaintextHistoryCannotTakeTheIdOfAnEncryptedOne() throws IOException {
+        String key = "--storage-setting=encryption.key-file=" + keyFile(1);
+        History deleted = History.start(time(0), 7, -1, true);
+        History withEarlierId = new History(time(0), 7, 0xb, true);
+        encryptedHistory(withEarlierId).snapshot(2, Origin.FIRST);
+
+        for (History original : List.of(deleted, withEarlierId)) {
+            Layout.upload(history(original.nonce(), 7, 0, Optional.empty()));
+            assertFails(
+                    restoreToFile(key, "--history=" + original.id(), "--to-index=25"),
+                    "has the ID of an encrypted history");
+        }
+    }
+
+    private TestBackup encryptedHistory(History history) throws IOException {
+        return new TestBackup(encryptedWith(1).writer(), history, log, 1, false);
+    }
+
+    @Test
     void plaintextHistoryDoesNotSucceedAnEncryptedOne() throws IOException {
         var settings = Map.of("encryption", Map.of("key-file", keyFile(1)));
         history(0xa, 7, 0, Optional.of(BackupPlugins.decorator(PLUGINS, "encryption", settings)))

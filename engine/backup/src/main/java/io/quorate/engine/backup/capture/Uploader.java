@@ -437,7 +437,7 @@ final class Uploader {
     }
 
     private History newHistory() {
-        return new History(
+        return History.start(
                 matcher.creationTime(context.wallClock().instant()),
                 source.clusterId(),
                 context.random().nextLong(),

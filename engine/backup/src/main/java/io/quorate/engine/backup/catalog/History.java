@@ -25,8 +25,30 @@ public record History(Instant created, long clusterId, long nonce, boolean encry
     private static final Pattern NAME =
             Pattern.compile(DECIMAL + "-" + HEX + "-" + HEX + "(-encrypted|)");
 
+    // The ID of a new encrypted history begins with "ec0ded", followed by 40 random bits.
+    private static final long ENCRYPTED_ID_PREFIX = 0xec0dedL;
+    private static final int ENCRYPTED_ID_RANDOM_BITS = 40;
+
     public History {
         created = NameFields.roundUp(created);
+    }
+
+    /** Creates a new history, with an ID that is derived from 64 random bits. */
+    public static History start(Instant created, long clusterId, long random, boolean encrypted) {
+        long nonce =
+                encrypted
+                        ? (ENCRYPTED_ID_PREFIX << ENCRYPTED_ID_RANDOM_BITS)
+                                | (random >>> (Long.SIZE - ENCRYPTED_ID_RANDOM_BITS))
+                        : random >>> 1;
+        return new History(created, clusterId, nonce, encrypted);
+    }
+
+    /**
+     * Returns whether {@link #start} gives this ID only to encrypted histories. An operator who
+     * names it expects one, whatever the store now has under that ID.
+     */
+    public boolean hasEncryptedId() {
+        return (nonce >>> ENCRYPTED_ID_RANDOM_BITS) == ENCRYPTED_ID_PREFIX;
     }
 
     static Optional<History> parse(String name) {

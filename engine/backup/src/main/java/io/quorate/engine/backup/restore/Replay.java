@@ -50,7 +50,15 @@ public final class Replay {
             long snapshotRevision,
             long replayedEntries,
             Duration replayTime,
-            List<String> warnings) {}
+            List<String> warnings) {
+        /** Returns a copy with one more warning. */
+        public Summary withWarning(String warning) {
+            List<String> all = new ArrayList<>(warnings);
+            all.add(warning);
+            return new Summary(
+                    history, revision, index, snapshotRevision, replayedEntries, replayTime, all);
+        }
+    }
 
     /** The restored state. It is valid until it or the scratch store is closed. */
     public record Result(ReadView view, Summary summary) implements AutoCloseable {

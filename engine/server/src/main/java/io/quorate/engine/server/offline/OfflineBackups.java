@@ -171,10 +171,37 @@ public final class OfflineBackups implements AutoCloseable {
         }
     }
 
-    /** Returns the only one of some histories that a target can mean. */
+    /**
+     * Returns the only one of some histories that a target can mean. If the source has a key, it
+     * must name a plaintext history, because anyone who can write to the store can create one.
+     */
     public HistoryIndex select(List<HistoryIndex> histories, RestoreTarget target)
             throws IOException {
-        return new HistorySelector(catalog, this::readerOf).select(histories, target);
+        HistoryIndex index = new HistorySelector(catalog, this::readerOf).select(histories, target);
+        History history = index.history();
+        if (history.encrypted() || !hasKey()) return index;
+        if (history.hasEncryptedId()
+                || histories.stream()
+                        .map(HistoryIndex::history)
+                        .anyMatch(other -> other.encrypted() && other.id().equals(history.id()))) {
+            throw new ConfigException(
+                    "%s is not encrypted, but has the ID of an encrypted history; move it out of the backup store, and check who can write there"
+                            .formatted(history.path()));
+        }
+        if (source.history().isEmpty()) {
+            throw new ConfigException(
+                    "history %s is not encrypted, so the key cannot authenticate it, and anyone with write access to the backup store could have created it; if you trust it, name it with --history=%s"
+                            .formatted(history.id(), history.id()));
+        }
+        return index;
+    }
+
+    /** Returns whether the source selects or configures a storage decorator. */
+    private boolean hasKey() {
+        return StorageName.of(source.storage(), Part.STATE).isDecorated()
+                || source.storage().settings().keySet().stream()
+                        .anyMatch(name ->
+                                name.equals("encryption") || plugins.hasStorageDecorator(name));
     }
 
     private Replay.Summary run(
@@ -189,7 +216,12 @@ public final class OfflineBackups implements AutoCloseable {
                 StateStore scratch = stores.openState(plugin, workDir);
                 Replay.Result state = replay.run(scratch)) {
             output.write(state);
-            return state.summary();
+            return history.encrypted() || !hasKey()
+                    ? state.summary()
+                    : state.summary()
+                            .withWarning(
+                                    "history %s is not encrypted, so the key has not authenticated it"
+                                            .formatted(history.id()));
         }
     }
 
