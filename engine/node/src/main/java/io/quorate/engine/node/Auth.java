@@ -1,10 +1,14 @@
 package io.quorate.engine.node;
 
+import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
+
 import io.quorate.engine.auth.Authentication;
+import io.quorate.engine.node.codec.CommandCodec;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 
 /** Identifies users and checks their permissions against the local state. Thread-safe. */
@@ -32,6 +36,18 @@ public final class Auth {
      */
     public void requirePermission(Caller caller, Command command) {
         node.state.requirePermission(caller, command);
+    }
+
+    /**
+     * Like {@link #requirePermission}, but with the error that proposing the command would have. As
+     * in etcd, the size limit and the alarms take precedence over a missing permission.
+     */
+    public void requireProposable(Caller caller, Command command) {
+        if (CommandCodec.encode(Long.MAX_VALUE, command, caller).length
+                > node.config.get(MAX_REQUEST_BYTES)) {
+            throw EtcdError.REQUEST_TOO_LARGE.exception();
+        }
+        node.state.checkAllowed(command, caller);
     }
 
     /** See {@link StateReader#v2IndexAtAuthEnable}. */

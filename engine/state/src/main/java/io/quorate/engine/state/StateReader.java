@@ -145,7 +145,7 @@ public class StateReader {
     }
 
     /** Rejects a command that an alarm blocks, or for which the caller lacks permission. */
-    void checkAllowed(Command command, Caller caller) {
+    public void checkAllowed(Command command, Caller caller) {
         if (command instanceof Command.V2Write && caller.equals(Caller.PREAUTHORIZED)) return;
         state.components.alarms().checkNotBlocked(command);
         if (auth().enabled()) requirePermission(caller, command);

@@ -215,7 +215,7 @@ final class MixedClusterSoakIT {
     }
 
     private static String stateOf(MixedLoad load) {
-        // AuthStatus goes through the Raft log, so the member is up to date afterwards.
+        // AuthStatus is linearizable, so the member is up to date afterwards.
         long authRevision = load.rootClient.auth().status().getAuthRevision();
         HashKVResponse hashResponse = load.rootClient.maintenance().hashKv(0);
         return "hash %d of %d..%d, leases %s, auth %d %s %s, alarms %s, members %s%n"

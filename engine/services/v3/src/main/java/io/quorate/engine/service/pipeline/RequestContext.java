@@ -270,11 +270,27 @@ public final class RequestContext implements AutoCloseable {
                 authorizedCaller, "no access check has identified the caller");
     }
 
+    /**
+     * Refuses a command that the apply loop would refuse for lack of permission, so that it takes
+     * no space in the log or the backup. The local state may be stale, so a refusal is confirmed
+     * after a read barrier.
+     */
+    public void requirePermission(Caller caller, Command command) {
+        if (!authState().enabled()) return;
+        try {
+            pipeline.auth.requirePermission(caller, command);
+        } catch (EtcdException possiblyStale) {
+            awaitReadIndex();
+            pipeline.auth.requireProposable(caller, command);
+        }
+    }
+
     // ---- Propose
 
     /**
      * Passes a command through the admission plugins, proposes it and waits until it is applied.
-     * The apply loop checks the caller's permission. See {@link Kv#propose} for the errors.
+     * The caller's permission is checked first, and again by the apply loop. See {@link Kv#propose}
+     * for the errors.
      */
     public Result propose(Validated<?> command, Caller caller) {
         return propose(command, caller, isCancelled);
@@ -286,6 +302,7 @@ public final class RequestContext implements AutoCloseable {
     }
 
     private Result propose(Validated<?> command, Caller caller, BooleanSupplier cancelled) {
+        requirePermission(caller, command.command());
         if (trace == null) {
             return await(
                     pipeline.kv.propose(command, caller, user(), new Requester(cancelled, null)));

@@ -130,14 +130,7 @@ public final class V3Services {
         Function<RequestContext, LockQueue> queues =
                 context -> new LockQueue(kv, node.leases(), node.watches(), maxTxnOps, context);
         return Stream.of(
-                        new KvService(
-                                        kv,
-                                        node.auth(),
-                                        maintenance,
-                                        settings,
-                                        responses,
-                                        streamer,
-                                        readMetrics)
+                        new KvService(kv, maintenance, settings, responses, streamer, readMetrics)
                                 .routes(),
                         new WatchService(
                                         node.watches(),

@@ -114,6 +114,25 @@ final class RpcPolicyTest {
                 assertTrue(policy.startsWith(USER_EMPTY), method + " is open: " + policy));
     }
 
+    @Test
+    void noRpcOfAnAnonymousOrDeniedCallerReachesTheLog() {
+        enableAuth();
+        String withoutRole = login("nobody");
+        for (MethodDescriptor<?, ?> method : methods()) {
+            String name = method.getFullMethodName();
+            long before = server.log.lastIndex();
+            call(method, request(method), "");
+            call(method, request(method), "invalid");
+            assertEquals(before, server.log.lastIndex(), name);
+
+            // These begin with a lease grant, which any user may request.
+            if (name.endsWith("/Lock") || name.endsWith("/Campaign")) continue;
+            if (call(method, request(method), withoutRole).equals("permission denied")) {
+                assertEquals(before, server.log.lastIndex(), name);
+            }
+        }
+    }
+
     private void enableAuth() {
         for (String user : List.of("root", "nobody", "limited")) {
             auth.userAdd(AuthUserAddRequest.newBuilder().setName(user).setPassword("p").build());

@@ -63,8 +63,9 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * The Auth service. Every request becomes an {@link AuthCommand}, which is authorized when it is
- * applied. Passwords are hashed here, so the Raft log never contains them in plain text.
+ * The Auth service. Every request except AuthStatus becomes an {@link AuthCommand}, which is
+ * authorized when it is applied. Passwords are hashed here, so the Raft log never contains them in
+ * plain text.
  */
 public final class AuthService {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v3");
@@ -94,7 +95,10 @@ public final class AuthService {
         return List.of(
                 proposed(AuthGrpc.getAuthEnableMethod()).unary(this::authEnable),
                 proposed(AuthGrpc.getAuthDisableMethod()).unary(this::authDisable),
-                proposed(AuthGrpc.getAuthStatusMethod()).readOnly().unary(this::authStatus),
+                Rpc.of(AuthGrpc.getAuthStatusMethod())
+                        .access(Access.CHECKED_BY_HANDLER)
+                        .readOnly()
+                        .unary(this::authStatus),
                 Rpc.of(AuthGrpc.getAuthenticateMethod())
                         .access(Access.PUBLIC)
                         .audit((request, targets) -> targets.add("user", request.getName()))
@@ -153,13 +157,15 @@ public final class AuthService {
         return Rpc.of(method).access(Access.CHECKED_BY_HANDLER);
     }
 
-    /** Reports whether auth is enabled. Requires no authentication. */
+    /** Reports whether auth is enabled. Anyone may ask, so this writes no log entry. */
     private AuthStatusResponse authStatus(AuthStatusRequest request, RequestContext context) {
-        var status = (Result.AuthStatus) propose(new AuthCommand.Status(), context);
+        context.awaitReadIndex();
+        context.authenticate();
+        AuthState status = auth.state();
         return AuthStatusResponse.newBuilder()
-                .setHeader(responses.header(status.revision()))
+                .setHeader(responses.header(kv.revision()))
                 .setEnabled(status.enabled())
-                .setAuthRevision(status.authRevision())
+                .setAuthRevision(status.revision())
                 .build();
     }
 

@@ -15,7 +15,6 @@ import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RangeStreamResponse;
 import io.quorate.api.proto.TxnRequest;
-import io.quorate.engine.node.Auth;
 import io.quorate.engine.node.Kv;
 import io.quorate.engine.node.Maintenance;
 import io.quorate.engine.node.proposal.Validated;
@@ -36,6 +35,7 @@ import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.model.RangeResult;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -58,7 +58,6 @@ public final class KvService {
 
     public KvService(
             Kv kv,
-            Auth auth,
             Maintenance maintenance,
             Configuration settings,
             Responses responses,
@@ -70,8 +69,7 @@ public final class KvService {
         this.responses = responses;
         this.streamer = streamer;
         this.readMetrics = readMetrics;
-        this.txnThrottle =
-                new TxnThrottle(kv, auth, maintenance.storage(), scans, MAX_THROTTLE_WAIT);
+        this.txnThrottle = new TxnThrottle(kv, maintenance.storage(), scans, MAX_THROTTLE_WAIT);
     }
 
     /** Returns the methods of this service. */
@@ -198,9 +196,32 @@ public final class KvService {
         Caller caller = context.authenticate();
         Supplier<Result> proposal = () -> context.propose(command, caller);
         return switch (command.command()) {
+            // It needs no permission, so anyone could fill the log with it.
+            case Command.Txn txn when context.authState().enabled() && hasNoKeys(txn) -> {
+                context.awaitReadIndex();
+                yield emptyResult(txn, kv.revision());
+            }
             case Command.Txn txn -> txnThrottle.propose(txn, caller, context, proposal);
             case Command.Put put -> txnThrottle.propose(put, caller, context, proposal);
             default -> proposal.get();
         };
+    }
+
+    /** Returns whether a transaction consists only of nested transactions without compares. */
+    private static boolean hasNoKeys(Command.Txn txn) {
+        return txn.compares().isEmpty() && hasNoKeys(txn.success()) && hasNoKeys(txn.failure());
+    }
+
+    private static boolean hasNoKeys(List<Command.Op> ops) {
+        for (Command.Op op : ops) {
+            if (!(op instanceof Command.Txn nested && hasNoKeys(nested))) return false;
+        }
+        return true;
+    }
+
+    private static Result.Txn emptyResult(Command.Txn txn, long revision) {
+        List<Result.OpResult> results = new ArrayList<>();
+        for (Command.Op op : txn.success()) results.add(emptyResult((Command.Txn) op, 0));
+        return new Result.Txn(revision, true, results);
     }
 }

@@ -1,6 +1,5 @@
 package io.quorate.engine.service.v3.service;
 
-import io.quorate.engine.node.Auth;
 import io.quorate.engine.node.Kv;
 import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.engine.state.StorageReader;
@@ -37,15 +36,13 @@ final class TxnThrottle {
     private static final long MAX_EXTRA_BYTES = 1L << 30;
 
     private final Kv kv;
-    private final Auth auth;
     private final StorageReader storage;
     private final ScanExecutor scans;
     private final Duration maxWait;
     private final Semaphore pendingBytes = new Semaphore(MAX_PENDING_BYTES, /* fair= */ true);
 
-    TxnThrottle(Kv kv, Auth auth, StorageReader storage, ScanExecutor scans, Duration maxWait) {
+    TxnThrottle(Kv kv, StorageReader storage, ScanExecutor scans, Duration maxWait) {
         this.kv = kv;
-        this.auth = auth;
         this.storage = storage;
         this.scans = scans;
         this.maxWait = maxWait;
@@ -61,7 +58,8 @@ final class TxnThrottle {
         TxnScanEstimate estimate = kv.reader().estimateScan(txn, SMALL_BYTES);
         long bytes = estimate.bytes() + estimate.growthBytes();
         if (bytes <= NEGLIGIBLE_BYTES) return proposal.get();
-        requirePermission(caller, txn, context);
+        // A caller without permission must not hold permits, or probe the size of ranges.
+        context.requirePermission(caller, txn);
         boolean isLarge = estimate.bytes() > SMALL_BYTES || bytes >= MAX_PENDING_BYTES;
         int permits = isLarge ? MAX_PENDING_BYTES : (int) bytes;
         acquire(permits);
@@ -79,18 +77,6 @@ final class TxnThrottle {
         if (!put.request().getIgnoreValue()) return proposal.get();
         var txn = new Command.Txn(List.of(), List.of(put), List.of());
         return propose(txn, caller, context, proposal);
-    }
-
-    /**
-     * Keeps callers without permission from holding permits and from probing the size of ranges.
-     */
-    private void requirePermission(Caller caller, Command.Txn txn, RequestContext context) {
-        try {
-            auth.requirePermission(caller, txn);
-        } catch (EtcdException possiblyStale) {
-            context.awaitReadIndex();
-            auth.requirePermission(caller, txn);
-        }
     }
 
     private void checkLimit(Command.Txn txn, RequestContext context) {

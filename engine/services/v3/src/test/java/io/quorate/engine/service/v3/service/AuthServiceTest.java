@@ -4,7 +4,9 @@ import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
 import static io.quorate.engine.service.v3.TestRequests.assertRejected;
 import static io.quorate.engine.service.v3.TestRequests.bytes;
 import static io.quorate.engine.service.v3.TestRequests.get;
+import static io.quorate.engine.service.v3.TestRequests.op;
 import static io.quorate.engine.service.v3.TestRequests.put;
+import static io.quorate.engine.service.v3.TestRequests.txnOf;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -27,6 +29,7 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.quorate.api.proto.AlarmRequest;
+import io.quorate.api.proto.AlarmType;
 import io.quorate.api.proto.AuthDisableRequest;
 import io.quorate.api.proto.AuthEnableRequest;
 import io.quorate.api.proto.AuthGrpc;
@@ -158,6 +161,47 @@ class AuthServiceTest {
 
     private String userToken() {
         return login("u", "p").getToken();
+    }
+
+    @Test
+    void sizeLimitAndAlarmsPrecedeTheRefusalOfAnAnonymousWrite() {
+        server.maintenance.alarm(
+                AlarmRequest.newBuilder()
+                        .setAction(AlarmRequest.AlarmAction.ACTIVATE)
+                        .setMemberID(1)
+                        .setAlarm(AlarmType.NOSPACE)
+                        .build());
+        enableAuth();
+        long before = server.log.lastIndex();
+
+        assertRejected(
+                Status.Code.INVALID_ARGUMENT,
+                "etcdserver: request is too large",
+                () -> server.kv.put(put("a", "v".repeat(server.node.kv().maxRequestBytes()))));
+        assertRejected(
+                Status.Code.RESOURCE_EXHAUSTED,
+                "etcdserver: mvcc: database space exceeded",
+                () -> server.kv.put(put("a", "v")));
+        assertRejected(
+                Status.Code.INVALID_ARGUMENT,
+                USER_EMPTY,
+                () -> server.kv.deleteRange(TestRequests.delete("a")));
+        assertEquals(before, server.log.lastIndex());
+    }
+
+    @Test
+    void anonymousTransactionWithoutKeysSucceedsWithoutALogEntry() {
+        var request = txnOf(op(txnOf(op(txnOf()))), op(txnOf()));
+        var applied = server.kv.txn(request);
+        enableAuth();
+        long before = server.log.lastIndex();
+
+        assertEquals(applied, server.kv.txn(request));
+        assertRejected(
+                Status.Code.INVALID_ARGUMENT,
+                USER_EMPTY,
+                () -> server.kv.txn(request.toBuilder().addFailure(op(put("a", "v"))).build()));
+        assertEquals(before, server.log.lastIndex());
     }
 
     // ---- tokens

@@ -37,7 +37,6 @@ final class TxnThrottleTest {
     private final TxnThrottle throttle =
             new TxnThrottle(
                     server.node.kv(),
-                    server.node.auth(),
                     server.node.maintenance().storage(),
                     new ScanExecutor(1),
                     Duration.ZERO);
