@@ -4,6 +4,7 @@ import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIEN
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
 import static io.quorate.engine.node.settings.FeatureSettings.WARNING_APPLY_DURATION;
+import static io.quorate.engine.node.settings.MemberSettings.ENABLE_GRPC_GATEWAY;
 import static io.quorate.engine.node.settings.MemberSettings.ENABLE_V2;
 import static io.quorate.engine.node.settings.MemberSettings.GRPC_KEEPALIVE_INTERVAL;
 import static io.quorate.engine.node.settings.MemberSettings.GRPC_KEEPALIVE_MIN_TIME;
@@ -210,6 +211,19 @@ final class ServerFlagsIT extends ClusterTestBase {
     void enableV2ControlsTheV2Api(boolean enabled, int status) throws Exception {
         EtcdServer server = startAndAwaitReady(singleMember().with(ENABLE_V2, enabled));
         assertEquals(status, statusOf(server, "/v2/keys", "localhost"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, 404", "true, 200"})
+    void withoutTheGatewayTheV2ApiMustBeEnabledExplicitly(boolean explicit, int status)
+            throws Exception {
+        ServerConfig config = singleMember().with(ENABLE_GRPC_GATEWAY, false);
+        if (explicit) config = config.with(ENABLE_V2, true);
+        EtcdServer server = startAndAwaitReady(config);
+
+        assertEquals(status, statusOf(server, "/v2/keys", "localhost"));
+        assertEquals(status, statusOf(server, "/v2/members", "localhost"));
+        assertEquals(200, statusOf(server, "/version", "localhost"));
     }
 
     @Test

@@ -50,9 +50,11 @@ final class JsonGuideIT {
     @Tag("FL-26")
     void disabledGatewayReturnsNotFound() {
         Member member = members.start("off", Binaries.quorate(), "--enable-grpc-gateway=false");
-        String url = "http://" + member.endpoint() + "/v3/kv/range";
-        List<String> curlCommand = List.of("curl", "-s", "-w", "%{http_code}", url, "-d", "{}");
-        assertEquals("404 page not found\n404", Exec.run(curlCommand, Map.of(), "").stdout());
+        for (String path : List.of("/v3/kv/range", "/console/v3/kv/range", "/v2/keys")) {
+            String url = "http://" + member.endpoint() + path;
+            List<String> curlCommand = List.of("curl", "-s", "-w", "%{http_code}", url, "-d", "{}");
+            assertEquals("404 page not found\n404", Exec.run(curlCommand, Map.of(), "").stdout());
+        }
     }
 
     private static String normalize(String response) {

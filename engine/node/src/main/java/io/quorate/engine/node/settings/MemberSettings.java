@@ -180,7 +180,9 @@ public final class MemberSettings {
 
     public static final Setting<Boolean> ENABLE_GRPC_GATEWAY =
             MEMBER.bool("enable-grpc-gateway", true)
-                    .help("Serve the v3 API as JSON over HTTP under /v3.");
+                    .help(
+                            "Serve the v3 API as JSON over HTTP under /v3.",
+                            "If false, --enable-console and --enable-v2 default to false too.");
 
     public static final Setting<Boolean> ENABLE_V2 =
             MEMBER.bool("enable-v2", true)

@@ -1,6 +1,7 @@
 package io.quorate.engine.server.network;
 
 import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.ENABLE_GRPC_GATEWAY;
 import static io.quorate.engine.node.settings.MemberSettings.ENABLE_V2;
 import static io.quorate.engine.node.settings.PolicySettings.ENABLE_CONSOLE;
 import static io.quorate.engine.node.settings.SecuritySettings.CORS;
@@ -59,9 +60,11 @@ public final class HttpExtensions {
         Map<String, Boolean> enabledByName = new TreeMap<>();
         Map.of("console", ENABLE_CONSOLE, "v2", ENABLE_V2)
                 .forEach((name, setting) -> {
-                    boolean isEnabled = config.get(setting);
-                    if (!isEnabled || config.settings().isSet(setting)) {
-                        enabledByName.put(name, isEnabled);
+                    if (config.settings().isSet(setting)) {
+                        enabledByName.put(name, config.get(setting));
+                    } else if (!config.get(setting) || !config.get(ENABLE_GRPC_GATEWAY)) {
+                        // Without its gateway, etcd serves no data over HTTP.
+                        enabledByName.put(name, false);
                     }
                 });
         return enabledByName;
