@@ -34,8 +34,8 @@ public final class PolicySettings {
                     .check((mode, _) -> checkAuditMode(mode))
                     .help(
                             "Requests to audit: writes or all.",
-                            "The value writes also covers requests that fail authentication or"
-                                    + " authorization.");
+                            "The value writes also covers snapshot downloads, and requests that"
+                                    + " fail authentication or authorization.");
 
     public static final Setting<RotationConfig> AUDIT_LOG_ROTATION_CONFIG_JSON =
             POLICY.string(

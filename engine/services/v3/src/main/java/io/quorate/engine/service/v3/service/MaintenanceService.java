@@ -110,9 +110,9 @@ public final class MaintenanceService {
                         .access(Access.ROOT)
                         .readOnly()
                         .unary(this::hashKv),
+                // Audited like a write, because it discloses all data and password hashes.
                 Rpc.of(MaintenanceGrpc.getSnapshotMethod())
                         .access(Access.ROOT)
-                        .readOnly()
                         .servedByLearnerIf(_ -> true)
                         .serverStreaming(Function.identity(), this::snapshot),
                 Rpc.of(MaintenanceGrpc.getMoveLeaderMethod())
