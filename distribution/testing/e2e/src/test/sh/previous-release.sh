@@ -7,7 +7,7 @@ set -euo pipefail
 cd "$(dirname "$0")/../../../../../.."
 
 # Change this after each release. Only a full hash or a tag can be fetched.
-release=${1:-d3ddc1b75b1e448c7f5822ec865a1a53eeece48c}
+release=${1:-7f0edb01e2e740c4b04cd566bcc95c0cfbde17b0}
 if ! git cat-file -e "$release^{commit}" 2>/dev/null; then
     git fetch --quiet origin "$release" ||
         { echo "previous-release: cannot fetch $release; use a clone with the full history" >&2; exit 1; }

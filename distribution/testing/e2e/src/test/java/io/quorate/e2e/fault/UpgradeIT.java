@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Properties;
 
@@ -85,6 +86,113 @@ final class UpgradeIT {
             }
             awaitProtected(cluster);
         }
+    }
+
+    /**
+     * The releases take turns at one history. Each turn ends with a login, which only this build
+     * redacts, and the last turn is uploaded by both.
+     */
+    @Test
+    void historyOfBothReleasesRestoresWithoutValidTokens() {
+        Path previous = Binaries.previousRelease();
+        Path store = members.newDirectory("backup");
+        Member member =
+                members.create(
+                        "m1",
+                        previous,
+                        "--backup-url=" + store.toUri(),
+                        "--backup-setting=file.min-free-bytes=0");
+        member.start();
+        awaitBackup(member);
+        etcdctl(member, "user add root:secret");
+        etcdctl(member, "auth enable");
+        List<String> tokens = new ArrayList<>();
+        for (Path next : List.of(Binaries.quorate(), previous)) {
+            tokens.add(writeAndLogIn(member, tokens.size()));
+            member.stop();
+            member.withExecutable(next).start();
+            assertInvalid(member, tokens);
+        }
+        awaitBackup(member);
+        Path copy = members.newDirectory("copy");
+        member.pause();
+        ReleaseArtifacts.sh(store, "cp -R . \"$1\"", copy);
+        member.resume();
+        tokens.add(writeAndLogIn(member, tokens.size()));
+        member.stop();
+        member.removeFlags("--backup-url").addFlags("--backup-url=" + copy.toUri());
+        member.withExecutable(Binaries.quorate()).start();
+        tokens.add(writeAndLogIn(member, tokens.size()));
+        member.stop();
+        ReleaseArtifacts.sh(copy, "cp -R . \"$1\"", store);
+
+        String histories =
+                ReleaseArtifacts.sh(
+                        store,
+                        "\"$1\" backups list \"$2\"",
+                        Binaries.quorateEtcdutl(),
+                        store.toUri());
+        assertEquals(1, histories.lines().count(), histories);
+        Members.deleteRecursively(member.dataDir());
+        ReleaseArtifacts.sh(
+                store,
+                """
+                "$1" backups verify "$2" && "$1" backups restore "$2" --data-dir "$3" \
+                --name m1 --initial-cluster "m1=$4" --initial-advertise-peer-urls "$4"
+                """,
+                Binaries.quorateEtcdutl(),
+                store.toUri(),
+                member.dataDir(),
+                member.peerUrl());
+        member.start();
+
+        String values = etcdctl(member, "--user=root:secret get --prefix turn --print-value-only");
+        assertEquals(List.of("0", "1", "2", "3"), values.lines().toList());
+        assertInvalid(member, tokens);
+    }
+
+    /** Returns a valid token, whose login is the last entry of the backup. */
+    private static String writeAndLogIn(Member member, int turn) {
+        etcdctl(member, "--user=root:secret put turn%d %d".formatted(turn, turn));
+        String token =
+                post(member, "authenticate", "", "{\"name\":\"root\",\"password\":\"secret\"}")
+                        .replaceFirst("(?s).*\"token\":\"([^\"]+)\".*", "$1");
+        assertTrue(token.matches("[a-zA-Z]{16}\\.\\d+"), token);
+        awaitBackup(member);
+        return token;
+    }
+
+    private static void assertInvalid(Member member, List<String> tokens) {
+        for (String token : tokens) {
+            String response = post(member, "user/list", token, "{}");
+            assertTrue(response.contains("invalid auth token"), response);
+        }
+    }
+
+    private static void awaitBackup(Member member) {
+        Cluster.await(
+                () ->
+                        member.metric("quorate_backup_last_snapshot_timestamp_seconds") > 0
+                                && member.metric("quorate_backup_lag_seconds") == 0,
+                member::diagnostics);
+    }
+
+    private static String post(Member member, String path, String token, String body) {
+        return ReleaseArtifacts.sh(
+                member.directory(),
+                "curl -sS \"$1/v3/auth/$2\" -H \"Authorization:$3\" -d \"$4\"",
+                member.endpoint(),
+                path,
+                token,
+                body);
+    }
+
+    private static String etcdctl(Member member, String arguments) {
+        return ReleaseArtifacts.sh(
+                member.directory(),
+                "\"$1\" --endpoints=\"$2\" --dial-timeout=60s --command-timeout=60s " + arguments,
+                Binaries.quorateEtcdctl(),
+                member.endpoint());
     }
 
     /** Reads the logs, because the metrics require a client certificate. */
