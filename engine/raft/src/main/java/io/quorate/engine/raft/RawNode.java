@@ -283,6 +283,11 @@ public final class RawNode {
         raft.stalled = stalled;
     }
 
+    /** Returns what {@link #setStalled} has last set. */
+    public boolean isStalled() {
+        return raft.stalled;
+    }
+
     /**
      * Sets whether this member takes part in follower commit (ADR 46); initially it does not. A
      * leader of at most three voters then announces its durable index, and a voter commits up to it

@@ -2,9 +2,11 @@ package io.quorate.engine.node.membership;
 
 import com.google.protobuf.ByteString;
 
+import java.util.concurrent.CompletableFuture;
+
 /**
  * Keeps a value that identifies a member's data with that data: the encoded {@link
- * ClusterIdentity}, or the timeline (ADR 50). Calls are never concurrent.
+ * ClusterIdentity}, or the timeline (ADR 50). Reads and writes are never concurrent.
  */
 public interface IdentityStore {
     /** The store of a member whose data does not survive a restart. */
@@ -32,4 +34,14 @@ public interface IdentityStore {
      * @throws io.quorate.spi.storage.StorageException if the write fails
      */
     void write(ByteString identity);
+
+    /**
+     * Starts to test whether a write would succeed now. Changes nothing, does not block, and may
+     * overlap a read or a write.
+     *
+     * @return a future that fails with the reason why it would not
+     */
+    default CompletableFuture<Void> probe() {
+        return CompletableFuture.completedFuture(null);
+    }
 }

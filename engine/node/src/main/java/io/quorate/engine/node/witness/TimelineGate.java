@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -79,6 +80,7 @@ public final class TimelineGate {
     private final AtomicBoolean saving = new AtomicBoolean();
     private volatile Timeline saved;
     private volatile @Nullable StorageException saveFailure;
+    private volatile boolean failureHadNoEffect;
     private final AtomicLong saveCount = new AtomicLong();
 
     /** The timeline in a peer's last message. */
@@ -102,9 +104,7 @@ public final class TimelineGate {
         this.state = state;
         this.runtime = runtime;
         this.requestUpdate = requestUpdate;
-        ByteString stored = store.read();
-        this.saved =
-                stored.isEmpty() ? Timeline.NONE : Timeline.decode(stored.asReadOnlyByteBuffer());
+        this.saved = load(store);
         this.current = saved;
         if (current.diverged()) logDivergence("found before this start");
     }
@@ -186,7 +186,7 @@ public final class TimelineGate {
     public void update(RawNode raft) {
         if (isInUse()) {
             otherVoterId = voterPair().map(VoterPair::peerId).orElse(0L);
-            if (unsharedForkTerm != Long.MAX_VALUE && !saving.get()) undoForkWithoutSpace();
+            if (unsharedForkTerm != Long.MAX_VALUE && !saving.get()) undoUnsavedFork();
             startOrEndTracking();
             Timeline other = received.getAndSet(null);
             if (other != null && !current.diverged()) compare(raft, other);
@@ -195,8 +195,8 @@ public final class TimelineGate {
     }
 
     /** Discards an unsaved fork. It was never sent, and would block the peer's messages. */
-    private void undoForkWithoutSpace() {
-        if (saveFailure instanceof StorageException.NoSpaceException && !current.diverged()) {
+    private void undoUnsavedFork() {
+        if (saveFailure != null && failureHadNoEffect && !current.diverged()) {
             current = saved;
         }
     }
@@ -290,11 +290,30 @@ public final class TimelineGate {
                         "failed to save the timeline; retrying",
                         LogFields.of("error", requireNonNullElse(e.getCause(), e).toString()));
             }
+            failureHadNoEffect = storeHas(saved);
             saveFailure = e;
         } finally {
             saving.set(false);
         }
         if (saveFailure == null) requestUpdate.run();
+    }
+
+    private boolean storeHas(Timeline timeline) {
+        try {
+            return load(store).equals(timeline);
+        } catch (StorageException e) {
+            return false;
+        }
+    }
+
+    private static Timeline load(IdentityStore store) {
+        ByteString stored = store.read();
+        return stored.isEmpty() ? Timeline.NONE : Timeline.decode(stored.asReadOnlyByteBuffer());
+    }
+
+    /** Starts to test whether a fork could be saved; see {@link IdentityStore#probe}. */
+    CompletableFuture<Void> probeDisk() {
+        return store.probe();
     }
 
     /** Returns the applied configuration, if a witness applies to it. */

@@ -75,6 +75,7 @@ final class WitnessSession {
     private final int electionTicks;
     private final WitnessClient client;
     private final TimelineGate timelines;
+    private final DiskProbe disk;
     private final WitnessController.Host host;
     private final RandomGenerator random;
 
@@ -131,6 +132,7 @@ final class WitnessSession {
         this.client = client;
         this.timelines = timelines;
         this.staleSaveCount = timelines.saveCount();
+        this.disk = new DiskProbe(timelines::probeDisk, electionTicks);
         this.host = host;
         this.random = random;
     }
@@ -139,6 +141,7 @@ final class WitnessSession {
         peer.tick(raft.status());
         // After a restart, the commit index shows whether the peer has forked from an older copy.
         var _ = host.saveCommit();
+        disk.tick();
         ticks++;
         ticksSinceCall = Math.min(ticksSinceCall + 1, overdueTimeouts * electionTicks);
     }
@@ -380,6 +383,12 @@ final class WitnessSession {
             return status(
                     degraded,
                     "the member list has another peer URL for this member, so it may be a copy; if it is the original, start member %x, or set --initial-advertise-peer-urls to the listed URL");
+        }
+        if (peer.keepsUp() && (raft.isStalled() || disk.failure().isPresent())) {
+            return status(
+                    degraded,
+                    "this member is stalled or out of space, so it cannot continue without member %x; check its disk and its memory limit"
+                            + disk.failure().map(" (%s)"::formatted).orElse(""));
         }
         boolean hasPosition = raft.hasEntry(record.position());
         if (peer.keepsUp()) {

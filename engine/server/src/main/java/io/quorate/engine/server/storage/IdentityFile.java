@@ -1,5 +1,9 @@
 package io.quorate.engine.server.storage;
 
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
+import static java.nio.file.StandardOpenOption.WRITE;
+
 import com.google.protobuf.ByteString;
 
 import io.quorate.api.common.DurableFiles;
@@ -12,6 +16,8 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.zip.CRC32C;
 
 /**
@@ -64,6 +70,27 @@ public record IdentityFile(Path memberDir, String name) implements IdentityStore
             DurableFiles.write(path(), encode(identity));
         } catch (IOException e) {
             throw StorageException.of("cannot write " + path(), e);
+        }
+    }
+
+    @Override
+    public CompletableFuture<Void> probe() {
+        // On a hung disk, a virtual thread would block its carrier.
+        return CompletableFuture.runAsync(
+                this::writeProbeFile, Thread.ofPlatform().daemon().name("disk-probe")::start);
+    }
+
+    /** Unlike the free space, a new file also reveals quotas and a lack of inodes. */
+    private void writeProbeFile() {
+        try {
+            Files.write(
+                    memberDir.resolve(name + ".probe"),
+                    new byte[MAX_BYTES],
+                    CREATE,
+                    WRITE,
+                    DELETE_ON_CLOSE);
+        } catch (IOException e) {
+            throw new CompletionException(e);
         }
     }
 

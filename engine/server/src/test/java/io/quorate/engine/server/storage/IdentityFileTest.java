@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CompletionException;
 
 final class IdentityFileTest {
     /** A corrupt identity would make this member refuse healthy peers. */
@@ -35,5 +36,15 @@ final class IdentityFileTest {
                 assertThrows(StorageException.CorruptionException.class, file::read);
             }
         }
+    }
+
+    @Test
+    void probeNeedsANewFileAndLeavesNone(@TempDir Path directory) throws IOException {
+        Path memberDir = Files.createDirectory(directory.resolve("member"));
+        IdentityFile file = IdentityFile.timeline(memberDir);
+        file.probe().join();
+        // Fails unless the directory is empty.
+        Files.delete(memberDir);
+        assertThrows(CompletionException.class, file.probe()::join);
     }
 }

@@ -11,6 +11,7 @@ import io.quorate.spi.storage.StorageException;
 
 import org.jspecify.annotations.Nullable;
 
+import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -190,9 +191,17 @@ final class VirtualDisk implements IdentityStore {
             @Override
             public void write(ByteString value) {
                 if ((rejectsNewFiles || scheduler.now() < fullUntil) && !value.isEmpty()) {
-                    throw noSpace();
+                    // Like the real file, this does not tell a full disk from other errors.
+                    throw StorageException.of("cannot write", new IOException("no space left"));
                 }
                 timeline = value;
+            }
+
+            @Override
+            public CompletableFuture<Void> probe() {
+                return rejectsNewFiles || isFull()
+                        ? CompletableFuture.failedFuture(noSpace())
+                        : CompletableFuture.completedFuture(null);
             }
         };
     }

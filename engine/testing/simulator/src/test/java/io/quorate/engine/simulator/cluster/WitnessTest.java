@@ -257,8 +257,35 @@ class WitnessTest extends ScriptedClusterTest {
         run(3_000);
         assertEquals(WAITING, stateOf(follower));
         leader.start();
-        awaitProtected();
+        await(10_000, () -> stateOf(leader) == PROTECTED && stateOf(follower) == UNPROTECTED);
         complete(200, put(leader));
+    }
+
+    @ParameterizedTest(name = "leader: {0}")
+    @ValueSource(booleans = {false, true})
+    void memberIsUnprotectedWhileItHasNoSpaceForAFork(boolean leads) {
+        startProtected(1);
+        Machine full = leads ? leader : follower;
+        Machine peer = leads ? follower : leader;
+        full.disk().rejectsNewFiles = true;
+        await(1_300, () -> stateOf(full) == UNPROTECTED);
+        assertTrue(statusOf(full).description().contains("disk is full"));
+        assertEquals(PROTECTED, stateOf(peer));
+        complete(200, put(full));
+
+        full.disk().rejectsNewFiles = false;
+        await(1_300, () -> stateOf(full) == PROTECTED);
+        peer.crash();
+        await(2_000, () -> stateOf(full) == ALONE);
+    }
+
+    @Test
+    void membersWhoseLogsAreStalledAreUnprotected() {
+        startProtected(1);
+        cluster.machines().forEach(machine -> machine.disk().stall(4_000 * MILLI));
+        put(leader);
+        await(2_000, () -> stateOf(leader) == UNPROTECTED && stateOf(follower) == UNPROTECTED);
+        awaitProtected();
     }
 
     @Test
