@@ -193,6 +193,20 @@ public final class Cluster {
     }
 
     /**
+     * Returns the last applied entry if this member's disk is full or it has a {@linkplain
+     * Maintenance#stallReason stall}, either of which can prevent its election. Never blocks.
+     */
+    public Optional<EntryId> stalledAt() {
+        boolean stalled =
+                node.diskMonitor.isDiskFull()
+                        || node.stallDetector.stallReason(node.nanoTime.getAsLong()).isPresent();
+        var applied = node.raftState.applied();
+        return stalled
+                ? Optional.of(new EntryId(applied.term(), applied.index()))
+                : Optional.empty();
+    }
+
+    /**
      * Lets a member with automatic membership take part in Raft. Returns before that takes effect.
      *
      * @param floor what it may have forgotten; replaces that of an earlier call

@@ -142,7 +142,8 @@ public final class MembershipController {
                 running.origin,
                 cluster.membership().isRemoved(askerId),
                 cluster.isConnectedTo(askerId),
-                new LogState(cluster.term(), cluster.lastEntry(), unconfirmedCopy),
+                new LogState(
+                        cluster.term(), cluster.lastEntry(), unconfirmedCopy, cluster.stalledAt()),
                 restoreCheck.plan());
     }
 

@@ -27,8 +27,15 @@ public sealed interface PeerStatus {
      * The Raft state of a member, from which a restarted peer learns what it may have forgotten.
      *
      * @param unconfirmedCopy whether its volume is a copy that has not caught up yet
+     * @param stalledAt its last applied entry, if its storage is stalled or its disk is full
      */
-    record LogState(long term, EntryId lastEntry, boolean unconfirmedCopy) {}
+    record LogState(
+            long term, EntryId lastEntry, boolean unconfirmedCopy, Optional<EntryId> stalledAt) {
+        /** Creates the state of a member whose storage works. */
+        public LogState(long term, EntryId lastEntry, boolean unconfirmedCopy) {
+            this(term, lastEntry, unconfirmedCopy, Optional.empty());
+        }
+    }
 
     /**
      * A process that runs no member.

@@ -27,7 +27,8 @@ import java.util.stream.Stream;
  *
  * <p>Without them, a rollback cannot be told from a restart, which must not cost the cluster its
  * quorum. The member then relies on a leader, or after {@link #PATIENCE} on the peers that respond,
- * unless its volume is known to be a copy.
+ * unless its volume is known to be a copy. A peer that is stalled for that long cannot be elected,
+ * and likewise counts only with the entries that it has applied.
  */
 final class RollbackGuard {
     static final Duration PATIENCE = Duration.ofSeconds(10);
@@ -38,12 +39,14 @@ final class RollbackGuard {
     private final LongSupplier nanoTime;
 
     private long confirmedAt;
+    private long noneStalledAt;
     private @Nullable ElectionFloor floor;
 
     RollbackGuard(Cluster cluster, LongSupplier nanoTime) {
         this.cluster = cluster;
         this.nanoTime = nanoTime;
         this.confirmedAt = nanoTime.getAsLong();
+        this.noneStalledAt = confirmedAt;
     }
 
     /**
@@ -54,6 +57,7 @@ final class RollbackGuard {
     Optional<Progress> step(List<String> desiredUrls, Running own, Peers peers) {
         if (floor == null && cluster.appliedIndex() < cluster.committedIndex()) {
             confirmedAt = nanoTime.getAsLong();
+            noneStalledAt = confirmedAt;
             return Optional.of(STARTING.because("replaying the log"));
         }
         List<Running> respondents =
@@ -63,6 +67,12 @@ final class RollbackGuard {
                                         && peer.memberId() != own.memberId())
                         .filter(peer -> !cluster.membership().isRemoved(peer.memberId()))
                         .toList();
+        List<String> stalled =
+                respondents.stream()
+                        .filter(RollbackGuard::isStalled)
+                        .map(Running::peerUrl)
+                        .toList();
+        if (stalled.isEmpty()) noneStalledAt = nanoTime.getAsLong();
         List<String> missing = findMissing(desiredUrls, own, respondents, peers);
         boolean isCopy = own.log().unconfirmedCopy();
         if (missing.isEmpty() || (!isCopy && respondents.stream().anyMatch(Running::leader))) {
@@ -77,13 +87,24 @@ final class RollbackGuard {
                             : STARTING.because(
                                     "asking %s whether the data is current".formatted(missing)));
         }
-        lowerFloor(own, respondents);
-        return Optional.empty();
+        boolean overdue =
+                !stalled.isEmpty() && nanoTime.getAsLong() - noneStalledAt >= PATIENCE.toNanos();
+        EntryId required =
+                overdue && !isCopy
+                        ? requiredEntryDespiteStalls(own, respondents)
+                        : requiredEntry(own, respondents);
+        lowerFloor(required, respondents);
+        if (!overdue || cluster.leader() != 0 || own.log().lastEntry().isAtLeast(required)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                WAITING_FOR_PEERS.because(
+                        "this member may lack acknowledged writes, and the disk of %s is stalled or full; repair that disk"
+                                .formatted(stalled)));
     }
 
     /** The first floor covers all that was forgotten, so it need not follow the peers upward. */
-    private void lowerFloor(Running own, List<Running> respondents) {
-        EntryId last = requiredEntry(own, respondents);
+    private void lowerFloor(EntryId last, List<Running> respondents) {
         if (floor != null && last.isAtLeast(floor.lastEntry())) return;
         long term =
                 floor != null
@@ -108,6 +129,21 @@ final class RollbackGuard {
                 .filter(peer -> !(withoutCopies && peer.log().unconfirmedCopy()))
                 .map(peer -> peer.log().lastEntry())
                 .reduce(NO_ENTRY, (a, b) -> a.isAtLeast(b) ? a : b);
+    }
+
+    /**
+     * Returns the last entry of the floor as if the stalled peers had not responded, but at least
+     * what they have applied. That is committed, so only a rollback leaves a majority without it.
+     */
+    private static EntryId requiredEntryDespiteStalls(Running own, List<Running> respondents) {
+        List<Running> healthy = respondents.stream().filter(peer -> !isStalled(peer)).toList();
+        return respondents.stream()
+                .flatMap(peer -> peer.log().stalledAt().stream())
+                .reduce(requiredEntry(own, healthy), (a, b) -> a.isAtLeast(b) ? a : b);
+    }
+
+    private static boolean isStalled(Running peer) {
+        return peer.log().stalledAt().isPresent();
     }
 
     /** Tests whether copies wait for an absent voter, while the remaining voters are a majority. */

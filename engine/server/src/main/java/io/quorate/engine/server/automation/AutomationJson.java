@@ -73,6 +73,14 @@ final class AutomationJson {
                     number(json, "lastTerm", running.log().lastEntry().term());
                     number(json, "lastIndex", running.log().lastEntry().index());
                     json.name("unconfirmedCopy").value(running.log().unconfirmedCopy());
+                    running.log()
+                            .stalledAt()
+                            .ifPresent(entry -> {
+                                json.name("stalledAt").beginObject();
+                                number(json, "term", entry.term());
+                                number(json, "index", entry.index());
+                                json.endObject();
+                            });
                 }
             }
         });
@@ -106,7 +114,10 @@ final class AutomationJson {
                 new LogState(
                         json.number("term"),
                         new EntryId(json.number("lastTerm"), json.number("lastIndex")),
-                        json.get("unconfirmedCopy", Boolean.class)),
+                        json.get("unconfirmedCopy", Boolean.class),
+                        json.optional("stalledAt")
+                                .map(entry ->
+                                        new EntryId(entry.number("term"), entry.number("index")))),
                 plan);
     }
 

@@ -79,7 +79,8 @@ class AutomationJsonFuzzTest {
                             Optional.empty(),
                             false,
                             true,
-                            new LogState(3, new EntryId(2, 9), false),
+                            new LogState(
+                                    3, new EntryId(2, 9), false, Optional.of(new EntryId(1, 7))),
                             Optional.of(PLAN)),
                     new PeerStatus.Running(
                             "http://a:2380",
