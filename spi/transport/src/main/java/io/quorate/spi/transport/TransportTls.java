@@ -11,11 +11,19 @@ import javax.net.ssl.SSLParameters;
  * The peer TLS configuration of a member, which is both client and server to its peers. A transport
  * must obtain a new context for each connection, so that renewed certificates and revocations take
  * effect immediately. Thread-safe.
+ *
+ * <p>The server's contexts are safe without further configuration. Each engine, socket and server
+ * socket starts with the parameters below, and resumes no session. No parameter turns off a check
+ * of the peer: if the member requires client certificates and a connection does not, its handshake
+ * fails. A transport must not enable other protocol versions or cipher suites.
  */
 @Stable(since = "1.0")
 public interface TransportTls {
     /**
-     * Returns the context for one inbound connection.
+     * Returns the context for one inbound connection. A client certificate must match the client's
+     * IP address. Pass that address as a literal to {@link SSLContext#createSSLEngine(String,
+     * int)}, or the loopback address for a Unix domain socket; without it, the certificate is
+     * rejected.
      *
      * @throws IOException if the certificate or key is no longer usable; the transport must close
      *     the connection
@@ -23,7 +31,9 @@ public interface TransportTls {
     SSLContext server() throws IOException;
 
     /**
-     * Returns the context for one outbound connection. The host name of the peer URL is verified.
+     * Returns the context for one outbound connection. The host name of the peer URL is verified,
+     * except with {@code --peer-auto-tls}. Pass it when creating the engine or socket; without it,
+     * the server's certificate is rejected.
      *
      * @throws IOException if the certificate or key is no longer usable; the connection attempt
      *     fails
@@ -44,7 +54,8 @@ public interface TransportTls {
 
     /**
      * Returns a configuration with fixed contexts and the JVM's default protocol versions and
-     * cipher suites.
+     * cipher suites, for tests. The contexts are returned as they are, so the caller must apply the
+     * parameters.
      *
      * @param clientAuth whether inbound connections must present a client certificate
      */
@@ -69,7 +80,9 @@ public interface TransportTls {
 
             @Override
             public SSLParameters clientParameters() {
-                return client.getDefaultSSLParameters();
+                SSLParameters parameters = client.getDefaultSSLParameters();
+                parameters.setEndpointIdentificationAlgorithm("HTTPS");
+                return parameters;
             }
         };
     }

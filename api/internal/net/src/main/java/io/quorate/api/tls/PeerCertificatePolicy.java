@@ -1,7 +1,10 @@
 package io.quorate.api.tls;
 
+import io.quorate.api.common.IpLiteral;
 import io.quorate.api.tls.x509.CommonName;
 import io.quorate.api.tls.x509.HostNameMatcher;
+
+import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -21,27 +24,33 @@ import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
  * A trust manager that adds etcd's checks to chain validation. Every certificate must match the
- * allowed common names or hosts. A client certificate must also not be revoked. On peer listeners,
- * which use sockets instead of an {@link SSLEngine}, and on metrics listeners, it must match the
- * client's address; as in etcd, client listeners do not check this. A failed check aborts the
- * handshake.
+ * allowed common names or hosts. A client certificate must also not be revoked. On peer and metrics
+ * listeners, it must match the client's address; as in etcd, client listeners do not check this. A
+ * failed check aborts the handshake.
  */
 final class PeerCertificatePolicy extends X509ExtendedTrustManager {
     private final X509ExtendedTrustManager delegate;
     private final TlsConfig config;
-    private final boolean engineChecksAddress;
+    private final AddressCheck addressCheck;
+
+    /** The engines whose client's address is checked. That of a socket always is. */
+    enum AddressCheck {
+        NONE,
+        /** Those with a peer port. A client of a Unix domain socket has none. */
+        TCP,
+        ALL
+    }
 
     /**
      * Creates a policy.
      *
      * @param delegate validates certificate chains and the host names of servers
-     * @param engineChecksAddress whether the address check also applies to an {@link SSLEngine}
      */
     PeerCertificatePolicy(
-            X509ExtendedTrustManager delegate, TlsConfig config, boolean engineChecksAddress) {
+            X509ExtendedTrustManager delegate, TlsConfig config, AddressCheck addressCheck) {
         this.delegate = delegate;
         this.config = config;
-        this.engineChecksAddress = engineChecksAddress;
+        this.addressCheck = addressCheck;
     }
 
     @Override
@@ -58,9 +67,15 @@ final class PeerCertificatePolicy extends X509ExtendedTrustManager {
             throws CertificateException {
         delegate.checkClientTrusted(chain, authType, engine);
         checkAllowedNames(chain[0]);
-        // A client of a Unix domain socket has neither an address nor a port.
-        if (engineChecksAddress && engine.getPeerPort() >= 0) {
-            checkClientAddress(chain[0], InetAddress.ofLiteral(engine.getPeerHost()));
+        if (addressCheck == AddressCheck.ALL
+                || (addressCheck == AddressCheck.TCP && engine.getPeerPort() >= 0)) {
+            // A host name would come from a reverse lookup, which the client may control.
+            String host = engine.getPeerHost();
+            checkClientAddress(
+                    chain[0],
+                    host == null
+                            ? null
+                            : IpLiteral.parse(IpLiteral.withoutZone(host)).orElse(null));
         }
         checkRevocation(chain);
     }
@@ -108,9 +123,13 @@ final class PeerCertificatePolicy extends X509ExtendedTrustManager {
         throw new CertificateException("client certificate authentication failed");
     }
 
-    private void checkClientAddress(X509Certificate certificate, InetAddress address)
+    private void checkClientAddress(X509Certificate certificate, @Nullable InetAddress address)
             throws CertificateException {
         if (config.skipClientSanVerification()) return;
+        if (address == null) {
+            throw new CertificateException(
+                    "cannot verify the client certificate: the client's IP address is unknown; the transport must pass it to createSSLEngine");
+        }
         String error = HostNameMatcher.clientAddressError(certificate, address);
         if (!error.isEmpty()) throw new CertificateException(error);
     }

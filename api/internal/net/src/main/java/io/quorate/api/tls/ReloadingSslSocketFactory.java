@@ -1,27 +1,57 @@
 package io.quorate.api.tls;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.Socket;
 
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
 
-/** Creates each socket from a new context. See {@link TlsContexts#clientSocketFactory}. */
+/** Creates each socket from a new context, and applies parameters to it. Thread-safe. */
 final class ReloadingSslSocketFactory extends SSLSocketFactory {
-    private final TlsContexts contexts;
+    private final ContextFactory contexts;
+    private final SSLParameters parameters;
 
-    ReloadingSslSocketFactory(TlsContexts contexts) {
+    /** Creates the context of one connection. */
+    interface ContextFactory {
+        SSLContext create() throws IOException;
+    }
+
+    ReloadingSslSocketFactory(ContextFactory contexts, SSLParameters parameters) {
         this.contexts = contexts;
+        this.parameters = parameters;
+    }
+
+    private SSLSocketFactory newFactory() throws IOException {
+        return contexts.create().getSocketFactory();
+    }
+
+    private Socket configure(Socket socket) {
+        ((SSLSocket) socket).setSSLParameters(parameters);
+        return socket;
+    }
+
+    @Override
+    public Socket createSocket() throws IOException {
+        return configure(newFactory().createSocket());
+    }
+
+    @Override
+    public Socket createSocket(
+            Socket acceptedSocket, @Nullable InputStream consumed, boolean autoClose)
+            throws IOException {
+        return configure(newFactory().createSocket(acceptedSocket, consumed, autoClose));
     }
 
     @Override
     public Socket createSocket(Socket connectedSocket, String host, int port, boolean autoClose)
             throws IOException {
-        SSLSocketFactory factory = contexts.newClientContext().getSocketFactory();
-        SSLSocket socket = (SSLSocket) factory.createSocket(connectedSocket, host, port, autoClose);
-        socket.setSSLParameters(contexts.clientParameters());
-        return socket;
+        return configure(newFactory().createSocket(connectedSocket, host, port, autoClose));
     }
 
     @Override

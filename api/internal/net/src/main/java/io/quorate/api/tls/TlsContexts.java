@@ -2,6 +2,7 @@ package io.quorate.api.tls;
 
 import static java.lang.System.Logger.Level.WARNING;
 
+import io.quorate.api.tls.PeerCertificatePolicy.AddressCheck;
 import io.quorate.api.tls.x509.GoTrustManager;
 import io.quorate.api.tls.x509.InsecureTrustManager;
 import io.quorate.api.tls.x509.ReloadingCaFile;
@@ -20,6 +21,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
+import javax.net.ssl.X509ExtendedKeyManager;
 
 /**
  * Creates the TLS contexts for either the client or the peer traffic of a member. Each connection
@@ -41,7 +43,7 @@ public final class TlsContexts {
     private final ReloadingKeyPair serverKeyPair;
     private final ReloadingKeyPair clientKeyPair;
     private final Optional<ReloadingCaFile> caFile;
-    private final boolean listenerChecksAddress;
+    private final AddressCheck addressCheck;
 
     /**
      * Validates the configuration and reads the files once, so that errors abort startup.
@@ -80,17 +82,17 @@ public final class TlsContexts {
                 config.trustedCa().isPresent()
                         ? Optional.of(new ReloadingCaFile(config.trustedCa().get()))
                         : Optional.empty();
-        this.listenerChecksAddress = false;
+        this.addressCheck = AddressCheck.NONE;
         policy.warnAboutUnsupportedSuites();
     }
 
-    private TlsContexts(TlsContexts original) {
+    private TlsContexts(TlsContexts original, AddressCheck addressCheck) {
         this.config = original.config;
         this.policy = original.policy;
         this.serverKeyPair = original.serverKeyPair;
         this.clientKeyPair = original.clientKeyPair;
         this.caFile = original.caFile;
-        this.listenerChecksAddress = true;
+        this.addressCheck = addressCheck;
     }
 
     /**
@@ -100,7 +102,7 @@ public final class TlsContexts {
      * address, or its peer port -1 for a Unix domain socket.
      */
     public TlsContexts withClientAddressCheck() {
-        return new TlsContexts(this);
+        return new TlsContexts(this, AddressCheck.TCP);
     }
 
     private static void requireCertificateAndKey(TlsConfig config) {
@@ -128,7 +130,8 @@ public final class TlsContexts {
     }
 
     /**
-     * Creates the context for one inbound connection.
+     * Creates the context for one inbound connection. If {@link #requiresClientAuth}, the handshake
+     * fails unless the connection needs client authentication.
      *
      * @throws IOException if the certificate or key is no longer usable; the failure has been
      *     logged
@@ -142,7 +145,8 @@ public final class TlsContexts {
     }
 
     /**
-     * Creates the context for one outbound connection.
+     * Creates the context for one outbound connection. It verifies the server's host, unless the
+     * certificates are self-signed.
      *
      * @throws IOException if the certificate or key is no longer usable; the failure has been
      *     logged
@@ -170,6 +174,7 @@ public final class TlsContexts {
     /** Returns the protocol versions, cipher suites and server name for outbound connections. */
     public SSLParameters clientParameters() {
         SSLParameters parameters = policy.parameters();
+        parameters.setEndpointIdentificationAlgorithm("HTTPS");
         // The JDK accepts a certificate for this name as well as one for the host.
         config.serverName().ifPresent(name -> parameters.setServerNames(ServerNames.of(name)));
         return parameters;
@@ -195,7 +200,31 @@ public final class TlsContexts {
      * #clientParameters}.
      */
     public SSLSocketFactory clientSocketFactory() {
-        return new ReloadingSslSocketFactory(this);
+        return new ReloadingSslSocketFactory(this::newClientContext, clientParameters());
+    }
+
+    /**
+     * Returns a context for a transport's inbound connections. Each engine and socket has a new
+     * {@link #newServerContext} and the {@link #serverParameters}. A client certificate must match
+     * the client's IP address, which must be the peer host of an engine, unless {@link
+     * TlsConfig#skipClientSanVerification} is set.
+     *
+     * @throws IOException if the certificate or key is no longer usable
+     */
+    public SSLContext peerServerContext() throws IOException {
+        var strict = new TlsContexts(this, AddressCheck.ALL);
+        return PeerSslContext.of(strict::newServerContext, serverParameters());
+    }
+
+    /**
+     * Returns a context for a transport's outbound connections. Each engine and socket has a new
+     * {@link #newClientContext} and the {@link #clientParameters}.
+     *
+     * @throws IOException if the certificate or key is no longer usable
+     */
+    public SSLContext peerClientContext() throws IOException {
+        var strict = new TlsContexts(this, AddressCheck.ALL);
+        return PeerSslContext.of(strict::newClientContext, clientParameters());
     }
 
     private Path clientCertificate() {
@@ -214,13 +243,14 @@ public final class TlsContexts {
                 caFile.isPresent()
                         ? caFile.get().currentTrustManager()
                         : GoTrustManager.load(Optional.empty());
-        return new PeerCertificatePolicy(trustManager, config, listenerChecksAddress);
+        return new PeerCertificatePolicy(trustManager.withHostVerification(), config, addressCheck);
     }
 
-    private static SSLContext createContext(KeyManager keyManager, TrustManager trustManager)
+    private SSLContext createContext(X509ExtendedKeyManager keyManager, TrustManager trustManager)
             throws NoSuchAlgorithmException, KeyManagementException {
         SSLContext context = SSLContext.getInstance("TLS");
-        context.init(new KeyManager[] {keyManager}, new TrustManager[] {trustManager}, null);
+        KeyManager guarded = requiresClientAuth() ? new ClientAuthGuard(keyManager) : keyManager;
+        context.init(new KeyManager[] {guarded}, new TrustManager[] {trustManager}, null);
         return context;
     }
 

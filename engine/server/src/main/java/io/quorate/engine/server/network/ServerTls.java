@@ -103,7 +103,7 @@ public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer
                     "client TLS key/cert (--cert-file, --key-file) must be provided for metrics"
                             + " secure url");
         }
-        return new ServerTls(client, peer);
+        return new ServerTls(client, peer.map(TlsContexts::withClientAddressCheck));
     }
 
     private static Optional<TlsContexts> loadContexts(ListenerGroup group, ServerConfig config) {
@@ -180,12 +180,12 @@ public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer
     private record TransportAdapter(TlsContexts contexts) implements TransportTls {
         @Override
         public SSLContext server() throws IOException {
-            return contexts.newServerContext();
+            return contexts.peerServerContext();
         }
 
         @Override
         public SSLContext client() throws IOException {
-            return contexts.newClientContext();
+            return contexts.peerClientContext();
         }
 
         @Override

@@ -37,8 +37,23 @@ public final class GoTrustManager extends X509ExtendedTrustManager {
      */
     private final @Nullable List<X509Certificate> trustedCertificates;
 
+    private final boolean alwaysVerifiesHost;
+
     GoTrustManager(@Nullable List<X509Certificate> trustedCertificates) {
+        this(trustedCertificates, false);
+    }
+
+    private GoTrustManager(
+            @Nullable List<X509Certificate> trustedCertificates, boolean alwaysVerifiesHost) {
         this.trustedCertificates = trustedCertificates;
+        this.alwaysVerifiesHost = alwaysVerifiesHost;
+    }
+
+    /**
+     * Returns a copy that verifies the server's host name whatever the connection's parameters are.
+     */
+    public GoTrustManager withHostVerification() {
+        return new GoTrustManager(trustedCertificates, true);
     }
 
     /**
@@ -127,9 +142,10 @@ public final class GoTrustManager extends X509ExtendedTrustManager {
     }
 
     /** Returns the SNI name and the connected host. The certificate may match either. */
-    private static List<String> expectedHosts(
-            SSLParameters parameters, @Nullable SSLSession session) throws CertificateException {
-        if (!"HTTPS".equalsIgnoreCase(parameters.getEndpointIdentificationAlgorithm())) {
+    private List<String> expectedHosts(SSLParameters parameters, @Nullable SSLSession session)
+            throws CertificateException {
+        if (!alwaysVerifiesHost
+                && !"HTTPS".equalsIgnoreCase(parameters.getEndpointIdentificationAlgorithm())) {
             return List.of();
         }
         List<String> hosts = new ArrayList<>();
