@@ -31,7 +31,14 @@ final class ElectionFloorModelTest {
         VOTE_IGNORES_LOG,
         CAMPAIGN_IGNORES_LOG,
         LAST_VOTERS_LOG_IGNORED,
-        LAST_VOTER_NOT_ASKED
+        LAST_VOTER_NOT_ASKED,
+        /** Only the entries that it has applied count for the floor, and must survive. */
+        LAST_VOTER_STALLED,
+        STALLED_VOTERS_APPLIED_ENTRY_IGNORED;
+
+        boolean stallsLastVoter() {
+            return this == LAST_VOTER_STALLED || this == STALLED_VOTERS_APPLIED_ENTRY_IGNORED;
+        }
     }
 
     @Test
@@ -58,6 +65,15 @@ final class ElectionFloorModelTest {
     @Test
     void logOfEachVoterIsNeeded() {
         assertEquals(LOST_ENTRY, new Model(3, 2, 1, Weakening.LAST_VOTERS_LOG_IGNORED).check());
+    }
+
+    @Test
+    @Tag("ci")
+    void entriesThatAStalledVoterHasAppliedSurvive() {
+        assertEquals(SAFE, new Model(3, MAX_TERM, 2, Weakening.LAST_VOTER_STALLED).check());
+        assertEquals(
+                LOST_ENTRY,
+                new Model(3, 2, 1, Weakening.STALLED_VOTERS_APPLIED_ENTRY_IGNORED).check());
     }
 
     /**
@@ -142,7 +158,11 @@ final class ElectionFloorModelTest {
                 Node voter = s.nodes.get(id);
                 if (weakening != Weakening.TERM_IGNORED) term = Math.max(term, voter.term);
                 if (weakening == Weakening.LAST_VOTERS_LOG_IGNORED && id == size - 1) continue;
-                if (isAtLeast(voter.log, log)) log = voter.log;
+                String counted = voter.log;
+                if (weakening.stallsLastVoter() && id == size - 1) {
+                    counted = weakening == Weakening.LAST_VOTER_STALLED ? s.committed : "";
+                }
+                if (isAtLeast(counted, log)) log = counted;
             }
             if (s.floor != null) {
                 Node floor = new Node(s.floor.term, -1, log, false, 0);
@@ -192,8 +212,13 @@ final class ElectionFloorModelTest {
                                         s.committed)
                                 .with(id, new Node(node.term, id, node.log, true, 1 << id)));
             }
+            // With a stalled voter, the history has only what that has applied before the rollback.
+            boolean isRecorded =
+                    !weakening.stallsLastVoter()
+                            || (s.floor == null && s.nodes.getLast().log.startsWith(node.log));
             if (node.leader
                     && hasQuorum
+                    && isRecorded
                     && lastTerm(node.log) == node.term
                     && !s.committed.startsWith(node.log)) {
                 if (!node.log.startsWith(s.committed)) result = LOST_ENTRY;
