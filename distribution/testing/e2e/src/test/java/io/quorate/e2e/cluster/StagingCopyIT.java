@@ -104,8 +104,12 @@ final class StagingCopyIT {
     @ValueSource(strings = {"tcp", "http2", "rafthttp"})
     @Tag("nightly")
     void memberThatHasMovedCatchesUpFromASnapshot(String transport) {
+        // The file backend discards only whole segments of its log.
         String[] flags = {
-            "--transport=" + transport, "--snapshot-count=5", "--snapshot-catchup-entries=1"
+            "--storage-log=xodus",
+            "--transport=" + transport,
+            "--snapshot-count=5",
+            "--snapshot-catchup-entries=1"
         };
         Cluster cluster = new Cluster(members, Binaries.quorate());
         for (String name : List.of("a", "b", "c")) cluster.withMember(name, flags);

@@ -25,7 +25,7 @@ final class WitnessReporter {
     static final WitnessStatus DIVERGED =
             new WitnessStatus(
                     State.DIVERGED,
-                    "a disk or the witness has gone back in time, or the witness is not atomic. Each member keeps its data;"
+                    "a disk or the witness has gone back in time, the witness is not atomic, or a copy of a member has run. Each member keeps its data;"
                             + " if no member serves, choose one, start it once with --force-new-cluster, and replace the other. See \"The members have diverged\" in docs/operations/two-hosts.md",
                     "");
 

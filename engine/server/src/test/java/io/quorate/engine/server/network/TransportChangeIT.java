@@ -58,7 +58,9 @@ final class TransportChangeIT extends ClusterTestBase {
 
         await(() -> requestStream("a", servers.get("b").node().cluster().memberId()) == 503);
         await(() -> requestStream("a", UNKNOWN_MEMBER_ID) == 503);
-        await(() -> requestStream("a", c.node().cluster().memberId()) == 200);
+        await(() ->
+                requestStream("a", c.node().cluster().memberId(), peerUrlsByName.get("c").text())
+                        == 200);
 
         long removedId = c.node().cluster().memberId();
         servers.remove("c").close();
@@ -97,16 +99,23 @@ final class TransportChangeIT extends ClusterTestBase {
      * member closed the connection, as it may while it stops using the fallback for that peer.
      */
     private int requestStream(String name, long senderId) throws IOException {
+        return requestStream(name, senderId, "http://127.0.0.1:1");
+    }
+
+    private int requestStream(String name, long senderId, String senderUrl) throws IOException {
         String request =
                 """
                 GET /raft/stream/message/%1$x HTTP/1.1\r
                 X-Etcd-Cluster-ID: %2$x\r
                 X-Server-From: %1$x\r
                 X-Server-Version: 3.7.0\r
-                X-PeerURLs: http://127.0.0.1:1\r
+                X-PeerURLs: %3$s\r
                 \r
                 """
-                        .formatted(senderId, servers.get(name).node().cluster().clusterId());
+                        .formatted(
+                                senderId,
+                                servers.get(name).node().cluster().clusterId(),
+                                senderUrl);
         try (var socket = new Socket("127.0.0.1", peerUrlsByName.get(name).port())) {
             socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
             var in = new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII);

@@ -309,6 +309,12 @@ final class InboundConnection implements AutoCloseable {
     }
 
     private void serve(FramedConnection connection, Handshake handshake) throws IOException {
+        // After the handshake, or two members that start together would wait for each other.
+        PeerLink link = links.apply(peerId);
+        if (link != null) {
+            link.awaitFirstDial();
+            if (link.isCopy(peerProcessId)) return;
+        }
         connection.setReadTimeout((int) settings.idleTimeout().toMillis());
         switch (handshake.type()) {
             case MESSAGES -> receiver.receive(peerId, connection);
@@ -318,7 +324,6 @@ final class InboundConnection implements AutoCloseable {
                 }
             }
             case REVERSE -> {
-                PeerLink link = links.apply(peerId);
                 if (link != null) link.serveReverse(connection);
             }
         }

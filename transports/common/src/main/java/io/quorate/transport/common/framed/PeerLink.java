@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
@@ -84,6 +85,7 @@ final class PeerLink {
     private final Consumer<MemberUrl> onResponse;
     private final MessageQueue queue;
     private final CopyDetector copies = new CopyDetector();
+    private final CompletableFuture<Void> firstDial = new CompletableFuture<>();
     private final AtomicLong nextCopyWarningNanos = new AtomicLong(System.nanoTime());
 
     /**
@@ -136,6 +138,16 @@ final class PeerLink {
     /** Returns whether a connecting process has the peer's member ID, but is not the peer. */
     boolean isCopy(long processId) {
         return copies.refuses(processId, System.nanoTime());
+    }
+
+    /**
+     * Waits for the outcome of the first dial, before which {@link #isCopy} cannot recognize a
+     * copy. Gives up before the idle timeout of a peer that has dialed this member meanwhile.
+     */
+    void awaitFirstDial() {
+        long nanos =
+                Math.min(settings.connectTimeout().toNanos(), settings.idleTimeout().toNanos() / 2);
+        firstDial.completeOnTimeout(null, nanos, TimeUnit.NANOSECONDS).join();
     }
 
     /** Logs the refusal of a copy, at most once a minute, because the copy keeps dialing. */
@@ -292,6 +304,7 @@ final class PeerLink {
                     consecutiveFailures = 1;
                 } else {
                     consecutiveFailures++;
+                    firstDial.complete(null);
                     dropMessagesIfDisconnected();
                 }
                 sleepUnlessClosed(settings.backoffNanos(consecutiveFailures));
@@ -312,6 +325,7 @@ final class PeerLink {
                 dialer.dial(peer, url, Handshake.ConnectionType.MESSAGES)) {
             // The first URL is from the member list; a copy may have announced the others.
             if (url.equals(urls.getFirst())) copies.setDialedProcess(newConnection.dialedProcessId);
+            firstDial.complete(null);
             if (!attach(newConnection, /* isDialed= */ true)) return false;
             lastTlsError = "";
             LOG.log(INFO, "connected to peer " + peerIdHex() + " at " + url);
