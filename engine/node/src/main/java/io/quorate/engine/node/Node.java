@@ -341,6 +341,11 @@ public final class Node implements AutoCloseable {
         components.applyLoop.stop();
     }
 
+    private void awaitWitnessRelease() {
+        components.witness.ifPresent(
+                witness -> witness.awaitRelease(config.electionTimeout().multipliedBy(2)));
+    }
+
     private void failPendingRequests() {
         components.submitter.close();
         components.authentication.close();
@@ -362,9 +367,10 @@ public final class Node implements AutoCloseable {
         if (transferLeadershipOnClose
                 && !components.shutdown.isStopping()
                 && !components.shutdown.isRemoved()) {
+            // A member that still acts alone would elect itself again after the transfer.
+            awaitWitnessRelease();
             components.leadershipTransfer.transferOnShutdown(components.leaderPriority.successor());
-            components.witness.ifPresent(
-                    witness -> witness.awaitRelease(config.electionTimeout().multipliedBy(2)));
+            awaitWitnessRelease();
         }
         components.shutdown.beginGracefulShutdown();
         periodicTasks.close();

@@ -20,6 +20,9 @@ final class PeerMonitor {
     private boolean keepsUp = true;
     private boolean isLeader;
 
+    /** The remaining ticks for which the last message shows that the peer runs. */
+    private int respondingTicks;
+
     // The current measurement: its age, whether it has seen a message, and the index it waits for.
     private int elapsedTicks;
     private boolean heard;
@@ -34,21 +37,31 @@ final class PeerMonitor {
         return keepsUp;
     }
 
+    /**
+     * Returns whether the peer keeps up, or has just been heard, and may do so at the next ticks.
+     */
+    boolean isResponding() {
+        return keepsUp || respondingTicks > 0;
+    }
+
     /** Records a message from any member. */
     void onMessage(Message message) {
         if (message.from() != peerId) return;
+        respondingTicks = 3;
         heard |= isLeader || message.type() == MessageType.HEARTBEAT;
     }
 
     /** Records that the process of a member appears to have exited. */
     void onMemberDown(long memberId) {
         if (memberId != peerId) return;
+        respondingTicks = 0;
         keepsUp = false;
         heard = false;
         elapsedTicks = electionTicks;
     }
 
     void tick(RaftStatus status) {
+        respondingTicks = Math.max(0, respondingTicks - 1);
         if (isLeader != (status.softState().role() == RaftRole.LEADER)) {
             isLeader = !isLeader;
             // A former leader lets its peer finish the election, which it may have asked for.

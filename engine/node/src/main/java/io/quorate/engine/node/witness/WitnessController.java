@@ -110,7 +110,7 @@ public final class WitnessController {
 
     /**
      * Waits until a claim that this member no longer needs is released, so that its peer can
-     * continue after this member has stopped. Called once, by the thread that stops the member.
+     * continue after this member has stopped. Called by the thread that stops the member.
      */
     public void awaitRelease(Duration timeout) {
         var waiter = new CompletableFuture<Void>();

@@ -164,7 +164,9 @@ final class WitnessSession {
 
     /** Returns whether this member may hold the record, and is about to free it. */
     boolean isReleasing() {
-        return peer.keepsUp() && error.isEmpty() && (record == null || record.is(HELD, memberId));
+        return peer.isResponding()
+                && error.isEmpty()
+                && (record == null || record.is(HELD, memberId));
     }
 
     private void finish(Call finished) {
