@@ -4,6 +4,7 @@ import io.quorate.api.proto.Compare;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.model.ZeroCopyBytes;
@@ -100,6 +101,10 @@ public record CommandAuthorizer(
             case AuthCommand.Status status -> {}
             case AuthCommand.Authenticate authenticate -> {}
             case AuthCommand.ExternalLogin login -> {}
+            // The result in etcd, which takes the empty name for that of an anonymous caller.
+            case AuthCommand.UserGet(var get)
+                    when get.getName().isEmpty() && caller.user().isEmpty() ->
+                    throw EtcdError.USER_NOT_FOUND.exception();
             // Users may read their own user and roles. Everything else requires root.
             case AuthCommand.UserGet(var get) ->
                     auth.requireRootUnless(

@@ -122,6 +122,9 @@ final class RpcPolicyTest {
             String name = method.getFullMethodName();
             long before = server.log.lastIndex();
             call(method, request(method), "");
+            if (method.getType() == MethodDescriptor.MethodType.UNARY) {
+                call(method, request(method).getDefaultInstanceForType(), "");
+            }
             call(method, request(method), "invalid");
             assertEquals(before, server.log.lastIndex(), name);
 
