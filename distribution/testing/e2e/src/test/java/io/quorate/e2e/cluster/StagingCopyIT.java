@@ -104,12 +104,9 @@ final class StagingCopyIT {
     @ValueSource(strings = {"tcp", "http2", "rafthttp"})
     @Tag("nightly")
     void memberThatHasMovedCatchesUpFromASnapshot(String transport) {
-        // The file backend discards only whole segments of its log.
+        // With small entries, a checkpoint is due after 20 times the count.
         String[] flags = {
-            "--storage-log=xodus",
-            "--transport=" + transport,
-            "--snapshot-count=5",
-            "--snapshot-catchup-entries=1"
+            "--transport=" + transport, "--snapshot-count=1", "--snapshot-catchup-entries=1"
         };
         Cluster cluster = new Cluster(members, Binaries.quorate());
         for (String name : List.of("a", "b", "c")) cluster.withMember(name, flags);
