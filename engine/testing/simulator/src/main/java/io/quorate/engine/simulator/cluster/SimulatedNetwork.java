@@ -299,8 +299,9 @@ final class SimulatedNetwork {
                                 if (target != null) {
                                     var _ = isAdmittedBy(target);
                                 }
-                                if (peer.equals(peers.get(peer.memberId())))
+                                if (peer.equals(peers.get(peer.memberId()))) {
                                     dialAfter(500 * MILLI, peer);
+                                }
                             });
         }
 
