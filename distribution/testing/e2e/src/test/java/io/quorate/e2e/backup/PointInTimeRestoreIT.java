@@ -41,7 +41,7 @@ import java.util.regex.Pattern;
  * and compares restores with what its clients read.
  */
 @Timeout(900)
-@Tag("ci")
+@Tag("nightly")
 final class PointInTimeRestoreIT {
     private static final Path BASE = Path.of(System.getProperty("quorate.base", ""));
     private static final long SEED = Long.getLong("seed", System.nanoTime());

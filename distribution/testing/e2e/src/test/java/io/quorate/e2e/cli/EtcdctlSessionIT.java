@@ -98,6 +98,7 @@ final class EtcdctlSessionIT {
     /** Runs etcdctl 3.4, the oldest supported client, against both servers. */
     @Nested
     @Execution(ExecutionMode.CONCURRENT)
+    @Tag("nightly")
     final class Etcdctl34Test extends SessionRunner {
         Etcdctl34Test() {
             super("3.4");

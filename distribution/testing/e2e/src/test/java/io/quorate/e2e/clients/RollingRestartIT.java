@@ -34,7 +34,7 @@ import java.util.function.BooleanSupplier;
  * load-balancing policies, and etcd3gw. No client may see more failures with Quorate than it does
  * with etcd. {@link RestartClient} describes the load.
  */
-@Tag("ci")
+@Tag("nightly")
 final class RollingRestartIT {
     private static final Path PYTHON_CLIENT =
             Path.of(

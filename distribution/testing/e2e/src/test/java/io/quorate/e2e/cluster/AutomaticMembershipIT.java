@@ -301,6 +301,7 @@ final class AutomaticMembershipIT {
     }
 
     @Test
+    @Tag("nightly")
     void rolledBackVoterDoesNotHelpToLoseAnAcknowledgedWrite() {
         Member a = automate(create(0), pattern());
         Member b = automate(create(1), pattern());
@@ -495,6 +496,7 @@ final class AutomaticMembershipIT {
     }
 
     @Test
+    @Tag("nightly")
     void replicaIsAddedReplacedAndRemovedAndDelaysNoVoter() {
         write("desired", "size=1\nreplicas=1");
         Member voter = automateWithReplicas(create(0));

@@ -122,6 +122,7 @@ final class DiscoveryNetworkIT {
     @Tag("DS-04")
     @Tag("DS-06")
     @Tag("SD-14")
+    @Tag("nightly")
     void v2DiscoveryWithBuiltInRegistry() throws IOException {
         Member service = startDiscoveryService(" discovery start");
         String url = clientHost.run(CURL + SERVICE_URL + "/new?size=3");
@@ -131,6 +132,7 @@ final class DiscoveryNetworkIT {
 
     @Test
     @Tag("D3-03")
+    @Tag("nightly")
     void v3DiscoveryWithExistingCluster() throws IOException {
         Member service = startDiscoveryService("");
         clientHost.run(

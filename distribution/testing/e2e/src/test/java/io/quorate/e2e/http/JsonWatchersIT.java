@@ -37,7 +37,7 @@ import java.util.regex.Pattern;
  * Tests the JSON gateway with many clients, including ones that stop reading or disconnect
  * abruptly.
  */
-@Tag("ci")
+@Tag("nightly")
 final class JsonWatchersIT {
     /** With {@code -Djson.seconds=60} or more, put latency is also asserted. */
     private static final int DURATION_SECONDS = Integer.getInteger("json.seconds", 4);

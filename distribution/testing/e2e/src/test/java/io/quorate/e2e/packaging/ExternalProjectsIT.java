@@ -38,7 +38,7 @@ import java.util.stream.Stream;
  * Builds the examples of the embedded server and the admission plugin as ordinary Maven projects,
  * which inherit nothing from Quorate's build.
  */
-@Tag("ci")
+@Tag("nightly")
 class ExternalProjectsIT {
     static final String OLDEST_JUNIT = "5.11.4";
 
