@@ -4,6 +4,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.function.ToLongFunction;
 
 /**
  * A size-bounded cache of SSTable data blocks. Thread-safe.
@@ -79,6 +80,24 @@ final class BlockCache {
             evict();
         }
 
+        synchronized void invalidate(long tableId) {
+            probationBytes -= remove(probationQueue, tableId, Shard::heapBytes);
+            mainBytes -= remove(mainQueue, tableId, Shard::heapBytes);
+            ghostBytes -= remove(ghostQueue, tableId, Long::longValue);
+        }
+
+        /** Removes the entries of one table, and returns their total size. */
+        private static <V> long remove(Map<Key, V> queue, long tableId, ToLongFunction<V> size) {
+            long bytes = 0;
+            for (var entries = queue.entrySet().iterator(); entries.hasNext(); ) {
+                Map.Entry<Key, V> entry = entries.next();
+                if (entry.getKey().tableId != tableId) continue;
+                bytes += size.applyAsLong(entry.getValue());
+                entries.remove();
+            }
+            return bytes;
+        }
+
         synchronized long usedBytes() {
             return mainBytes + probationBytes;
         }
@@ -110,6 +129,11 @@ final class BlockCache {
     void put(long tableId, long offset, byte[] block) {
         Key key = new Key(tableId, offset);
         shardFor(key).put(key, block);
+    }
+
+    /** Drops the blocks of a closed SSTable, so that the cache never outgrows the open ones. */
+    void invalidate(long tableId) {
+        for (Shard shard : shards) shard.invalidate(tableId);
     }
 
     long usedBytes() {

@@ -49,7 +49,9 @@ import java.util.function.LongPredicate;
  * a read error, fails the store permanently.
  */
 public final class FileStateStore implements StateStore {
-    /** Commits stall when frozen memtables use more than this multiple of the memtable size. */
+    /**
+     * Commits stall when frozen memtables use more than this multiple of the largest memtable size.
+     */
     private static final int MAX_FROZEN_MEMTABLES = 3;
 
     private final StorageEnv env;
@@ -190,7 +192,8 @@ public final class FileStateStore implements StateStore {
         VersionResources replacedResources;
         synchronized (lock) {
             version = currentVersion().with(position, memtable, applier.liveBytes());
-            if (!sync && version.memoryBytes() < settings.memtableBytes()) return durableFuture;
+            long flushBytes = settings.memtableBytes(version.totalLiveBytes());
+            if (!sync && version.memoryBytes() < flushBytes) return durableFuture;
             if (sync) {
                 durableFuture = new CompletableFuture<>();
                 replacedResources = freezeAndRequestSync(durableFuture);
@@ -278,7 +281,7 @@ public final class FileStateStore implements StateStore {
             synchronized (lock) {
                 boolean retried = false;
                 while (currentVersion().frozenMemoryBytes()
-                        > MAX_FROZEN_MEMTABLES * settings.memtableBytes()) {
+                        > MAX_FROZEN_MEMTABLES * settings.maxMemtableBytes()) {
                     if (!flushing) {
                         if (retried && flushFailure != null) {
                             throw withCallerStackTrace(flushFailure);
@@ -574,7 +577,7 @@ public final class FileStateStore implements StateStore {
      */
     private LongPredicate spaceCheck(Version current) throws IOException {
         long freeBytes = freeBytes(current);
-        return bytes -> bytes + Math.min(bytes, settings.memtableBytes()) <= freeBytes;
+        return bytes -> bytes + Math.min(bytes, settings.maxMemtableBytes()) <= freeBytes;
     }
 
     private void requireSpaceForDefragmentation(VersionResources resources, long freeBytes) {

@@ -244,6 +244,7 @@ final class SsTable {
     }
 
     void close() throws IOException {
+        cache.invalidate(id);
         channel.close();
     }
 

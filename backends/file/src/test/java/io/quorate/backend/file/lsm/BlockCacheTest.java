@@ -34,6 +34,15 @@ class BlockCacheTest {
     }
 
     @Test
+    void invalidationEmptiesBothQueues() {
+        readBlocks(1, 1000);
+        readBlocks(1, 1000);
+        cache.invalidate(1);
+        assertEquals(0, countCached(1, 1000));
+        assertEquals(0, cache.usedBytes());
+    }
+
+    @Test
     void repeatedReadsFillCacheUpToCapacity() {
         for (int tableId = 0; tableId < 10; tableId++) {
             readBlocks(tableId, 1000);

@@ -19,7 +19,7 @@ final class SsTableIndexTest {
     /** With a fixed block size, the index would take more than 150 steps. */
     @Test
     void indexGrowsLogarithmically() throws IOException {
-        var settings = new LsmSettings(1 << 20, 256, 0, 3, INDEX_STEP_BYTES);
+        var settings = new LsmSettings(1 << 20, 1 << 20, 256, 0, 3, INDEX_STEP_BYTES);
         var files = new SsTableFiles(new SimulatedDisk(), Path.of("/simulated/state"), settings, 1);
         SsTable table =
                 Objects.requireNonNull(
