@@ -44,6 +44,7 @@ var (
 	fsyncDelays    = durationsFlag("fsync-delay", "time added to every fsync and fdatasync; repeatable")
 	valueBytes     = flag.Int("value-bytes", 1000, "size of the values")
 	light          = flag.Bool("light", false, "measure one kind of request at a time, without delays")
+	footprint      = flag.Bool("footprint", false, "with -light, measure only the memory after a burst of writes")
 	rate           = flag.Float64("rate", 20, "requests of each kind per second: on each member, or with -light on the cluster")
 	warmUpRequests = flag.Int("warm-up-requests", 0, "puts, gets and renewals between the two measurements, of each kind; 0 skips the second")
 	duration       = flag.Duration("duration", 15*time.Second, "measurement window")
@@ -79,6 +80,13 @@ func main() {
 		delaySyncs(&fsyncDelay)
 	}
 	members := startCluster()
+	for _, m := range members {
+		defer m.Stop(syscall.SIGKILL)
+	}
+	if *footprint {
+		measureFootprint(members)
+		return
+	}
 	lease = must.Get(members[0].Grant(ctx, int64(timeLimit.Seconds()))).ID
 	if !*light {
 		warmUp(members, firstRequests)
@@ -87,9 +95,6 @@ func main() {
 	if *warmUpRequests > 0 {
 		warmUp(members, *warmUpRequests)
 		measure("warm", members)
-	}
-	for _, m := range members {
-		m.Stop(syscall.SIGKILL)
 	}
 }
 

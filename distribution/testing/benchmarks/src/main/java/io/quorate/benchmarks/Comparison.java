@@ -127,6 +127,12 @@ final class Comparison {
                                                     "put",
                                                     MACHINE_CPU),
                                             new Row("RSS of three members", "all", RSS)))),
+                    new Part(
+                            "6 MB of data",
+                            "footprint",
+                            "",
+                            new Row("Anonymous memory after a burst", "after a burst", ANONYMOUS),
+                            new Row("Anonymous memory, settled", "settled", ANONYMOUS)),
                     new Part("Latency", LATENCY, "", freshAndWarm(", 20 ms RTT", LATENCY_ROWS)),
                     new Part("Latency", LATENCY, "", freshAndWarm(SLOW_FSYNC, LATENCY_ROWS)),
                     new Part(

@@ -55,6 +55,8 @@ light       latency and CPU time of puts, gets and renewals, each for --duration
   --rate N            requests per second (100)
   --warm-up-requests N
                       requests of each kind between the two measurements; 0 skips the second (120000)
+footprint   anonymous memory per member with 6 MB of data: after a burst of writes, and after
+            --duration (200) at --rate (20); requires go
 latency     latency of puts, gets, events, locks and renewals with a delay between the
             members, for --duration (10), on a fresh cluster and after --warm-up-requests;
             requires go
@@ -134,7 +136,7 @@ Options of all scenarios:
         switch (options.scenario()) {
             case PRODUCTION -> ProductionScenario.measure(options, server, report);
             case LOAD -> LoadScenario.measure(options, server, report);
-            case LIGHT, LATENCY -> LatencyScenario.measure(options, server, report);
+            case LIGHT, FOOTPRINT, LATENCY -> LatencyScenario.measure(options, server, report);
             case FAILOVER -> FailoverScenario.measure(options, server, report);
             case OVERLOAD -> OverloadScenario.measure(options, server, report);
             case SCALE -> ScaleScenario.measure(options, server, report);

@@ -25,6 +25,7 @@ public final class BenchmarkOptions {
         OVERLOAD(1, 3, 1_000_000, 1, 600),
         SCALE(3, 1, 1_000_000, 1, 1200),
         LIGHT(3, 3, 1000, 0, 8),
+        FOOTPRINT(3, 3, 2000, 0, 200),
         LATENCY(3, 3, 1000, 0, 10);
 
         private final int rounds;
@@ -202,6 +203,7 @@ public final class BenchmarkOptions {
         return switch (scenario) {
             case SCALE -> 1000;
             case LIGHT -> 100;
+            case FOOTPRINT -> 20;
             case LATENCY -> Math.min(100, 10 * Runtime.getRuntime().availableProcessors());
             case COMPARE, PRODUCTION, LOAD, FAILOVER, OVERLOAD -> 0;
         };
