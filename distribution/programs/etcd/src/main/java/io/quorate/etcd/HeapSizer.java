@@ -1,6 +1,7 @@
 package io.quorate.etcd;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
+import com.sun.management.VMOption;
 
 import io.quorate.engine.node.Node;
 
@@ -17,8 +18,11 @@ final class HeapSizer {
     private static final String MAX_FREE_OPTION = "MaxHeapFreeRatio";
     private static final String TRIMMED_MAX_FREE_PERCENT = "10";
 
-    /** Keeps the management classes out of the start-up. */
-    private static final Duration START_DELAY = Duration.ofMinutes(1);
+    private static final Duration MIN_INTERVAL = Duration.ofSeconds(10);
+    private static final Duration MAX_INTERVAL = Duration.ofMinutes(1);
+
+    /** About the size at which the heap of a member with little data settles. */
+    private static final long SETTLED_HEAP_BYTES = 48 << 20;
 
     /** G1 starts marking after this many milliseconds without any collection; 0 is never. */
     private static final String IDLE_OPTION = "G1PeriodicGCInterval";
@@ -29,17 +33,21 @@ final class HeapSizer {
     private HeapSizer() {}
 
     /**
-     * Starts a thread that has G1 mark the heap once per {@code G1PeriodicGCInterval} also under
-     * load, as soon as there has been no collection for 100 ms. G1 resizes the heap before it
+     * Starts a thread that has G1 mark the heap whenever that {@linkplain #isDue is due}, also
+     * under load, as soon as there has been no collection for 100 ms. G1 resizes the heap before it
      * reclaims the garbage that it has found, so a cycle that starts because the heap is half full
-     * can only enlarge it. Has no effect if the interval is 0, or with another collector.
+     * can only enlarge it. Has no effect if {@code G1PeriodicGCInterval} is set, or with another
+     * collector.
      */
     static void limitGrowth() {
         Thread.ofVirtual()
                 .name("heap-sizer")
                 .start(() -> {
                     try {
-                        Thread.sleep(START_DELAY);
+                        // Waiting first keeps the management classes out of the start-up.
+                        awaitDue(SETTLED_HEAP_BYTES);
+                        if (jvm().getVMOption(IDLE_OPTION).getOrigin() != VMOption.Origin.DEFAULT)
+                            return;
                         for (var collector : ManagementFactory.getGarbageCollectorMXBeans()) {
                             if (collector.getName().equals("G1 Concurrent GC")) {
                                 markPeriodically(collector);
@@ -53,15 +61,30 @@ final class HeapSizer {
 
     private static void markPeriodically(GarbageCollectorMXBean marking)
             throws InterruptedException {
-        long intervalMillis = Long.parseLong(jvm().getVMOption(IDLE_OPTION).getValue());
-        if (intervalMillis == 0) return;
         while (true) {
             long pauses = marking.getCollectionCount();
             jvm().setVMOption(IDLE_OPTION, Long.toString(IDLE_MILLIS));
             while (marking.getCollectionCount() == pauses) Thread.sleep(IDLE_MILLIS);
             jvm().setVMOption(IDLE_OPTION, "0");
-            Thread.sleep(intervalMillis);
+            awaitDue(Runtime.getRuntime().totalMemory());
         }
+    }
+
+    private static void awaitDue(long markedHeapBytes) throws InterruptedException {
+        Duration elapsed = Duration.ZERO;
+        while (!isDue(elapsed, markedHeapBytes, Runtime.getRuntime().totalMemory())) {
+            Thread.sleep(MIN_INTERVAL);
+            elapsed = elapsed.plus(MIN_INTERVAL);
+        }
+    }
+
+    /**
+     * Tests whether the last cycle was a minute ago, or ten seconds if the heap has grown by an
+     * eighth.
+     */
+    static boolean isDue(Duration elapsed, long markedHeapBytes, long heapBytes) {
+        boolean grown = heapBytes - markedHeapBytes >= markedHeapBytes / 8;
+        return elapsed.compareTo(grown ? MIN_INTERVAL : MAX_INTERVAL) >= 0;
     }
 
     private static HotSpotDiagnosticMXBean jvm() {
