@@ -46,26 +46,64 @@ read_configured_limit() {
   lower_limit "$size"
 }
 
-# Applies the limits of this process's cgroup (v1 or v2) and of its ancestors, unless they exceed the host's memory. In
-# a container, only the last few directories of that path may exist. $1 is the root directory, for tests.
-read_cgroup_limit() {
-  [ -r "$1/proc/self/cgroup" ] && [ -r "$1/proc/meminfo" ] || return 0
-  read -r _ host_kib _ <"$1/proc/meminfo"
+# Calls the function $3 with the directory of this process's cgroup (v1 or v2) for the controller $2, and with those of
+# its ancestors. In a container, only the last few of them may exist. $1 is the root directory, for tests.
+for_each_cgroup() {
+  [ -r "$1/proc/self/cgroup" ] || return 0
   while IFS=: read -r _ controllers group; do
-    case ,$controllers, in
-      ,,) mount=$1/sys/fs/cgroup files="memory.max memory.high" ;;
-      *,memory,*) mount=$1/sys/fs/cgroup/$controllers files=memory.limit_in_bytes ;;
-      *) continue ;;
-    esac
+    case ,$controllers, in ,, | *,$2,*) ;; *) continue ;; esac
     while :; do
-      for file in $files; do
-        { read -r size <"$mount$group/$file"; } 2>/dev/null || continue
-        [ "$size" -lt $((host_kib << 10)) ] 2>/dev/null || continue
-        lower_limit "$size"
-      done
+      "$3" "$1/sys/fs/cgroup/$controllers$group" 2>/dev/null || true
       case $group in */*) group=${group%/*} ;; *) break ;; esac
     done
   done <"$1/proc/self/cgroup"
+}
+
+read_memory_max() {
+  for file in memory.max memory.high memory.limit_in_bytes; do
+    read -r size <"$1/$file" && [ "$size" -lt $((host_kib << 10)) ] && lower_limit "$size"
+  done
+}
+
+# Applies the cgroups' memory limits, unless they exceed the host's memory. $1 is the root directory, for tests.
+read_cgroup_limit() {
+  { read -r _ host_kib _ <"$1/proc/meminfo"; } 2>/dev/null || return 0
+  for_each_cgroup "$1" memory read_memory_max
+}
+
+# Lowers $cpus to $1 / $2, rounded up. Ignores values that mean "unlimited".
+lower_cpus() {
+  if [ "$1" -gt 0 ] 2>/dev/null && [ $(($1 / $2)) -lt "$cpus" ]; then cpus=$((($1 + $2 - 1) / $2)); fi
+}
+
+read_pids_max() { read -r size <"$1/pids.max" && lower_cpus "$size" 16; }
+
+read_cpu_max() {
+  { read -r quota period <"$1/cpu.max" || { read -r quota <"$1/cpu.cfs_quota_us" && read -r period <"$1/cpu.cfs_period_us"; }; } &&
+    lower_cpus "$quota" "$period"
+}
+
+# The collector, the scheduler and the thread pools start threads for each CPU. Has the JVM use at most $2 CPUs, one per
+# 32 MiB of the memory limit, and one per 16 threads of a thread limit. $1 is the root directory, for tests.
+limit_cpus() {
+  host_cpus=$(OMP_NUM_THREADS= OMP_THREAD_LIMIT= nproc 2>/dev/null) && [ "$host_cpus" -gt 2 ] || return 0
+  cpus=$2
+  lower_cpus "$limit" $((32 << 20))
+  lower_cpus "$(ulimit -u 2>/dev/null || ulimit -p)" 16
+  for_each_cgroup "$1" pids read_pids_max
+  [ "$cpus" -lt "$host_cpus" ] || return 0
+  # The option overrides the quota, which the JVM would otherwise apply.
+  for_each_cgroup "$1" cpu read_cpu_max
+  jvm="$jvm -XX:ActiveProcessorCount=$cpus"
+}
+
+# Prints a replacement for -XX:MaxRAM=$1, which JDK 26 deprecates and 27 ignores. Like that option, it yields to -Xmx.
+replace_max_ram() {
+  limit= percent="MaxRAMPercentage=25 $jvm $QUORATE_JAVA_OPTS"
+  percent=${percent##*MaxRAMPercentage=}
+  lower_limit "$1"
+  heap=$(((${limit:-0} >> 20) * ${percent%%[!0-9]*} / 100))
+  [ -n "$limit" ] && echo "-XX:ErgoHeapSizeLimit=$((heap < 29696 ? heap : 29696))m" || echo "-XX:MaxRAM=$1"
 }
 
 # For a tool that runs in a member's container, where exceeding the limit would get the member killed. If the member's

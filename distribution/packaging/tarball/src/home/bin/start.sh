@@ -8,7 +8,8 @@
 #         the path, which costs a third of the gateway's start-up time
 #
 # then source this file and call start with the arguments that follow the JVM options. In between, they may set
-# options_file to "@" and the path of a file with JVM options, which $jvm overrides. Environment variables:
+# options_file to "@" and the path of a file with JVM options, which $jvm overrides, and server to "yes" for a process
+# that serves clients. Environment variables:
 #
 # JAVA_HOME          the preferred JDK; ignored by the image and the packages, whose runtime is pinned
 # QUORATE_JAVA_OPTS  additional JVM options, which override those of the scripts
@@ -16,15 +17,15 @@
 # QUORATE_COMMAND    set by a self-extracting command to its own path, for messages
 #
 # A normal start never records: the training run opens ports that the configuration does not name.
-# With a current cache the script forks only twice, because each process adds to the start-up time.
+# With a current cache the script forks only a few times, because each process adds to the start-up time.
 
 # Maps the cache at its recorded address. Relocation would make the JVM read and copy all of it (ADR 27).
 jvm="-XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0 $jvm -XX:-UsePerfData -Xlog:disable -Xlog:all=error:stderr"
 # By default, an exiting JVM waits 300 ms for threads in system calls, with its sockets open but not served.
 jvm="-XX:UserThreadWaitAttemptsAtExit=0 $jvm"
-options_file=
+options_file= server=
+. "$home/bin/memory.sh"
 command=${QUORATE_COMMAND-}
-unset QUORATE_COMMAND
 jdk=${JAVA_HOME-}
 [ ! -e "$home/runtime/pinned" ] || jdk=
 user_caches=${XDG_CACHE_HOME:-${HOME:-/nonexistent}/.cache}/quorate
@@ -156,10 +157,10 @@ record_cache() {
   done
   # A cache must not depend on the CPU or the memory of the machine that records it. Machine code in a cache has also
   # crashed Temurin 25.0.3.
-  portable='-XX:-AOTAdapterCaching -XX:-AOTStubCaching -XX:MaxRAM=8g'
+  portable='-XX:-AOTAdapterCaching -XX:-AOTStubCaching -Xmx2g'
   # Records without C2. Otherwise every start would repeat its compilations immediately, competing with the member for
   # CPU.
-  if ! "$java" -XX:TieredStopAtLevel=2 $exclusions ${options_file:+"$options_file"} $jvm $portable ${QUORATE_JAVA_OPTS-} \
+  if ! "$java" $lenient -XX:TieredStopAtLevel=2 $exclusions ${options_file:+"$options_file"} $jvm $portable $overrides \
       -XX:AOTCacheOutput="$cache" -p "$path" -m "$warmup" >"$cache.log" 2>&1 || ! sync "$cache" 2>>"$cache.log"; then
     rm -f "$cache"
     echo "$tool: cannot record the AOT cache, see $cache.log; $tool also works without it" >&2
@@ -169,18 +170,26 @@ record_cache() {
   printf '%s\n' "$java" "$jdk" "$fingerprint" >"$stamp"
 }
 
-# Exports the caller's value of a variable as QUORATE_CALLER_<name>: "=" and the value, or empty if it is not set.
-# CallerEnvironment restores it for the commands that a program runs for the user.
-save_caller_variable() {
-  eval "export QUORATE_CALLER_$1=\"\${$1+=\$$1}\""
+# Makes the JVM independent of the caller's locale and of settings that are meant for other Java programs. Exports each
+# value as QUORATE_CALLER_<name>: "=" and the value, or empty if it is not set. CallerEnvironment restores it for the
+# commands that a program runs for the user.
+isolate_environment() {
+  set -- JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS CLASSPATH LC_ALL
+  while [ $# != 0 ]; do
+    eval "export QUORATE_CALLER_$1=\"\${$1+=\$$1}\""
+    unset "$1" QUORATE_COMMAND
+    shift
+  done
 }
 
-# Makes the JVM independent of the caller's locale and of settings that are meant for other Java programs.
-isolate_environment() {
-  for variable in JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS CLASSPATH LC_ALL; do
-    save_caller_variable $variable
-    unset $variable
-  done
+# Adapts $jvm to the host and to the operator's options.
+adapt_defaults() {
+  if [ -n "$server" ]; then limit_cpus "" 64; else limit_cpus "" 4; fi
+  # A tool's initial heap would be a share of the host's memory. It must not exceed an explicit maximum.
+  [ -n "$options_file" ] || case $overrides in
+    *-Xmx* | *MaxHeapSize=* | *@*) jvm="$jvm -XX:InitialRAMPercentage=0" ;;
+    *) jvm="$jvm -Xms32m" ;;
+  esac
   # The JVM rejects two collectors, so the operator's choice disables the default.
   case ${QUORATE_JAVA_OPTS-} in
     *-XX:+UseG1GC* | *-XX:+UseSerialGC* | *-XX:+UseParallelGC* | *-XX:+UseZGC* | *-XX:+UseShenandoahGC*)
@@ -191,10 +200,29 @@ isolate_environment() {
   case ${QUORATE_JAVA_OPTS-} in *-XX:+UseZGC*) cached= unused_cache=off ;; esac
 }
 
-# The JVM would take a word without a dash for the main class, unless it is the value of an option such as --add-opens.
-check_java_options() {
-  takes_value=
+# The shipped options are those of JDK 25. Sets $lenient to what makes any other JDK skip those that it has dropped.
+tolerate_dropped_options() {
+  lenient=
+  { while read -r line; do
+    case $line in 'JAVA_VERSION="25'*) return 0 ;; esac
+  done <"${java%/bin/java}/release"; } 2>/dev/null || true
+  lenient="-XX:+IgnoreUnrecognizedVMOptions -XX:-PrintWarnings"
+}
+
+# Succeeds if the option $1 starts an agent, a JMX port or a flight recording, or is an @FILE with such an option.
+is_monitoring() {
+  case $1 in
+    -javaagent:* | -agentpath:* | -agentlib:*server=y* | -Dcom.sun.management.* | -XX:*FlightRecord*) return 0 ;;
+    @*) for word in $(sed "s/#.*//; s/[\"'@]//g" "${1#@}" 2>/dev/null); do is_monitoring "$word" && return 0; done ;;
+  esac
+  return 1
+}
+
+# Sets $overrides to the options in QUORATE_JAVA_OPTS that apply to this process, and exits if one is invalid.
+read_overrides() {
+  overrides= takes_value=
   for option in ${QUORATE_JAVA_OPTS-}; do
+    # The JVM would take a word without a dash for the main class, unless it is the value of an option such as --add-opens.
     case $takes_value$option in
       yes* | -*=* | -[DX]* | @*) takes_value= ;;
       -*) takes_value=yes ;;
@@ -203,20 +231,35 @@ check_java_options() {
         exit 1
         ;;
     esac
+    [ -z "$lenient" ] || case $option in -XX:MaxRAM=*) option=$(replace_max_ram "${option#*=}") ;; esac
+    # A tool in a member's environment must not claim the member's ports and files.
+    if [ -n "$server" ] || ! is_monitoring "$option"; then overrides="$overrides $option"; fi
   done
+  [ -n "$lenient" ] || return 0
+  # $lenient would also hide the operator's mistakes. -Xinternalversion exits once the options before it are parsed.
+  added=${options_file:+$(sed "1,/^## End/d; s/#.*//; /[\"']/d" "${options_file#@}")}
+  if [ -n "$added$overrides" ] &&
+      ! error=$(isolate_environment && "$java" -XX:+UnlockDiagnosticVMOptions $added $overrides -Xinternalversion 2>&1); then
+    printf '%s\n' "$error" >&2
+    exit 1
+  fi
+  overrides="-XX:+PrintWarnings $overrides"
 }
 
-# Replaces the shell with the JVM. Its command line begins with the program's name, which is how pidof and pgrep -f find
+# Replaces the shell with the JVM. Its command line begins with the program's path, which is how pidof and pgrep -f find
 # it. "exec -a" is not POSIX, and dash lacks it. The JVM decodes arguments, variables and file names with the locale's
 # charset; no option overrides that.
 exec_java() {
-  set -- "${tool%-gateway}" "$java" ${options_file:+"$options_file"} "$@"
+  set -- "${command:-$0}" "$java" $lenient ${options_file:+"$options_file"} "$@"
+  # Restores the caller's exported variables that these scripts have overwritten, if the program has saved them.
+  command eval "${QUORATE_EXPORTS-}" 2>/dev/null || true
+  isolate_environment
   if command -v bash >/dev/null; then
-    # A script's background jobs start with SIGINT ignored. Go programs can still handle it, but the JVM and shells cannot.
-    reset_sigint='env --default-signal=INT'
-    $reset_sigint true 2>/dev/null || reset_sigint=
     # The options keep bash from reading start-up files. It would warn about a locale that is not installed.
-    exec $reset_sigint bash --norc -pc '{ export LC_ALL=C.UTF-8; } 2>/dev/null; exec -a "$0" "$@"' "$@"
+    set -- bash --norc -pc '{ export LC_ALL=C.UTF-8; } 2>/dev/null; exec -a "$0" "$@"' "$@"
+    # A script's background jobs start with SIGINT ignored. Go programs can still handle it, but the JVM and shells cannot.
+    if env --default-signal=INT true 2>/dev/null; then exec env --default-signal=INT "$@"; fi
+    exec "$@"
   fi
   export LC_ALL=C.UTF-8
   if (exec -a true true) 2>/dev/null; then exec -a "$@"; fi
@@ -226,25 +269,27 @@ exec_java() {
 
 # The property quorate.aot tells AotCacheStatus the path of the cache, or why none is used.
 start() {
-  check_java_options
   cached=yes unused_cache=missing
   if ! select_cache "$home/lib" && ! select_user_cache; then
     cached=
     java=$(find_java) || exit 1
   fi
-  isolate_environment
+  tolerate_dropped_options
+  read_overrides
+  adapt_defaults
   case ${QUORATE_AOT-} in
     record)
+      isolate_environment
       export LC_ALL=C.UTF-8
       [ -n "$cached" ] || record_cache
       exit 0
       ;;
     off) unused_cache=off ;;
-    '') [ -z "$cached" ] || exec_java "-XX:AOTCache=$cache" "-Dquorate.aot=$cache" $jvm ${QUORATE_JAVA_OPTS-} -p "$path" "$@" ;;
+    '') [ -z "$cached" ] || exec_java "-XX:AOTCache=$cache" "-Dquorate.aot=$cache" $jvm $overrides -p "$path" "$@" ;;
     *)
       echo "$tool: invalid QUORATE_AOT \"$QUORATE_AOT\"; use \"record\" or \"off\", or unset it" >&2
       exit 1
       ;;
   esac
-  exec_java $jvm -Dquorate.aot=$unused_cache "-Dquorate.command=${command:-$home/bin/$tool}" ${QUORATE_JAVA_OPTS-} -p "$path" "$@"
+  exec_java $jvm -Dquorate.aot=$unused_cache "-Dquorate.command=${command:-$home/bin/$tool}" $overrides -p "$path" "$@"
 }

@@ -33,7 +33,7 @@ record JavaRuntime(String architecture, String version) {
     private static final String BASE_MODULES =
             "java.se,jdk.charsets,jdk.crypto.ec,jdk.httpserver,jdk.jcmd,jdk.jfr,jdk.management,"
                     + "jdk.naming.dns,jdk.net,jdk.security.auth,jdk.security.jgss,jdk.unsupported,"
-                    + "jdk.zipfs";
+                    + "jdk.zipfs,jdk.management.agent,jdk.management.jfr";
 
     JavaRuntime {
         architecture = architecture.replace("aarch64", "arm64");

@@ -2,6 +2,7 @@
 # Quorate's etcd, etcdctl and etcdutl: one file under three names. An archive of the whole installation follows this
 # script, so a copy works anywhere, as a copy of etcd's binaries does. Its first run extracts the archive.
 set -eu
+QUORATE_EXPORTS=$(export -p)
 self=$0
 case $self in */*) ;; *) self=./$self ;; esac
 while [ -h "$self" ]; do
@@ -29,8 +30,11 @@ run_from() {
   [ -r "$1/bin/start.sh" ] || return 0
   script=$1/bin/$program
   shift
+  set -- "$script" "$@"
+  # Restores the caller's exported variables that this script has overwritten.
+  command eval "$QUORATE_EXPORTS" 2>/dev/null || true
   # Also works on a file system that is mounted with noexec.
-  QUORATE_COMMAND=$self exec /bin/sh "$script" "$@"
+  QUORATE_COMMAND=$0 exec /bin/sh "$@"
 }
 
 # Copies the operator's plugins to the new installation $1, from the release in $2 or $shared whose plugins were changed

@@ -237,6 +237,7 @@ public final class Launcher {
 
     private int runServer(ServerConfig config) {
         AotCacheStatus.log(log);
+        JavaMonitoring.logIgnoredOptions(environment, log);
         if (!checkOwnership(MemberLayout.of(config))) return EXIT_FAILURE;
         var hookAdded = new CompletableFuture<Void>();
         Server server;
@@ -336,6 +337,7 @@ public final class Launcher {
         if (server.terminated().isDone()) return;
         log.info("received signal; shutting down");
         server.close();
+        JavaMonitoring.awaitFlightRecordings();
         // A signal's default action cannot kill PID 1, so container tools expect exit code 0.
         if (ProcessHandle.current().pid() == 1) Runtime.getRuntime().halt(EXIT_OK);
         SignalExit.reraise();

@@ -114,6 +114,11 @@ public final class Binaries {
         return installed("kubernetes.storage", "kubernetes-0.37.4/storage");
     }
 
+    /** Returns the Java agent of the Prometheus JMX exporter. */
+    public static Path jmxExporter() {
+        return installed("jmx.exporter", "jmx-exporter-1.0.1/agent.jar");
+    }
+
     /** Returns Helm. */
     public static Path helm() {
         return installed("helm", "helm-4.2.0/bin/helm");

@@ -65,16 +65,27 @@ final class DeploymentScriptsIT {
 
         Path process = Path.of("/proc/" + member.pid());
         assertEquals("etcd\n", Files.readString(process.resolve("comm")));
-        assertTrue(Files.readString(process.resolve("cmdline")).startsWith("etcd\0"));
+        String commandLine = Files.readString(process.resolve("cmdline")).replace('\0', ' ');
+        assertTrue(commandLine.startsWith(directory.resolve("bin/etcd") + " "), commandLine);
+        assertTrue(commandLine.contains("etcd --data-dir "), commandLine);
         String use =
                 """
                 export ETCDCTL_ENDPOINTS=http://$1
                 bin/etcdctl set /message Hello
                 bin/etcdctl ls
                 bin/etcdctl --dial-timeout=60s --command-timeout=60s put a b
+                release=mine bin/etcdctl --dial-timeout=60s lock name printenv release
                 """;
         assertEquals(
-                "Hello\n/message\nOK\n", ReleaseArtifacts.sh(directory, use, member.endpoint()));
+                "Hello\n/message\nOK\nmine\n",
+                ReleaseArtifacts.sh(directory, use, member.endpoint()));
+    }
+
+    @Test
+    void bundledRuntimeSupportsJavaMonitoring() throws IOException {
+        unpackTarball();
+        ReleaseArtifacts.sh(directory, "cp unpacked/etcd* bin/");
+        JavaMonitoringIT.monitor(members, directory.resolve("bin/etcd"), "");
     }
 
     @Test

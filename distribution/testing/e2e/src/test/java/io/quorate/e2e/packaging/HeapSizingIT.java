@@ -180,8 +180,7 @@ final class HeapSizingIT {
     }
 
     private long limitMib(String commands) {
-        String prelude =
-                "home=$1 tool=etcd jvm= modules=; . \"$1\"/bin/start.sh; . \"$1\"/bin/memory.sh; ";
+        String prelude = "home=$1 tool=etcd jvm= modules=; . \"$1\"/bin/start.sh; ";
         Exec.Result result = shell(prelude + commands + "; echo $((${limit:-0} >> 20))");
         assertEquals("", result.stderr());
         return Long.parseLong(result.stdout().strip());

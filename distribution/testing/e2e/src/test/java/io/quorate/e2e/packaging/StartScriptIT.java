@@ -115,6 +115,7 @@ final class StartScriptIT {
 
         assertTrue(output.startsWith("OK\n") && output.endsWith("Enabled\n1\n"), output);
         assertFalse(output.contains("Picked up"), output);
+        assertTrue(member.log().contains("\"variable\":\"JDK_JAVA_OPTIONS\""), member::log);
         member.log().lines().forEach(line -> assertTrue(line.startsWith("{\"level\""), line));
     }
 
@@ -125,7 +126,10 @@ final class StartScriptIT {
                 """
                 unset LC_ALL
                 export CLASSPATH=
-                show='env | grep -E "JAVA_.*OPT|CLASSPATH|^LC_|^LANG|^QUORATE_" | sort'
+                for name in $(cat "$1"/bin/* | grep -oE '\\b[a-z][a-z_]*\\b' | sort -u); do
+                  export "$name=the caller's \\$value"
+                done
+                show='env | grep -E "^[a-z]|JAVA_.*OPT|CLASSPATH|^LC_|^LANG|^QUORATE_" | sort'
                 sh -c "$show"
                 echo ---
                 "$1"/bin/etcdctl --dial-timeout=60s --endpoints "$2" lock name -- sh -c "$show"
@@ -287,6 +291,26 @@ final class StartScriptIT {
         Member member = members.create("aot", Binaries.quorate()).withProductionJit();
         member.withEnv("QUORATE_AOT", mode).withEnv("QUORATE_JAVA_OPTS", options).start();
         assertTrue(member.log().contains(expected), member::log);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"etcd", "etcdctl", "etcdutl", "quorate-pack"})
+    void programRunsFromALinkedDirectoryWithCdpath(String program, @TempDir Path directory) {
+        String script = "cd \"$2\"; ln -s \"$1/bin\" bin; CDPATH=/usr:. \"bin/$3\" --help 2>&1";
+        String help = shell(script, Map.of(), Binaries.home(), directory, program);
+        assertTrue(help.contains(program), help);
+    }
+
+    @Test
+    void memberSurvivesTheSignalsThatEtcdIgnores() {
+        Member member = members.start("signals", Binaries.quorate());
+        String script =
+                """
+                for signal in USR1 USR2 PIPE ALRM VTALRM PROF XCPU XFSZ IO PWR 35 64; do kill -$signal $2; done
+                "$1"/bin/etcdctl --dial-timeout=60s --command-timeout=60s --endpoints "$3" put k v
+                """;
+        assertEquals(
+                "OK\n", shell(script, Map.of(), Binaries.home(), member.pid(), member.endpoint()));
     }
 
     @Test
