@@ -185,11 +185,13 @@ isolate_environment() {
 # Adapts $jvm to the host and to the operator's options.
 adapt_defaults() {
   if [ -n "$server" ]; then limit_cpus "" 64; else limit_cpus "" 4; fi
-  # A tool's initial heap would be a share of the host's memory. It must not exceed an explicit maximum.
-  [ -n "$options_file" ] || case $overrides in
-    *-Xmx* | *MaxHeapSize=* | *@*) jvm="$jvm -XX:InitialRAMPercentage=0" ;;
-    *) jvm="$jvm -Xms32m" ;;
-  esac
+  # A tool's initial heap would be a share of the host's memory. It must not exceed an explicit maximum. With less than
+  # 64 MiB, the buffers of a stream are promoted, and the serial collector grows the heap instead of reclaiming them.
+  limit=$((64 << 20))
+  for option in $jvm $overrides; do
+    case $option in -Xmx*) lower_limit "${option#-Xmx}" ;; -XX:MaxHeapSize=*) lower_limit "${option#*=}" ;; esac
+  done
+  [ -n "$options_file" ] || jvm="$jvm -Xms$limit"
   # The JVM rejects two collectors, so the operator's choice disables the default.
   case ${QUORATE_JAVA_OPTS-} in
     *-XX:+UseG1GC* | *-XX:+UseSerialGC* | *-XX:+UseParallelGC* | *-XX:+UseZGC* | *-XX:+UseShenandoahGC*)
