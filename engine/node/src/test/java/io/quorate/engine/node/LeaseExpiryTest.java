@@ -238,18 +238,17 @@ class LeaseExpiryTest {
     @Tag("ER-52")
     void leaseRequestsTimeOutAfterOneSecondOfSlowApply() {
         grant(7, 10);
-        long slowReadsBefore = slowReadCount(); // Startup may have caused a slow read.
         store.stall();
         var blockedWrite = member.put("k", "v");
         while (member.node.cluster().committedIndex() == member.node.cluster().appliedIndex()) {
             Thread.onSpinWait();
         }
         var timeToLive = member.node.leases().timeToLive(7);
-        awaitSlowReads(slowReadsBefore + 1);
+        member.awaitRaftLoop();
         var renewal = member.node.leases().renew(8);
-        awaitSlowReads(slowReadsBefore + 2);
+        member.awaitRaftLoop();
         CompletableFuture<Void> read = member.node.kv().readBarrier();
-        awaitSlowReads(slowReadsBefore + 3);
+        member.awaitRaftLoop();
         assertEquals(
                 10,
                 await(member.node.leases().renew(7)),
@@ -352,28 +351,6 @@ class LeaseExpiryTest {
 
     private boolean hasMetricLine(String line) {
         return member.metricsText().lines().anyMatch(line::equals);
-    }
-
-    /** Waits until the slow read count reaches {@code count}, without advancing the clock. */
-    private void awaitSlowReads(long count) {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-        while (slowReadCount() < count) {
-            assertTrue(System.nanoTime() < deadline, "timed out waiting for slow reads");
-            Thread.onSpinWait();
-        }
-    }
-
-    /**
-     * Returns the number of ReadIndex rounds that were confirmed before their index was applied.
-     */
-    private long slowReadCount() {
-        String name = "etcd_server_slow_read_indexes_total ";
-        return member.metricsText()
-                .lines()
-                .filter(line -> line.startsWith(name))
-                .mapToLong(line -> Long.parseLong(line.substring(name.length())))
-                .findFirst()
-                .orElseThrow();
     }
 
     /**

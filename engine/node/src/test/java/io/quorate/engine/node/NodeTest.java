@@ -258,14 +258,14 @@ class NodeTest {
             Thread.onSpinWait();
         }
         CompletableFuture<Void> read = member.node.kv().readBarrier();
-        while (!member.metricsText().contains("etcd_server_slow_read_indexes_total 1\n")) {
-            Thread.onSpinWait();
-        }
+        member.awaitRaftLoop();
         assertFalse(read.isDone());
         assertTrue(member.metricsText().contains("etcd_server_proposals_pending 1\n"));
         member.advanceClock(Duration.ofSeconds(8));
         assertEquals(EtcdError.TIMEOUT, errorOf(read));
-        assertTrue(member.metricsText().contains("etcd_server_read_indexes_failed_total 1\n"));
+        // As in etcd, waiting for the apply loop is not a fault of the read index.
+        assertTrue(member.metricsText().contains("etcd_server_slow_read_indexes_total 0\n"));
+        assertTrue(member.metricsText().contains("etcd_server_read_indexes_failed_total 0\n"));
         store.release();
         assertEquals(EtcdError.TIMEOUT, errorOf(write));
         assertEquals("w", text(member.get("k").value()));

@@ -121,6 +121,12 @@ public final class TestMember implements AutoCloseable {
         nanosPerClockRead = duration.toNanos();
     }
 
+    /** Waits for the end of the Raft loop's iteration that handles the events posted so far. */
+    void awaitRaftLoop() {
+        await(node.raftStatus());
+        await(node.raftStatus());
+    }
+
     void tick() {
         tickCallback.run();
     }

@@ -1,11 +1,15 @@
 package io.quorate.engine.node.raft;
 
+import static java.lang.System.Logger.Level.WARNING;
+
+import io.quorate.api.common.LogFields;
 import io.quorate.engine.node.metrics.NodeMetrics;
 import io.quorate.engine.raft.RawNode;
 import io.quorate.engine.raft.ReadState;
 import io.quorate.engine.state.model.EtcdError;
 
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -27,6 +31,11 @@ import java.util.function.Predicate;
  * Confined to the Raft thread.
  */
 public final class ReadIndexQueue {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+
+    /** A response counts as slow after the time at which etcd repeats its request. */
+    private static final Duration SLOW_RESPONSE = Duration.ofMillis(500);
+
     /**
      * Raft silently drops a request if there is no leader, so it is retried after this many ticks.
      */
@@ -67,10 +76,11 @@ public final class ReadIndexQueue {
     void start(RawNode raft) {
         if (inFlightRounds.isEmpty()) ticksWithoutResponse = 0;
         byte[] context = nextRequestContext();
-        Round round = new Round(lastRequestId, queuedReads);
+        long now = nanoTime.getAsLong();
+        Round round = new Round(lastRequestId, queuedReads, now);
         queuedReads = new ArrayList<>();
         inFlightRounds.add(round);
-        tracker.start(nanoTime.getAsLong(), () -> round.confirmed);
+        tracker.start(now, () -> round.confirmed);
         raft.readIndex(context);
     }
 
@@ -90,12 +100,12 @@ public final class ReadIndexQueue {
         long now = nanoTime.getAsLong();
         while (!inFlightRounds.isEmpty() && requestId - inFlightRounds.getFirst().requestId >= 0) {
             Round round = inFlightRounds.removeFirst();
+            if (round.isSlow(now)) metrics.slowReadIndexes.increment();
             round.confirm(state.index(), now);
             ticksWithoutResponse = 0;
             if (round.index <= appliedIndex) {
                 round.complete();
             } else if (round.completeConfirmations()) {
-                metrics.slowReadIndexes.increment();
                 confirmedRounds.add(round);
             }
         }
@@ -118,7 +128,10 @@ public final class ReadIndexQueue {
         confirmedRounds.clear();
     }
 
+    /** Counts the requests to the previous leader as failed. The caller must resend them. */
     void onLeaderChanged() {
+        if (!inFlightRounds.isEmpty()) metrics.readIndexesFailed.increment();
+        for (Round round : inFlightRounds) round.requestedAt = nanoTime.getAsLong();
         tracker.reset();
     }
 
@@ -126,12 +139,18 @@ public final class ReadIndexQueue {
     void tick(RawNode raft) {
         long now = nanoTime.getAsLong();
         tracker.tick();
-        if (++ticksWithoutResponse % RETRY_TICKS == 0) resend(raft);
+        if (++ticksWithoutResponse % RETRY_TICKS == 0) retry(raft, now);
         queuedReads = failExpired(queuedReads, now);
         for (Round round : inFlightRounds) {
             round.waiters = failExpired(round.waiters, now);
         }
-        if (inFlightRounds.removeIf(round -> round.waiters.isEmpty())) tracker.abandon();
+        if (inFlightRounds.removeIf(round -> round.waiters.isEmpty())) {
+            tracker.abandon();
+            metrics.slowReadIndexes.increment();
+            LOG.log(
+                    WARNING,
+                    "timed out waiting for read index response (local node might have slow network)");
+        }
         for (Round round : confirmedRounds) {
             long waitedNanos = now - round.confirmedAt;
             round.waiters =
@@ -144,8 +163,21 @@ public final class ReadIndexQueue {
         confirmedRounds.removeIf(round -> round.waiters.isEmpty());
     }
 
+    private void retry(RawNode raft, long now) {
+        if (!inFlightRounds.isEmpty() && inFlightRounds.getFirst().isSlow(now)) {
+            LOG.log(
+                    WARNING,
+                    "waiting for ReadIndex response took too long, retrying",
+                    LogFields.of("sent-request-id", lastRequestId, "retry-timeout", SLOW_RESPONSE));
+        }
+        resend(raft);
+    }
+
     /** Fails and removes all reads. */
     void failAll(EtcdError error) {
+        if (!queuedReads.isEmpty() || !inFlightRounds.isEmpty()) {
+            metrics.readIndexesFailed.increment();
+        }
         fail(queuedReads, error);
         inFlightRounds.forEach(round -> fail(round.waiters, error));
         confirmedRounds.forEach(round -> fail(round.waiters, error));
@@ -182,7 +214,6 @@ public final class ReadIndexQueue {
 
     private void fail(List<Waiter> waiters, EtcdError error) {
         for (Waiter waiter : waiters) {
-            metrics.readIndexesFailed.increment();
             waiter.barrier.completeExceptionally(error.exception());
         }
     }
@@ -204,13 +235,19 @@ public final class ReadIndexQueue {
     private static final class Round {
         private final long requestId;
         private List<Waiter> waiters;
+        private long requestedAt;
         private boolean confirmed;
         private long index;
         private long confirmedAt;
 
-        private Round(long requestId, List<Waiter> waiters) {
+        private Round(long requestId, List<Waiter> waiters, long requestedAt) {
             this.requestId = requestId;
             this.waiters = waiters;
+            this.requestedAt = requestedAt;
+        }
+
+        private boolean isSlow(long now) {
+            return now - requestedAt > SLOW_RESPONSE.toNanos();
         }
 
         private void confirm(long readIndex, long now) {
