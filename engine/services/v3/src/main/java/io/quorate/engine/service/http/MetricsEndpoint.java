@@ -11,10 +11,15 @@ import io.helidon.webserver.http.ServerResponse;
 import io.quorate.api.metrics.MetricRegistry;
 
 import java.io.BufferedWriter;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.OutputStreamWriter;
 import java.io.Writer;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.zip.GZIPOutputStream;
 
 /** Serves {@code /metrics} in the Prometheus text format, for any HTTP method as in etcd. */
 public final class MetricsEndpoint implements HttpService {
@@ -22,6 +27,10 @@ public final class MetricsEndpoint implements HttpService {
             HeaderValues.createCached(
                     HeaderNames.CONTENT_TYPE,
                     "text/plain; version=0.0.4; charset=utf-8; escaping=underscores");
+
+    /** Matches an {@code Accept-Encoding} that lists gzip, unless its weight is zero. */
+    private static final Pattern ACCEPTS_GZIP =
+            Pattern.compile("(?i)(?:^|,)\\s*+gzip\\s*+(?:$|,|;\\s*+q=[0.]*+[1-9])");
 
     private final MetricRegistry metrics;
 
@@ -36,13 +45,25 @@ public final class MetricsEndpoint implements HttpService {
 
     private void handleMetrics(ServerRequest request, ServerResponse response) throws IOException {
         response.header(CONTENT_TYPE);
+        boolean gzip =
+                request.headers().all(HeaderNames.ACCEPT_ENCODING, List::of).stream()
+                        .anyMatch(ACCEPTS_GZIP.asPredicate());
+        if (gzip) response.header(HeaderNames.CONTENT_ENCODING, "gzip");
         if (request.prologue().method().equals(Method.HEAD)) {
             response.send();
-            return;
+        } else if (gzip) {
+            // Compresses first, so that a slow client does not hold the deflater's native memory.
+            var compressed = new ByteArrayOutputStream();
+            writeAndClose(new GZIPOutputStream(compressed));
+            response.send(compressed.toByteArray());
+        } else {
+            writeAndClose(response.outputStream());
         }
+    }
+
+    private void writeAndClose(OutputStream target) throws IOException {
         try (Writer out =
-                new BufferedWriter(
-                        new OutputStreamWriter(response.outputStream(), StandardCharsets.UTF_8))) {
+                new BufferedWriter(new OutputStreamWriter(target, StandardCharsets.UTF_8))) {
             metrics.writeText(out);
         }
     }

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -45,6 +46,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.zip.GZIPInputStream;
 
 /** Tests the HTTP endpoints, comparing complete responses with those of etcd 3.7.3. */
 class HttpRoutesTest {
@@ -364,6 +366,28 @@ class HttpRoutesTest {
                 "text/plain; version=0.0.4; charset=utf-8; escaping=underscores",
                 response.headers().firstValue("content-type").orElse(""));
         assertTrue(response.body().contains("\netcd_server_health_success 0\n"), response.body());
+    }
+
+    @Test
+    void metricsAreCompressedIfTheClientAcceptsGzip() throws Exception {
+        serveClientRoutes(singleMemberConfig());
+        var encodings =
+                Map.of("gzip", "gzip", "br, GZIP;q=0.5", "gzip", "gzip;q=0.0, br", "", "br", "");
+        for (var encoding : encodings.entrySet()) {
+            HttpResponse<InputStream> response =
+                    client.send(
+                            request("/metrics")
+                                    .header("Accept-Encoding", encoding.getKey())
+                                    .build(),
+                            HttpResponse.BodyHandlers.ofInputStream());
+            String actual = response.headers().firstValue("content-encoding").orElse("");
+            assertEquals(encoding.getValue(), actual, encoding.getKey());
+            try (InputStream body =
+                    actual.isEmpty() ? response.body() : new GZIPInputStream(response.body())) {
+                String text = new String(body.readAllBytes(), StandardCharsets.UTF_8);
+                assertTrue(text.contains("\netcd_server_has_leader 1\n"), text);
+            }
+        }
     }
 
     @Test
