@@ -3,7 +3,6 @@ package io.quorate.engine.node;
 import static io.quorate.engine.node.settings.ClusteringSettings.PRE_VOTE;
 import static io.quorate.engine.node.settings.FeatureSettings.FORCE_NEW_CLUSTER;
 import static io.quorate.engine.node.settings.FeatureSettings.MAX_LEARNERS;
-import static io.quorate.engine.node.settings.FeatureSettings.WARNING_APPLY_DURATION;
 import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
 import static io.quorate.engine.node.settings.SecuritySettings.AUTH_TOKEN;
 import static io.quorate.engine.node.settings.SiteSettings.REPLICA;
@@ -635,7 +634,7 @@ final class NodeComponents {
                         state.membership().clusterVersion().orElse(""),
                         publisher.versionKnown(),
                         versionMonitor::updateIfNeeded,
-                        config.get(WARNING_APPLY_DURATION),
+                        metrics.slowApplyLog(config.settings()),
                         runtime.wallClock());
         var compaction =
                 new CompactionScheduler(

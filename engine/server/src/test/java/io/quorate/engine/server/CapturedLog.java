@@ -1,5 +1,6 @@
 package io.quorate.engine.server;
 
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.logging.Handler;
@@ -15,6 +16,7 @@ final class CapturedLog extends Handler implements AutoCloseable {
         logger.addHandler(this);
     }
 
+    /** Returns whether a record had this message, or this field as {@code name=value}. */
     boolean contains(String message) {
         return messages.contains(message);
     }
@@ -22,6 +24,12 @@ final class CapturedLog extends Handler implements AutoCloseable {
     @Override
     public void publish(LogRecord record) {
         messages.add(record.getMessage());
+        Object[] parameters = record.getParameters();
+        if (parameters != null
+                && parameters.length == 1
+                && parameters[0] instanceof Map<?, ?> fields) {
+            fields.forEach((name, value) -> messages.add(name + "=" + value));
+        }
     }
 
     @Override

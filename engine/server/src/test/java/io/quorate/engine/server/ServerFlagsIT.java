@@ -313,6 +313,9 @@ final class ServerFlagsIT extends ClusterTestBase {
             put(server, "k", "w");
             await(() ->
                     log.contains("request stats") && log.contains("apply request took too long"));
+            put(server, "slow", "secret");
+            await(() -> log.contains("request content=key:\"slow\" value_size:6"));
+            assertTrue(log.contains("request=put:<key:\"slow\" value_size:6>"));
         }
     }
 

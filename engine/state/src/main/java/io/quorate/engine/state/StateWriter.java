@@ -232,6 +232,13 @@ public final class StateWriter extends StateReader implements AutoCloseable {
         return state.components.writer().batch().bytes();
     }
 
+    /**
+     * Returns the number of keys that exist after the commands applied so far, committed or not.
+     */
+    public long uncommittedKeyCount() {
+        return state.components.writer().keyCount();
+    }
+
     /** Returns the approximate heap size of the uncommitted changes. */
     public long uncommittedHeapBytes() {
         return state.components.writer().uncommittedHeapBytes();

@@ -203,6 +203,10 @@ final class WriteTxn {
         return new Result.Done(revision);
     }
 
+    long keyCount() {
+        return index.root().liveKeys;
+    }
+
     Result.Done apply(Command.LeaseCheckpoint checkpoint) {
         leases.checkpoint(checkpoint.request(), batch);
         return new Result.Done(revision);

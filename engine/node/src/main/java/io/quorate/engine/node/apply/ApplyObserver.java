@@ -7,6 +7,7 @@ import io.quorate.api.common.ByteSizes;
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.node.metrics.NodeMetrics;
+import io.quorate.engine.node.metrics.SlowApplyLog;
 import io.quorate.engine.raft.confchange.ConfChange;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.AuthCommand;
@@ -22,9 +23,6 @@ import io.quorate.spi.storage.LogIdentity;
 
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayList;
-import java.util.Iterator;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
@@ -36,7 +34,7 @@ public final class ApplyObserver {
     private final LogIdentity identity;
     private final CompletableFuture<Void> versionKnown;
     private final Runnable onVersionChangeNeeded;
-    private final long slowThresholdNanos;
+    private final SlowApplyLog slowApplies;
     private final InstantSource wallClock;
     private String clusterVersion;
 
@@ -46,7 +44,6 @@ public final class ApplyObserver {
      * @param clusterVersion the cluster version in the state machine, or empty if there is none
      * @param versionKnown completed once a cluster version is set
      * @param onVersionChangeNeeded called when the cluster version may have to change
-     * @param slowThreshold applies that take longer are logged
      */
     public ApplyObserver(
             NodeMetrics metrics,
@@ -54,14 +51,14 @@ public final class ApplyObserver {
             String clusterVersion,
             CompletableFuture<Void> versionKnown,
             Runnable onVersionChangeNeeded,
-            Duration slowThreshold,
+            SlowApplyLog slowApplies,
             InstantSource wallClock) {
         this.metrics = metrics;
         this.identity = identity;
         this.clusterVersion = clusterVersion;
         this.versionKnown = versionKnown;
         this.onVersionChangeNeeded = onVersionChangeNeeded;
-        this.slowThresholdNanos = slowThreshold.toNanos();
+        this.slowApplies = slowApplies;
         this.wallClock = wallClock;
         if (!clusterVersion.isEmpty()) {
             metrics.clusterVersion("", clusterVersion);
@@ -72,16 +69,9 @@ public final class ApplyObserver {
     void onApplied(Command command, Result result, long nanos) {
         recordApplyDuration(command, true, nanos);
         switch (command) {
-            case Command.Put put -> {
-                metrics.puts.increment();
-                recordPutBytes(put);
-            }
-            case Command.DeleteRange delete -> metrics.deletes.increment();
-            case Command.Txn txn -> {
-                List<Boolean> outcomes = new ArrayList<>();
-                addOutcomes((Result.Txn) result, outcomes);
-                updateMetrics(txn, outcomes.iterator());
-            }
+            case Command.Put put -> metrics.mvcc.recordWrite(put, result);
+            case Command.DeleteRange delete -> metrics.mvcc.recordWrite(delete, result);
+            case Command.Txn txn -> metrics.mvcc.recordWrite(txn, result);
             case Command.Compact compact -> {}
             case Command.LeaseGrant grant -> metrics.leases.recordGrant(grant.request().getTTL());
             case Command.LeaseRevoke revoke -> metrics.leases.recordRevocation();
@@ -100,6 +90,10 @@ public final class ApplyObserver {
             case Command.V2Write change -> {}
             case AuthCommand auth -> AuthChangeLogger.logApplied(auth);
         }
+    }
+
+    void onLeaseKeysDeleted(long count) {
+        metrics.mvcc.recordRevocation(count);
     }
 
     /** Records whether a received snapshot is being applied. */
@@ -179,19 +173,7 @@ public final class ApplyObserver {
     private void recordApplyDuration(Command command, boolean success, long nanos) {
         String op = operationName(command);
         metrics.recordApply(op, success, nanos);
-        if (nanos > slowThresholdNanos) {
-            metrics.slowApplies.increment();
-            LOG.log(
-                    WARNING,
-                    "apply request took too long",
-                    LogFields.of(
-                            "took",
-                            Duration.ofNanos(nanos),
-                            "expected-duration",
-                            Duration.ofNanos(slowThresholdNanos),
-                            "request",
-                            op));
-        }
+        if (slowApplies.isSlow(nanos)) slowApplies.reportCommand(command, op, nanos);
     }
 
     private void updateMetrics(Result.Alarms result, int gaugeValue) {
@@ -274,41 +256,6 @@ public final class ApplyObserver {
                         hash.hashRevision(),
                         "compact-revision",
                         hash.compactRevision()));
-    }
-
-    /**
-     * Counts the operations of the executed branch. A branch with exactly one operation does not
-     * count as a transaction.
-     */
-    private void updateMetrics(Command.Txn txn, Iterator<Boolean> outcomes) {
-        List<Command.Op> branch = txn.branch(outcomes.next());
-        if (branch.size() != 1) {
-            metrics.txns.increment();
-        }
-        for (Command.Op op : branch) {
-            switch (op) {
-                case Command.RangeOp range -> metrics.ranges.increment();
-                case Command.Put put -> {
-                    metrics.puts.increment();
-                    recordPutBytes(put);
-                }
-                case Command.DeleteRange delete -> metrics.deletes.increment();
-                case Command.Txn inner -> updateMetrics(inner, outcomes);
-                case Command.EmptyOp empty -> {}
-            }
-        }
-    }
-
-    /** Adds the outcomes of a transaction and its nested transactions, in pre-order. */
-    private static void addOutcomes(Result.Txn result, List<Boolean> outcomes) {
-        outcomes.add(result.succeeded());
-        for (Result.OpResult op : result.results()) {
-            if (op instanceof Result.Txn nested) addOutcomes(nested, outcomes);
-        }
-    }
-
-    private void recordPutBytes(Command.Put put) {
-        metrics.putBytes.add(put.request().getKey().size() + put.request().getValue().size());
     }
 
     private void onClusterVersionChanged(String version) {

@@ -141,10 +141,14 @@ public final class EntryApplier {
                 raftState.isReadReplica() || quota.admits(command, state.uncommittedBytes());
         try {
             long inlineBytes = proposal == null ? 0 : INLINE_RESULT_BYTES;
+            long keysBefore = state.uncommittedKeyCount();
             Result result = state.apply(command, request.caller(), position, inlineBytes);
             lessor.onApplied(command);
             authentication.onApplied(command, result);
             observer.onApplied(command, result, nanoTime.getAsLong() - start);
+            if (command instanceof Command.LeaseRevoke) {
+                observer.onLeaseKeysDeleted(keysBefore - state.uncommittedKeyCount());
+            }
             if (!withinQuota) {
                 onQuotaExceeded(proposal);
             } else if (proposal != null) {

@@ -6,6 +6,7 @@ import io.quorate.api.metrics.Histogram;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.node.lease.LeaseMetrics;
+import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.model.Alarm;
 
@@ -26,14 +27,9 @@ public final class NodeMetrics {
     public final Gauge isLeader;
     public final Counter leaderChanges;
     public final Counter proposalsFailed;
-    public final Counter slowApplies;
     public final Counter slowReadIndexes;
     public final Counter readIndexesFailed;
-    public final Counter puts;
-    public final Counter deletes;
-    public final Counter ranges;
-    public final Counter txns;
-    public final Gauge putBytes;
+    public final MvccMetrics mvcc;
     public final Counter compactedKeys;
     public final Histogram compactionPause;
     public final Histogram compactionTotalDuration;
@@ -72,11 +68,6 @@ public final class NodeMetrics {
                 registry.counter(
                         "etcd_server_proposals_failed_total",
                         "The total number of failed proposals seen.");
-        slowApplies =
-                registry.counter(
-                        "etcd_server_slow_apply_total",
-                        "The total number of slow apply requests"
-                                + " (likely overloaded from slow disk).");
         slowReadIndexes =
                 registry.counter(
                         "etcd_server_slow_read_indexes_total",
@@ -86,23 +77,12 @@ public final class NodeMetrics {
                 registry.counter(
                         "etcd_server_read_indexes_failed_total",
                         "The total number of failed read indexes seen.");
-        puts = registry.counter("etcd_mvcc_put_total", "Total number of puts seen by this member.");
-        deletes =
-                registry.counter(
-                        "etcd_mvcc_delete_total", "Total number of deletes seen by this member.");
-        ranges =
-                registry.counter(
-                        "etcd_mvcc_range_total", "Total number of ranges seen by this member.");
-        txns = registry.counter("etcd_mvcc_txn_total", "Total number of txns seen by this member.");
+        mvcc = new MvccMetrics(registry);
         learnersPromoted =
                 registry.counter(
                         "etcd_server_learner_promote_successes",
                         "The total number of successful learner promotions while this member is"
                                 + " leader.");
-        putBytes =
-                registry.gauge(
-                        "etcd_debugging_mvcc_total_put_size_in_bytes",
-                        "The total size of put kv pairs seen by this member.");
         compactedKeys =
                 registry.counter(
                         "etcd_debugging_mvcc_db_compaction_keys_total",
@@ -194,6 +174,11 @@ public final class NodeMetrics {
                 .forEach(member -> activeGauges.add(knownPeerGauge(localId, member.id())));
         state.alarms().forEach(alarm -> activeGauges.add(alarmGauge(alarm)));
         stateGauges.forEach(gauge -> gauge.set(activeGauges.contains(gauge) ? 1 : 0));
+    }
+
+    /** Returns a log of slow requests that counts them in this registry. */
+    public SlowApplyLog slowApplyLog(Configuration settings) {
+        return new SlowApplyLog(settings, registry);
     }
 
     private Gauge stateGauge(String name, String help, String... labels) {

@@ -1,11 +1,18 @@
 package io.quorate.engine.node.metrics;
 
+import static java.lang.System.Logger.Level.WARNING;
+
+import io.quorate.api.common.LogFields;
 import io.quorate.api.metrics.Histogram;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.spi.storage.StorageEnv;
 
+import java.time.Duration;
+
 /** Records the durations that storage backends report, under etcd's metric names. Thread-safe. */
 public final class StorageMetrics {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final Duration SLOW_FSYNC = Duration.ofSeconds(1);
     private static final double[] BUCKETS = Histogram.exponentialBuckets(0.001, 2, 14);
 
     private final Histogram fsyncDuration;
@@ -50,10 +57,22 @@ public final class StorageMetrics {
                 BUCKETS);
     }
 
-    /** Records a duration. To be called from {@link StorageEnv#observe}. */
+    /** Records a duration, and logs a slow fsync. To be called from {@link StorageEnv#observe}. */
     public void observe(StorageEnv.Timing timing, long nanos) {
         switch (timing) {
-            case LOG_FSYNC -> fsyncDuration.observeNanos(nanos);
+            case LOG_FSYNC -> {
+                fsyncDuration.observeNanos(nanos);
+                if (nanos > SLOW_FSYNC.toNanos()) {
+                    LOG.log(
+                            WARNING,
+                            "slow fdatasync",
+                            LogFields.of(
+                                    "took",
+                                    Duration.ofNanos(nanos),
+                                    "expected-duration",
+                                    SLOW_FSYNC));
+                }
+            }
             case LOG_WRITE -> writeDuration.observeNanos(nanos);
             case STATE_COMMIT -> {
                 commitDuration.observeNanos(nanos);

@@ -13,6 +13,7 @@ import io.quorate.engine.node.Cluster;
 import io.quorate.engine.node.Kv;
 import io.quorate.engine.node.Maintenance;
 import io.quorate.engine.node.NodeApi;
+import io.quorate.engine.node.metrics.RequestFormatter;
 import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.node.settings.MemberSettings;
 import io.quorate.engine.service.pipeline.Pipeline;
@@ -94,6 +95,7 @@ public final class V3Services {
                         method -> new RpcMetrics(method, recordLatency, metrics),
                         new SlowRequestLog(
                                 settings.get(WARNING_UNARY_REQUEST_DURATION),
+                                new RequestFormatter(settings),
                                 System::nanoTime,
                                 LOG),
                         tracer);
@@ -124,7 +126,7 @@ public final class V3Services {
         MemoryPool renewals = raft.partition(raft.capacityBytes());
         var responses = new Responses(node.cluster());
         var streamer = new ResponseStreamer(kv, responses, node.memory().responses());
-        var readMetrics = new ReadMetrics(metrics, System::nanoTime);
+        var readMetrics = new ReadMetrics(settings, metrics, System::nanoTime);
         var passwords = new Passwords(settings.get(BCRYPT_COST));
         int maxTxnOps = settings.get(MAX_TXN_OPS);
         Function<RequestContext, LockQueue> queues =

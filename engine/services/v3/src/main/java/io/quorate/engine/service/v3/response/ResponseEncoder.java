@@ -20,6 +20,7 @@ import io.quorate.engine.state.schema.KeyValueCodec;
 
 import org.jspecify.annotations.Nullable;
 
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -31,6 +32,7 @@ final class ResponseEncoder {
     private final RangePager pager;
     private final boolean applied;
     private final FairYield fairYield = new FairYield();
+    private final List<Integer> rangeSizes = new ArrayList<>();
 
     /**
      * Creates an encoder.
@@ -49,6 +51,7 @@ final class ResponseEncoder {
         Encoding encoding = new Encoding();
         if (header != null) encoding.add(RangeResponse.newBuilder().setHeader(header).build());
         RangeScan scan = scan(result.deferred());
+        rangeSizes.add(scan == null ? result.kvs().size() : scan.size());
         add(encoding, RangeResponse.KVS_FIELD_NUMBER, result.kvs(), scan);
         if (header == null) return encoding;
         return encoding.add(
@@ -135,6 +138,18 @@ final class ResponseEncoder {
                     "use a limit or RangeStream");
         }
         return StreamedResponse.of(revision, encoding, this::releasePin);
+    }
+
+    /** Returns the counts of the result that has been encoded. */
+    ResponseCounts counts(Result.OpResult result) {
+        return switch (result) {
+            case Result.RangeOpResult(var range) ->
+                    new ResponseCounts(0, range.count(), rangeSizes);
+            case Result.Put _ -> new ResponseCounts(1, 0, rangeSizes);
+            case Result.DeleteRange delete ->
+                    new ResponseCounts(0, delete.deletedCount(), rangeSizes);
+            case Result.Txn txn -> new ResponseCounts(txn.results().size(), 0, rangeSizes);
+        };
     }
 
     void releasePin() {

@@ -91,10 +91,14 @@ public final class ResponseStreamer {
 
     private StreamedResponse result(
             Result.OpResult result, boolean applied, BooleanSupplier isCancelled) {
-        return stream(
-                result.revision(),
-                encoder(result.deferredRevision(), applied, isCancelled),
-                encoder -> encoder.result(result, responses.header(result.revision())));
+        ResponseEncoder encoder = encoder(result.deferredRevision(), applied, isCancelled);
+        StreamedResponse response =
+                stream(
+                        result.revision(),
+                        encoder,
+                        _ -> encoder.result(result, responses.header(result.revision())));
+        response.setCounts(encoder.counts(result));
+        return response;
     }
 
     /** Streams a {@code RangeStreamResponse}. */

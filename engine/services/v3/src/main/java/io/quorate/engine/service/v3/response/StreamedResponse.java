@@ -13,12 +13,15 @@ import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.LongSupplier;
 
 /**
  * A response that is encoded while the transport reads it, so that it needs little memory
@@ -43,6 +46,20 @@ public sealed class StreamedResponse extends InputStream implements KnownLength 
     private int remaining;
     private int partIndex;
     private int partOffset;
+    private ResponseCounts counts = ResponseCounts.NONE;
+    private LongSupplier nanoClock = () -> 0;
+    private long readNanos;
+    private @Nullable RuntimeException readFailure;
+
+    /** Receives the cost of a response when it is closed. */
+    public interface ReadListener {
+        /**
+         * Reports the time spent on loading and encoding, without the waits for the client.
+         *
+         * @param failure why the response could not be read, or null
+         */
+        void onClosed(long nanos, @Nullable RuntimeException failure);
+    }
 
     private StreamedResponse(long revision, Encoding encoding, Runnable onClose) {
         this.revision = revision;
@@ -108,6 +125,26 @@ public sealed class StreamedResponse extends InputStream implements KnownLength 
         return revision;
     }
 
+    /** Returns the counts for the log. */
+    public ResponseCounts counts() {
+        return counts;
+    }
+
+    void setCounts(ResponseCounts counts) {
+        this.counts = counts;
+    }
+
+    /** Times the reads from now on, with a clock in nanoseconds. The listener is called once. */
+    public void timeReads(LongSupplier clock, ReadListener listener) {
+        nanoClock = clock;
+        Runnable release = onClose;
+        onClose =
+                () -> {
+                    release.run();
+                    listener.onClosed(readNanos, readFailure);
+                };
+    }
+
     @Override
     public int available() {
         return remaining;
@@ -124,16 +161,20 @@ public sealed class StreamedResponse extends InputStream implements KnownLength 
         Objects.checkFromIndexSize(offset, length, target.length);
         if (remaining == 0) return length == 0 ? 0 : -1;
         int count = Math.min(length, remaining);
+        long start = nanoClock.getAsLong();
         try {
             for (int copied = 0; copied < count; ) {
                 copied += readPart(target, offset + copied, count - copied);
             }
+            remaining -= count;
+            if (remaining > 0) fairYield.onResponseProgress(count);
+            return count;
         } catch (RuntimeException failure) {
-            throw GrpcStatuses.status(unlessRevisionLost(failure)).asRuntimeException();
+            readFailure = unlessRevisionLost(failure);
+            throw GrpcStatuses.status(readFailure).asRuntimeException();
+        } finally {
+            readNanos += nanoClock.getAsLong() - start;
         }
-        remaining -= count;
-        if (remaining > 0) fairYield.onResponseProgress(count);
-        return count;
     }
 
     /** Returns whether the response can be read again. Only its start can be marked. */

@@ -6,26 +6,41 @@ import io.grpc.Grpc;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.quorate.api.common.LogFields;
+import io.quorate.api.proto.DeleteRangeRequest;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.TxnRequest;
+import io.quorate.engine.node.metrics.RequestFormatter;
+import io.quorate.engine.service.v3.response.ResponseCounts;
 import io.quorate.engine.service.v3.response.StreamedResponse;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.model.RangeQuery;
 
 import org.jspecify.annotations.Nullable;
 
 import java.lang.System.Logger.Level;
 import java.net.SocketAddress;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.function.LongSupplier;
 
 /**
- * Logs slow unary calls with their method, client address and message sizes. Keys and values are
- * never logged. Thread-safe.
+ * Logs slow unary calls with their method, client address, message sizes and keys. Values are never
+ * logged. Thread-safe.
  */
 public final class SlowRequestLog {
     private final long thresholdNanos;
+    private final RequestFormatter formatter;
     private final LongSupplier nanoClock;
     private final System.Logger logger;
 
-    public SlowRequestLog(Duration threshold, LongSupplier nanoClock, System.Logger logger) {
+    public SlowRequestLog(
+            Duration threshold,
+            RequestFormatter formatter,
+            LongSupplier nanoClock,
+            System.Logger logger) {
         this.thresholdNanos = threshold.toNanos();
+        this.formatter = formatter;
         this.nanoClock = nanoClock;
         this.logger = logger;
     }
@@ -44,21 +59,44 @@ public final class SlowRequestLog {
             @Nullable Object response) {
         if (elapsedNanos <= thresholdNanos) return;
         SocketAddress remoteAddress = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+        ResponseCounts counts =
+                response instanceof StreamedResponse streamed
+                        ? streamed.counts()
+                        : ResponseCounts.NONE;
         logger.log(
                 Level.WARNING,
                 "request stats",
                 LogFields.of(
+                        "start time",
+                        Instant.now().minusNanos(elapsedNanos),
                         "time spent",
-                        Duration.ofNanos(elapsedNanos).toMillis() + "ms",
+                        Duration.ofNanos(elapsedNanos),
                         "remote",
                         remoteAddress == null ? "unknown" : remoteAddress.toString(),
                         "response type",
                         "/" + call.getMethodDescriptor().getFullMethodName(),
                         "response code",
                         status.getCode().name(),
+                        "request count",
+                        counts.operations(),
                         "request size",
                         request == null ? 0 : ((MessageLite) request).getSerializedSize(),
+                        "response count",
+                        counts.keys(),
                         "response size",
-                        response == null ? 0 : StreamedResponse.sizeOf(response)));
+                        response == null ? 0 : StreamedResponse.sizeOf(response),
+                        "request content",
+                        content(request)));
+    }
+
+    /** Formats a key-value request. Other requests may contain credentials. */
+    private String content(@Nullable Object request) {
+        return switch (request) {
+            case RangeRequest range -> formatter.format(new Command.RangeOp(new RangeQuery(range)));
+            case PutRequest put -> formatter.format(new Command.Put(put));
+            case DeleteRangeRequest delete -> formatter.format(new Command.DeleteRange(delete));
+            case TxnRequest txn -> formatter.format(new Command.Txn(txn));
+            case null, default -> "";
+        };
     }
 }

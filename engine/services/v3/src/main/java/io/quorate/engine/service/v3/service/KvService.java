@@ -113,19 +113,19 @@ public final class KvService {
     }
 
     private StreamedResponse range(RangeQuery query, RequestContext context) {
-        return streamer.read(
-                () ->
-                        new Result.RangeOpResult(
-                                readMetrics.timeRange(() -> readRange(query, context))),
-                context::isCancelled);
+        return readMetrics.timeRequest(
+                new Command.RangeOp(query),
+                read ->
+                        streamer.read(
+                                () -> new Result.RangeOpResult(readRange(query, context, read)),
+                                context::isCancelled));
     }
 
-    private RangeResult readRange(RangeQuery query, RequestContext context) {
+    private RangeResult readRange(RangeQuery query, RequestContext context, ReadMetrics.Read read) {
         if (!query.request().getSerializable()) context.awaitReadIndex();
         BooleanSupplier isCancelled = context::isCancelled;
         Supplier<RangeResult> lookup = () -> kv.reader().range(query, INLINE_BYTES, isCancelled);
-        return context.read(
-                query, () -> readMetrics.timeLookup(() -> scans.read(query, isCancelled, lookup)));
+        return context.read(query, () -> read.lookup(() -> scans.read(query, isCancelled, lookup)));
     }
 
     private static RangeQuery validateRangeStream(RangeRequest request) {
@@ -141,7 +141,7 @@ public final class KvService {
             RequestContext context) {
         if (!query.request().getSerializable()) context.awaitReadIndex();
         Runnable recheck = context.beginRead(query);
-        var sender = new RangeStreamSender(streamer, stream, context::isCancelled);
+        var sender = new RangeStreamSender(streamer, readMetrics, stream, context::isCancelled);
         stream.setOnReadyHandler(sender);
         sender.begin(new RangeStream(kv.reader(), query, maxChunkBytes), recheck);
     }
@@ -166,14 +166,16 @@ public final class KvService {
         Command.Txn txn = valid.command();
         if (!RequestValidator.isReadOnly(txn)) return write(valid, true, context);
         if (!RequestValidator.isSerializable(txn)) context.awaitReadIndex();
-        return streamer.read(() -> readOnlyTxn(txn, context), context::isCancelled);
+        return readMetrics.timeRequest(
+                txn, _ -> streamer.read(() -> readOnlyTxn(txn, context), context::isCancelled));
     }
 
     private Result.Txn readOnlyTxn(Command.Txn txn, RequestContext context) {
         BooleanSupplier isCancelled = context::isCancelled;
         Supplier<Result.Txn> read = () -> kv.reader().txn(txn, INLINE_BYTES, isCancelled);
-        return context.read(
-                txn, () -> readMetrics.timeReadOnlyTxn(() -> scans.read(txn, isCancelled, read)));
+        Result.Txn result = context.read(txn, () -> scans.read(txn, isCancelled, read));
+        readMetrics.countTxn(txn, result);
+        return result;
     }
 
     private CompactionResponse compact(CompactionRequest request, RequestContext context) {

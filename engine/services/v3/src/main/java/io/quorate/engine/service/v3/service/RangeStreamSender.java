@@ -20,6 +20,7 @@ import java.util.function.BooleanSupplier;
  */
 final class RangeStreamSender implements Runnable {
     private final ResponseStreamer streamer;
+    private final ReadMetrics metrics;
     private final ServerCallStreamObserver<RangeStreamResponse> observer;
     private final BooleanSupplier isCancelled;
 
@@ -30,9 +31,11 @@ final class RangeStreamSender implements Runnable {
 
     RangeStreamSender(
             ResponseStreamer streamer,
+            ReadMetrics metrics,
             ServerCallStreamObserver<RangeStreamResponse> observer,
             BooleanSupplier isCancelled) {
         this.streamer = streamer;
+        this.metrics = metrics;
         this.observer = observer;
         this.isCancelled = isCancelled;
     }
@@ -55,7 +58,7 @@ final class RangeStreamSender implements Runnable {
         var fairYield = new FairYield();
         try {
             while (chunks != null && observer.isReady() && !observer.isCancelled()) {
-                sendChunk(chunks.next());
+                sendChunk(chunks);
                 fairYield.onResponseProgress(0);
             }
         } catch (RuntimeException failure) {
@@ -64,9 +67,9 @@ final class RangeStreamSender implements Runnable {
         }
     }
 
-    private void sendChunk(RangeStream.Chunk chunk) {
-        streamer.chunk(chunk, isCancelled).sendTo(observer);
-        if (chunk.last()) {
+    private void sendChunk(RangeStream range) {
+        metrics.timeChunk(() -> streamer.chunk(range.next(), isCancelled)).sendTo(observer);
+        if (!range.hasNext()) {
             authorizationCheck.run();
             chunks = null;
             observer.onCompleted();

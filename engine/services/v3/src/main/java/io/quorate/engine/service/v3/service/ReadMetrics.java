@@ -1,17 +1,26 @@
 package io.quorate.engine.service.v3.service;
 
-import io.quorate.api.metrics.Counter;
 import io.quorate.api.metrics.Histogram;
 import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.engine.node.metrics.MvccMetrics;
+import io.quorate.engine.node.metrics.SlowApplyLog;
+import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.service.v3.response.StreamedResponse;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.Result;
 
 import org.jspecify.annotations.Nullable;
 
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
- * Latency metrics for reads, which bypass the Raft log: the whole request, and the key lookup
- * alone. Thread-safe.
+ * Metrics and warnings for reads, which bypass the Raft log. Thread-safe.
+ *
+ * <p>etcd loads a whole response before it sends any of it. A duration therefore includes the time
+ * to load a streamed response, but not the time for which the transport waits for the client.
  */
 public final class ReadMetrics {
     private final LongSupplier nanoClock;
@@ -19,16 +28,13 @@ public final class ReadMetrics {
     private final OutcomeHistograms readOnlyTxnLatency;
     private final OutcomeHistograms lookupLatency;
 
-    /**
-     * Counts range reads. The node also increments this counter for ranges in write transactions.
-     */
-    private final Counter rangeCounter;
+    private final MvccMetrics mvcc;
+    private final SlowApplyLog slowReads;
 
-    public ReadMetrics(MetricRegistry metrics, LongSupplier nanoClock) {
+    public ReadMetrics(Configuration settings, MetricRegistry metrics, LongSupplier nanoClock) {
         this.nanoClock = nanoClock;
-        rangeCounter =
-                metrics.counter(
-                        "etcd_mvcc_range_total", "Total number of ranges seen by this member.");
+        mvcc = new MvccMetrics(metrics);
+        slowReads = new SlowApplyLog(settings, metrics);
         rangeLatency = requestHistograms(metrics, "Range");
         readOnlyTxnLatency = requestHistograms(metrics, "ReadonlyTxn");
         lookupLatency =
@@ -53,28 +59,84 @@ public final class ReadMetrics {
                         success));
     }
 
-    <T> T timeRange(Supplier<T> read) {
-        return timed(rangeLatency, read);
+    /** Runs a range or a read-only transaction, and records it when its response is closed. */
+    StreamedResponse timeRequest(Command.Op request, Function<Read, StreamedResponse> handler) {
+        return new Read(request).run(handler);
     }
 
-    <T> T timeReadOnlyTxn(Supplier<T> read) {
-        return timed(readOnlyTxnLatency, read);
+    /** Reads a chunk of a {@code RangeStream}, which is a lookup but not a request, as in etcd. */
+    StreamedResponse timeChunk(Supplier<StreamedResponse> chunk) {
+        return new Read(null).run(read -> read.lookup(chunk));
     }
 
-    <T> T timeLookup(Supplier<T> read) {
-        rangeCounter.increment();
-        return timed(lookupLatency, read);
+    /** Counts the operations of a read-only transaction. */
+    void countTxn(Command.Txn txn, Result.Txn result) {
+        mvcc.recordRead(txn, result);
     }
 
-    private <T> T timed(OutcomeHistograms histograms, Supplier<T> read) {
-        long start = nanoClock.getAsLong();
-        boolean success = false;
-        try {
-            T result = read.get();
-            success = true;
-            return result;
-        } finally {
-            histograms.observe(success, nanoClock.getAsLong() - start);
+    private static String summary(Command.Op request, StreamedResponse response) {
+        String ranges =
+                response.counts().rangeSizes().stream()
+                        .map(size -> "range_response_count:" + size)
+                        .collect(Collectors.joining(" "));
+        return (request instanceof Command.Txn ? "responses:<" + ranges + ">" : ranges)
+                + " size:"
+                + StreamedResponse.sizeOf(response);
+    }
+
+    /** The timing of one read. Not thread-safe. */
+    final class Read {
+        private final Command.@Nullable Op request;
+        private final long start = nanoClock.getAsLong();
+
+        /** The time before the lookup, mostly for the read index; negative until the lookup. */
+        private long waitNanos = -1;
+
+        private Read(Command.@Nullable Op request) {
+            this.request = request;
+        }
+
+        /** Starts the lookup of a range, which lasts until the response has been loaded. */
+        <T> T lookup(Supplier<T> lookup) {
+            mvcc.recordRange();
+            waitNanos = elapsedNanos();
+            return lookup.get();
+        }
+
+        private long elapsedNanos() {
+            return nanoClock.getAsLong() - start;
+        }
+
+        private StreamedResponse run(Function<Read, StreamedResponse> handler) {
+            StreamedResponse response;
+            try {
+                response = handler.apply(this);
+            } catch (RuntimeException failure) {
+                finish(elapsedNanos(), null, failure);
+                throw failure;
+            }
+            long handlerNanos = elapsedNanos();
+            response.timeReads(
+                    nanoClock, (nanos, failure) -> finish(handlerNanos + nanos, response, failure));
+            return response;
+        }
+
+        private void finish(
+                long nanos,
+                @Nullable StreamedResponse response,
+                @Nullable RuntimeException failure) {
+            boolean success = failure == null;
+            if (waitNanos >= 0) lookupLatency.observe(success, nanos - waitNanos);
+            if (request == null) return;
+            var latency = request instanceof Command.Txn ? readOnlyTxnLatency : rangeLatency;
+            latency.observe(success, nanos);
+            if (slowReads.isSlow(nanos)) {
+                slowReads.reportRead(
+                        request,
+                        response == null ? "" : summary(request, response),
+                        failure == null ? null : failure.getMessage(),
+                        nanos);
+            }
         }
     }
 

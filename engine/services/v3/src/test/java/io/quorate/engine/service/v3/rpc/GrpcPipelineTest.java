@@ -21,6 +21,7 @@ import io.quorate.api.proto.health.HealthCheckRequest;
 import io.quorate.api.proto.health.HealthCheckResponse;
 import io.quorate.api.proto.health.HealthCheckResponse.ServingStatus;
 import io.quorate.api.proto.health.HealthGrpc;
+import io.quorate.engine.node.metrics.RequestFormatter;
 import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.TestServer;
 import io.quorate.engine.service.v3.service.HealthService;
@@ -219,7 +220,7 @@ class GrpcPipelineTest {
 
         Map<?, ?> fields = log.entries.poll(30, TimeUnit.SECONDS);
         assertEquals("/grpc.health.v1.Health/Check", fields.get("response type"));
-        assertEquals("301ms", fields.get("time spent"));
+        assertEquals(Duration.ofMillis(301), fields.get("time spent"));
         assertEquals(request.getSerializedSize(), fields.get("request size"));
         assertEquals(0, fields.get("response size"));
         assertTrue(fields.get("remote").toString().contains("127.0.0.1"), fields.toString());
@@ -248,7 +249,11 @@ class GrpcPipelineTest {
                         new LeaderMonitor(
                                 hasLeader::get, () -> false, TimeUnit.DAYS.toNanos(1), healthTimer),
                         method -> new RpcMetrics(method, /* recordLatency= */ true, metrics),
-                        new SlowRequestLog(Duration.ofMillis(300), nanoClock::get, log),
+                        new SlowRequestLog(
+                                Duration.ofMillis(300),
+                                new RequestFormatter(Configuration.DEFAULT),
+                                nanoClock::get,
+                                log),
                         Optional.empty())
                 .bind(new HealthService(isServing::get, healthTimer).routes())
                 .getFirst();

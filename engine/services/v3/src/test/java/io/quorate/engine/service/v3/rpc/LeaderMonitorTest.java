@@ -15,6 +15,7 @@ import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.api.proto.LeaseKeepAliveRequest;
 import io.quorate.api.proto.LeaseKeepAliveResponse;
+import io.quorate.engine.node.metrics.RequestFormatter;
 import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.NativeGrpcServer;
 import io.quorate.engine.service.v3.TestRequests;
@@ -68,7 +69,10 @@ class LeaderMonitorTest {
                         monitor,
                         method -> new RpcMetrics(method, false, metrics),
                         new SlowRequestLog(
-                                Duration.ZERO, System::nanoTime, System.getLogger("test")),
+                                Duration.ZERO,
+                                new RequestFormatter(Configuration.DEFAULT),
+                                System::nanoTime,
+                                System.getLogger("test")),
                         Optional.empty())
                 .bind(watches.routes())
                 .getFirst();

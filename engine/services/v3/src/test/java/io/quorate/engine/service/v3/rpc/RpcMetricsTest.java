@@ -12,6 +12,7 @@ import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.proto.WatchGrpc;
 import io.quorate.api.proto.WatchRequest;
 import io.quorate.api.proto.WatchResponse;
+import io.quorate.engine.node.metrics.RequestFormatter;
 import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.TestServer;
 
@@ -78,7 +79,10 @@ final class RpcMetricsTest {
                         new LeaderMonitor(() -> true, () -> false, 1, ForkJoinPool.commonPool()),
                         method -> new RpcMetrics(method, false, registry),
                         new SlowRequestLog(
-                                Duration.ZERO, System::nanoTime, System.getLogger("test")),
+                                Duration.ZERO,
+                                new RequestFormatter(Configuration.DEFAULT),
+                                System::nanoTime,
+                                System.getLogger("test")),
                         Optional.empty());
         var rpc = Rpc.of(WatchGrpc.getWatchMethod());
         var headers = new Metadata();

@@ -23,14 +23,20 @@ import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
 import io.quorate.api.proto.CompactionRequest;
+import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.DeleteRangeRequest;
 import io.quorate.api.proto.DeleteRangeResponse;
 import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.LeaseGrantRequest;
+import io.quorate.api.proto.LeaseGrpc;
+import io.quorate.api.proto.LeaseRevokeRequest;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.PutResponse;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RangeResponse;
+import io.quorate.api.proto.RequestOp;
 import io.quorate.api.proto.ResponseHeader;
+import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.mvcc.KeyValue;
 import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.TestServer;
@@ -67,6 +73,37 @@ class KvServiceTest {
         server.kv.range(get("k"));
 
         assertTrue(server.metricsText().contains("\netcd_mvcc_range_total 2\n"));
+    }
+
+    @Test
+    void comparesPreviousValuesAndChunksCountAsRanges() {
+        var compare = Compare.newBuilder().setKey(bytes("k"));
+        server.kv.txn(
+                TxnRequest.newBuilder()
+                        .addCompare(compare)
+                        .addSuccess(RequestOp.newBuilder().setRequestRange(get("k")))
+                        .build());
+        server.kv.txn(
+                TxnRequest.newBuilder()
+                        .addCompare(compare)
+                        .addFailure(RequestOp.newBuilder().setRequestPut(put("k", "v")))
+                        .build());
+        assertTrue(server.metricsText().contains("\netcd_mvcc_txn_total 1\n"));
+        server.kv.put(put("k", "v").toBuilder().setPrevKv(true).build());
+        server.kv.rangeStream(get("k")).forEachRemaining(_ -> {});
+
+        assertTrue(server.metricsText().contains("\netcd_mvcc_range_total 5\n"));
+    }
+
+    @Test
+    void keysOfARevokedLeaseCountAsDeletes() {
+        var leases = LeaseGrpc.newBlockingStub(server.channel);
+        leases.leaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(600).build());
+        server.kv.put(put("a", "v").toBuilder().setLease(7).build());
+        server.kv.put(put("b", "v").toBuilder().setLease(7).build());
+        leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(7).build());
+
+        assertTrue(server.metricsText().contains("\netcd_mvcc_delete_total 2\n"));
     }
 
     @Test
