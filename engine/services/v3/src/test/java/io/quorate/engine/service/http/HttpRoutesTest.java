@@ -28,6 +28,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;
@@ -374,16 +375,16 @@ class HttpRoutesTest {
         var encodings =
                 Map.of("gzip", "gzip", "br, GZIP;q=0.5", "gzip", "gzip;q=0.0, br", "", "br", "");
         for (var encoding : encodings.entrySet()) {
-            HttpResponse<InputStream> response =
+            HttpResponse<byte[]> response =
                     client.send(
                             request("/metrics")
                                     .header("Accept-Encoding", encoding.getKey())
                                     .build(),
-                            HttpResponse.BodyHandlers.ofInputStream());
+                            HttpResponse.BodyHandlers.ofByteArray());
             String actual = response.headers().firstValue("content-encoding").orElse("");
             assertEquals(encoding.getValue(), actual, encoding.getKey());
-            try (InputStream body =
-                    actual.isEmpty() ? response.body() : new GZIPInputStream(response.body())) {
+            var raw = new ByteArrayInputStream(response.body());
+            try (InputStream body = actual.isEmpty() ? raw : new GZIPInputStream(raw)) {
                 String text = new String(body.readAllBytes(), StandardCharsets.UTF_8);
                 assertTrue(text.contains("\netcd_server_has_leader 1\n"), text);
             }
