@@ -4,8 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.proto.WatchCreateRequest;
+import io.quorate.api.proto.WatchGrpc;
 import io.quorate.api.proto.WatchResponse;
 import io.quorate.api.proto.mvcc.Event;
 
@@ -177,6 +179,18 @@ final class WatchTest {
                     "etcdserver: mvcc: required revision has been compacted",
                     exception.getMessage());
             assertEquals(Optional.empty(), watch.next());
+        }
+    }
+
+    @Test
+    void closingTheClientEndsStreamsOnReplacedConnections() throws IOException {
+        Client client = newClient(cluster.startMember().endpoint());
+        try (var stream = client.open(WatchGrpc.getWatchMethod(), Duration.ZERO)) {
+            client.setEndpoints(List.of(cluster.startMember().endpoint()));
+            client.kv().put("a", "1");
+            client.close();
+            var error = assertThrows(StatusRuntimeException.class, stream::next);
+            assertEquals("the client was closed", error.getStatus().getDescription());
         }
     }
 

@@ -65,6 +65,10 @@ public final class ConnectionPool implements AutoCloseable {
     private final ThreadFactory readerThreadFactory;
     private List<EndpointState> endpointStates;
     private int nextIndex;
+
+    /** Includes replaced connections, which a watch can keep open indefinitely. */
+    private final List<GrpcClientConnection> connections = new ArrayList<>();
+
     private boolean closed;
 
     public ConnectionPool(
@@ -150,6 +154,8 @@ public final class ConnectionPool implements AutoCloseable {
                             readerThreadFactory);
             boolean obsolete;
             synchronized (this) {
+                connections.removeIf(old -> !old.isUsable() && old.activeCallCount() == 0);
+                connections.add(connection);
                 state.connection = connection;
                 state.pendingConnection = null;
                 state.failed = false;
@@ -229,14 +235,10 @@ public final class ConnectionPool implements AutoCloseable {
 
     @Override
     public void close() {
-        List<GrpcClientConnection> openConnections = new ArrayList<>();
+        List<GrpcClientConnection> openConnections;
         synchronized (this) {
             closed = true;
-            for (EndpointState state : endpointStates) {
-                if (state.connection != null) {
-                    openConnections.add(state.connection);
-                }
-            }
+            openConnections = List.copyOf(connections);
         }
         for (GrpcClientConnection connection : openConnections) {
             connection.shutdownNow(Status.CANCELLED.withDescription("the client was closed"));

@@ -266,7 +266,7 @@ public final class MessageDeframer {
         endStreamReceived = true;
     }
 
-    /** Adds demand for the given number of messages. */
+    /** Adds demand for the given number of messages. {@link Integer#MAX_VALUE} is unlimited. */
     public void request(int count) {
         int increment;
         synchronized (this) {
@@ -293,7 +293,7 @@ public final class MessageDeframer {
             if (demand == 0 || completeMessages.isEmpty()) {
                 return Optional.empty();
             }
-            demand--;
+            if (demand != Integer.MAX_VALUE) demand--;
             message = completeMessages.poll();
             // A deque never shrinks, and a burst of tiny messages would leave it large.
             if (completeMessages.isEmpty()) completeMessages = new ArrayDeque<>(2);

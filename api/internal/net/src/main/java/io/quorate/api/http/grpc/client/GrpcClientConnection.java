@@ -46,7 +46,8 @@ import java.util.function.IntConsumer;
  * thread supplies input through {@link #receive}, and output goes to a {@link ByteSink}.
  *
  * <p>The first call is sent in the same write as the preface and SETTINGS, without waiting for the
- * server's SETTINGS. Calls beyond the server's limit of concurrent streams are queued.
+ * server's SETTINGS. Calls beyond the server's limit of concurrent streams are queued. After 2^30
+ * calls, no stream ID is left (RFC 9113 §5.1.1), and the connection drains as after a GOAWAY.
  *
  * <p>Only the reader thread may call {@code receive}, {@link #readComplete} and {@code
  * disconnected}; it never blocks on a call, on flow control or on the socket. All other methods are
@@ -72,6 +73,7 @@ public final class GrpcClientConnection extends Channel {
         default void onClosed(Status reason) {}
     }
 
+    private static final int MAX_STREAM_ID = Integer.MAX_VALUE;
     private static final int HEADER_TABLE_BYTES = 4096;
     private static final long KEEPALIVE_PING_PAYLOAD = 0x716b_6565_7061_6c76L;
 
@@ -98,6 +100,9 @@ public final class GrpcClientConnection extends Channel {
     private final AtomicBoolean closed = new AtomicBoolean();
     private final AtomicBoolean goingAway = new AtomicBoolean();
     private final KeepAliveManager keepAlive;
+
+    /** Set when the last stream ID is assigned, and cleared by the thread that starts draining. */
+    private final AtomicBoolean drainDue = new AtomicBoolean();
 
     private volatile Status closeStatus = Status.UNAVAILABLE.withDescription("connection closed");
     private volatile boolean draining;
@@ -370,6 +375,7 @@ public final class GrpcClientConnection extends Channel {
             settingsSeen = true;
             listener.onEstablished();
         }
+        drainIfStreamIdsExhausted();
     }
 
     private void applySetting(int id, int value) throws Http2ConnectionException {
@@ -424,6 +430,18 @@ public final class GrpcClientConnection extends Channel {
                         + Http2ErrorCode.name(code)
                         + ' '
                         + new String(payload, offset + 8, length - 8, StandardCharsets.UTF_8);
+        drain(description, lastStreamId);
+    }
+
+    /** Must follow each operation that can open a stream, without the writer's lock. */
+    private void drainIfStreamIdsExhausted() {
+        if (drainDue.get() && drainDue.compareAndSet(true, false)) {
+            drain("the connection has no stream IDs left", MAX_STREAM_ID);
+        }
+    }
+
+    /** Fails the queued calls and those above a stream ID, and closes after the last other call. */
+    private void drain(String description, int lastStreamId) {
         startDraining(description);
         for (GrpcClientCall<?, ?> call : calls) {
             int id = call.outboundStream().id;
@@ -504,6 +522,7 @@ public final class GrpcClientConnection extends Channel {
     boolean startCall(GrpcClientCall<?, ?> call, byte[] headers) {
         calls.add(call);
         if (!draining && writer.openClientStream(call.outboundStream(), headers) && !closed.get()) {
+            drainIfStreamIdsExhausted();
             return true;
         }
         calls.remove(call);
@@ -513,6 +532,7 @@ public final class GrpcClientConnection extends Channel {
     /** Registers a call under its newly assigned stream ID. Called with the writer's lock held. */
     void onStreamOpened(GrpcClientCall<?, ?> call, int streamId) {
         callsByStreamId.put(streamId, call);
+        if (streamId == MAX_STREAM_ID) drainDue.set(true);
     }
 
     /** Unregisters a call whose stream is closed. */
@@ -521,6 +541,7 @@ public final class GrpcClientConnection extends Channel {
         if (call.outboundStream().id != 0) {
             callsByStreamId.remove(call.outboundStream().id);
         }
+        drainIfStreamIdsExhausted();
         if (draining) {
             closeIfDrained();
         }
@@ -541,12 +562,11 @@ public final class GrpcClientConnection extends Channel {
     }
 
     /**
-     * Starts a graceful shutdown: rejects new calls, and closes the connection after the last
-     * active one.
+     * Starts a graceful shutdown: rejects new and queued calls, and closes the connection after the
+     * last active one.
      */
     public void shutdown() {
-        startDraining("the client is shutting down");
-        closeIfDrained();
+        drain("the client is shutting down", MAX_STREAM_ID);
     }
 
     /** Closes the connection immediately and fails all calls with the given status. Idempotent. */

@@ -16,6 +16,7 @@ import io.grpc.Status;
 import io.quorate.api.http.GrpcTimeout;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
 import io.quorate.api.http.grpc.server.TestService;
+import io.quorate.api.http.http2.Http2Writer;
 import io.quorate.api.http.http2.frame.Http2Frames;
 
 import org.junit.jupiter.api.Test;
@@ -366,6 +367,63 @@ final class GrpcClientConnectionTest {
             assertTrue(parsedNanos >= nanos, () -> nanos + " became " + parsedNanos);
             assertTrue(parsedNanos - nanos <= nanos / 1000, () -> nanos + " became " + parsedNanos);
         }
+    }
+
+    /** Returns an established connection that allows one stream at a time. */
+    private ConnectionPair newPairWithStreamIds(int remainingIds) throws Exception {
+        var pair =
+                newConnectionPair(
+                        GrpcServerSettings.DEFAULTS.withMaxConcurrentStreams(1),
+                        GrpcClientSettings.DEFAULTS);
+        pair.clientConnection.flush();
+        pair.runUntilIdle();
+        var nextStreamId = Http2Writer.class.getDeclaredField("nextStreamId");
+        nextStreamId.setAccessible(true);
+        nextStreamId.setInt(
+                pair.clientConnection.writer(), Integer.MAX_VALUE - 2 * (remainingIds - 1));
+        return pair;
+    }
+
+    @Test
+    void connectionClosesAfterTheCallWithTheLastStreamId() throws Exception {
+        var pair = newPairWithStreamIds(1);
+        var lastCall = pair.startCall(ECHO).sendUnaryRequest(pseudoRandomBytes(1));
+        assertFalse(pair.clientConnection.isUsable());
+        pair.runUntilIdle();
+        assertTrue(lastCall.status.isOk());
+        assertEquals(
+                List.of("established", "goingAway", "closed UNAVAILABLE"),
+                pair.clientConnectionEvents);
+        assertTrue(pair.toServer.closed);
+    }
+
+    @Test
+    void queuedCallIsMarkedNotProcessedWhenStreamIdsRunOut() throws Exception {
+        var pair = newPairWithStreamIds(2);
+        pair.startCall(ECHO).sendUnaryRequest(pseudoRandomBytes(1));
+        var lastCall = pair.startCall(STREAM);
+        var queuedCall = pair.startCall(ECHO).sendUnaryRequest(pseudoRandomBytes(1));
+        pair.runUntilIdle();
+        assertTrue(NotProcessedException.isCauseOf(queuedCall.status));
+        assertNull(lastCall.status);
+        assertFalse(pair.toServer.closed);
+
+        service.call.close(Status.OK, new Metadata());
+        pair.runUntilIdle();
+        assertTrue(lastCall.status.isOk());
+        assertTrue(pair.toServer.closed);
+    }
+
+    @Test
+    void queuedCallIsMarkedNotProcessedOnShutdown() throws Exception {
+        var pair = newPairWithStreamIds(100);
+        var activeCall = pair.startCall(ECHO).sendUnaryRequest(pseudoRandomBytes(1));
+        var queuedCall = pair.startCall(ECHO).sendUnaryRequest(pseudoRandomBytes(1));
+        pair.clientConnection.shutdown();
+        pair.runUntilIdle();
+        assertTrue(activeCall.status.isOk());
+        assertTrue(NotProcessedException.isCauseOf(queuedCall.status));
+        assertTrue(pair.toServer.closed);
     }
 
     @Test
