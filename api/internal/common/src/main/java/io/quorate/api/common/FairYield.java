@@ -14,7 +14,8 @@ import java.util.concurrent.locks.ReentrantLock;
  * thread wait until the computations end.
  *
  * <p>Instead, a thread sleeps briefly while it holds a fair lock. At most one such thread is queued
- * at a time, so a carrier finds its queue empty and scans the others.
+ * at a time, so a carrier finds its queue empty and scans the others. This limits a process to
+ * about 10,000 yields per second. With several locks, the queue might never run empty.
  */
 public final class FairYield {
     /** Long enough for the carrier to begin its scan before the sleeping thread is queued again. */

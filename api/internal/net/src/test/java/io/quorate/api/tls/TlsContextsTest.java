@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.tls.pem.Pem;
 import io.quorate.api.tls.x509.HostNameMatcher;
+import io.quorate.api.tls.x509.ReloadingCaFile;
 
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -636,5 +637,14 @@ final class TlsContextsTest {
                 () ->
                         SelfSignedCertificates.loadOrGenerate(
                                 directory.resolve("none"), List.of(), 0));
+    }
+
+    @Test
+    void unchangedCaFileIsReadWithoutItsLock(@TempDir Path caDirectory) throws Exception {
+        var caFile = new ReloadingCaFile(new TestCertificateAuthority(caDirectory).certificate());
+        synchronized (caFile) {
+            var concurrentRead = CompletableFuture.supplyAsync(caFile::currentTrustManager);
+            assertSame(caFile.currentTrustManager(), concurrentRead.get(1, TimeUnit.MINUTES));
+        }
     }
 }

@@ -6,9 +6,9 @@ import static java.lang.System.Logger.Level.WARNING;
 import io.quorate.api.tls.pem.Pem;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.util.Arrays;
 import java.util.Map;
 
 /**
@@ -22,10 +22,10 @@ public final class ReloadingCaFile {
     private static final System.Logger LOG = System.getLogger("io.quorate.api.tls");
 
     private final Path file;
-    // Guarded by this.
-    private byte[] content;
-    private GoTrustManager trustManager;
-    private String lastError = "";
+    // Written under this. The trust manager is written before its content, and read after it.
+    private volatile ByteBuffer content;
+    private volatile GoTrustManager trustManager;
+    private volatile String lastError = "";
 
     /**
      * Loads the file.
@@ -35,20 +35,35 @@ public final class ReloadingCaFile {
      */
     public ReloadingCaFile(Path file) throws IOException, GeneralSecurityException {
         this.file = file;
-        this.content = Pem.read(file);
-        this.trustManager = new GoTrustManager(Pem.certificates(file, content));
+        byte[] bytes = Pem.read(file);
+        this.trustManager = new GoTrustManager(Pem.certificates(file, bytes));
+        this.content = ByteBuffer.wrap(bytes);
     }
 
     /** Rereads the file and returns a trust manager for the most recent valid certificates. */
-    public synchronized GoTrustManager currentTrustManager() {
+    public GoTrustManager currentTrustManager() {
+        return lastError.isEmpty() && isUnchanged() ? trustManager : reload();
+    }
+
+    /** Takes no lock, so that concurrent handshakes do not wait for each other's reads. */
+    private boolean isUnchanged() {
+        try {
+            return ByteBuffer.wrap(Pem.read(file)).equals(content);
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /** Reads the file again under the lock, so that older content cannot replace newer content. */
+    private synchronized GoTrustManager reload() {
         try {
             byte[] latestContent = Pem.read(file);
-            if (Arrays.equals(latestContent, content)) {
+            if (ByteBuffer.wrap(latestContent).equals(content)) {
                 lastError = "";
                 return trustManager;
             }
             trustManager = new GoTrustManager(Pem.certificates(file, latestContent));
-            content = latestContent;
+            content = ByteBuffer.wrap(latestContent);
             lastError = "";
             LOG.log(
                     INFO,
