@@ -25,6 +25,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -59,22 +61,22 @@ class EtcdServerIT {
         }
     }
 
-    @Test
+    @ParameterizedTest
+    @ValueSource(strings = {"file", "xodus"})
     @Tag("DD-03")
-    void dataSurvivesRestartAndIsOwnerOnly() throws Exception {
-        ServerConfig config = config("file", ANY_PORT);
+    void dataSurvivesRestartAndIsOwnerOnly(String backend) throws Exception {
+        ServerConfig config = config(backend, ANY_PORT);
         try (EtcdServer server = EtcdServer.start(config)) {
             server.ready().get(60, TimeUnit.SECONDS);
             put(server, "a", "b");
         }
-        for (Path path :
-                List.of(
-                        config.dataDir(),
-                        MemberLayout.of(config).configuredLogDir(),
-                        MemberLayout.of(config).stateDir())) {
-            assertEquals(
-                    "rwx------",
-                    PosixFilePermissions.toString(Files.getPosixFilePermissions(path)));
+        try (var paths = Files.walk(config.dataDir())) {
+            for (Path path : paths.toList()) {
+                assertEquals(
+                        Files.isDirectory(path) ? "rwx------" : "rw-------",
+                        PosixFilePermissions.toString(Files.getPosixFilePermissions(path)),
+                        path::toString);
+            }
         }
         try (EtcdServer server = EtcdServer.start(config)) {
             server.ready().get(60, TimeUnit.SECONDS);

@@ -21,14 +21,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 
 /**
- * The {@link FileIo} for the real file system, based on {@link FileChannel}. Thread-safe.
+ * The {@link FileIo} for the real file system, based on {@link FileChannel}. Thread-safe. As in
+ * etcd, new files have mode 600, and new directories mode 700.
  *
  * <p>A {@code FileChannel} closes itself when a thread that uses it is interrupted. Reads may come
  * from any thread, so an interrupted read reopens the file, retries and restores the interrupt
@@ -52,6 +55,11 @@ public final class NioFileIo implements FileIo {
      * the same size, which it then caches for the lifetime of the thread.
      */
     private static final int MAX_HEAP_TRANSFER_BYTES = 256 << 10;
+
+    private static final FileAttribute<?> FILE_MODE =
+            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
+    private static final FileAttribute<?> DIRECTORY_MODE =
+            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
 
     @Override
     public Channel open(Path path, Mode mode) throws IOException {
@@ -77,13 +85,10 @@ public final class NioFileIo implements FileIo {
         Files.delete(path);
     }
 
-    /** Creates a directory with at most the permissions of its parent. */
     @Override
     public void createDirectory(Path path) throws IOException {
         try {
-            var permissions =
-                    Files.getPosixFilePermissions(path.toAbsolutePath().resolveSibling("."));
-            Files.createDirectory(path, PosixFilePermissions.asFileAttribute(permissions));
+            Files.createDirectory(path, DIRECTORY_MODE);
         } catch (IOException e) {
             throw translateDiskFull(e);
         }
@@ -132,7 +137,10 @@ public final class NioFileIo implements FileIo {
     @Override
     public AutoCloseable lock(Path path) throws IOException {
         FileChannel channel =
-                FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+                FileChannel.open(
+                        path,
+                        Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
+                        FILE_MODE);
         boolean acquired = false;
         try {
             FileLock lock = channel.tryLock();
@@ -194,8 +202,10 @@ public final class NioFileIo implements FileIo {
                         writeChannel =
                                 FileChannel.open(
                                         path,
-                                        StandardOpenOption.WRITE,
-                                        StandardOpenOption.CREATE_NEW);
+                                        Set.of(
+                                                StandardOpenOption.WRITE,
+                                                StandardOpenOption.CREATE_NEW),
+                                        FILE_MODE);
                 default -> throw new AssertionError(mode);
             }
         }

@@ -36,9 +36,9 @@ class NioFileIoTest {
     }
 
     @Test
-    void directoryIsAsPrivateAsItsParent() throws IOException {
+    void directoryIsPrivateEvenIfItsParentIsNot() throws IOException {
         var ownerOnly = PosixFilePermissions.fromString("rwx------");
-        Files.setPosixFilePermissions(directory, ownerOnly);
+        Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
 
         io.createDirectory(directory.resolve("index"));
 

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -24,6 +25,10 @@ import java.util.stream.Stream;
  * interrupted, a method fails with an {@link IOException}.
  */
 public final class DurableFiles {
+    /** Mode 600, which data files have in etcd. */
+    public static final FileAttribute<?> OWNER_ONLY_FILE =
+            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
+
     private DurableFiles() {}
 
     /**
@@ -47,19 +52,24 @@ public final class DurableFiles {
         }
     }
 
+    /** Calls {@link #write(Path, byte[], FileAttribute)} with mode 600. */
+    public static void write(Path target, byte[] content) throws IOException {
+        write(target, content, OWNER_ONLY_FILE);
+    }
+
     /**
      * Atomically creates or replaces a file. The content is first written to {@code NAME.tmp},
      * replacing any such file left by an interrupted call. Durable on return.
      *
-     * @param attributes the attributes of the new file, such as its permissions
+     * @param permissions the permissions of the new file
      */
-    public static void write(Path target, byte[] content, FileAttribute<?>... attributes)
+    public static void write(Path target, byte[] content, FileAttribute<?> permissions)
             throws IOException {
         Path stagingPath = target.resolveSibling(target.getFileName() + ".tmp");
         Files.deleteIfExists(stagingPath);
         try {
             var options = Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
-            try (FileChannel file = FileChannel.open(stagingPath, options, attributes)) {
+            try (FileChannel file = FileChannel.open(stagingPath, options, permissions)) {
                 ByteBuffer bytes = ByteBuffer.wrap(content);
                 while (bytes.hasRemaining()) file.write(bytes);
             }

@@ -50,7 +50,9 @@ final class EtcdGuard {
     static void create(Path guard) throws IOException {
         DurableFiles.createDirectories(guard, DataDirectory.OWNER_ONLY);
         // Some copying tools skip empty directories.
-        Files.writeString(guard.resolve("README"), README);
+        Path readme = guard.resolve("README");
+        if (!Files.exists(readme)) Files.createFile(readme, DurableFiles.OWNER_ONLY_FILE);
+        Files.writeString(readme, README);
     }
 
     static void remove(MemberLayout layout) throws IOException {

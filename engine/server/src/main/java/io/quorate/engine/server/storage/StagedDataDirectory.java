@@ -232,7 +232,7 @@ public final class StagedDataDirectory implements AutoCloseable {
 
     private void createTokenFile(Path directory) throws IOException {
         if (!Files.exists(directory.resolve(tokenFileName))) {
-            Files.createFile(directory.resolve(tokenFileName));
+            Files.createFile(directory.resolve(tokenFileName), DurableFiles.OWNER_ONLY_FILE);
         }
         DurableFiles.syncDirectory(directory);
     }
