@@ -1,5 +1,6 @@
 package io.quorate.etcdutl;
 
+import io.quorate.api.tls.NetworkDefaults;
 import io.quorate.cli.Program;
 import io.quorate.cli.system.DistributionConfig;
 import io.quorate.cli.system.ProcessName;
@@ -22,6 +23,7 @@ public final class Main {
      */
     public static void main(String[] arguments) {
         ProcessName.set("etcdutl");
+        NetworkDefaults.apply();
         JulConfig.install();
         Optional<Path> home = Optional.ofNullable(System.getProperty("quorate.home")).map(Path::of);
         try {

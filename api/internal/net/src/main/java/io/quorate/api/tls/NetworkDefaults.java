@@ -21,6 +21,9 @@ public final class NetworkDefaults {
      *       caching back on.
      *   <li>TLS servers ignore SNI. The JDK aborts the handshake for names such as {@code
      *       stack_etcd1}, and no listener selects its certificate by name.
+     *   <li>TLS 1.3 connections start no key update, unless the system property {@code
+     *       quorate.tls.keyUpdates} is true. JDK 25 repeats the request until Go clients disconnect
+     *       (JDK-8329548). On JDK 27 too, an update can end a busy peer connection.
      * </ul>
      */
     public static void apply() {
@@ -34,5 +37,10 @@ public final class NetworkDefaults {
         System.setProperty(
                 DISABLED_EXTENSIONS_PROPERTY,
                 (disabledExtensions.isEmpty() ? "" : disabledExtensions + ",") + "server_name");
+        if (!Boolean.getBoolean("quorate.tls.keyUpdates")) {
+            Security.setProperty(
+                    "jdk.tls.keyLimits",
+                    "AES/GCM/NoPadding KeyUpdate 2^62, ChaCha20-Poly1305 KeyUpdate 2^62");
+        }
     }
 }

@@ -1,6 +1,7 @@
 package io.quorate.e2e.security;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.e2e.framework.Binaries;
@@ -72,15 +73,31 @@ final class TlsTransferIT {
      */
     @Test
     void responsesSurviveKeyUpdates() throws Exception {
+        assertTrue(startsKeyUpdates("-Dquorate.tls.keyUpdates=true"));
+    }
+
+    @Test
+    void memberStartsNoKeyUpdateByDefault() throws Exception {
+        assertFalse(startsKeyUpdates(""));
+    }
+
+    /** Transfers more than the key limit, and returns whether the member sent a key update. */
+    private boolean startsKeyUpdates(String javaOptions) throws Exception {
         Path securityFile = members.newDirectory("security").resolve("java.security");
         Files.writeString(
                 securityFile,
                 "jdk.tls.keyLimits=AES/GCM/NoPadding KeyUpdate 2^17,"
                         + " ChaCha20-Poly1305 KeyUpdate 2^17\n");
         createMember()
-                .withEnv("QUORATE_JAVA_OPTS", "-Djava.security.properties=" + securityFile)
+                .withEnv(
+                        "QUORATE_JAVA_OPTS",
+                        javaOptions
+                                + " -Djavax.net.debug=ssl,handshake -Djava.security.properties="
+                                + securityFile)
                 .start();
         assertLargeValueRoundTrips();
+        member.stop();
+        return member.log().contains("Produced KeyUpdate");
     }
 
     private Member createMember() throws Exception {
