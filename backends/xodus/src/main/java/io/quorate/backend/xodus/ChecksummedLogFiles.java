@@ -153,7 +153,8 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
         ChecksummedLogFiles files = null;
         try {
             var markerFile = new Checkpoint.Area(channel, checkpointPath, 0);
-            var marker = CommitMarker.open(io, logFilePaths(directory, prefix), markerFile);
+            var marker =
+                    CommitMarker.open(io, logFilePaths(directory, prefix), markerFile, settings);
             files = new ChecksummedLogFiles(io, directory, prefix, marker, settings, failureLatch);
             files.openLogFiles();
             return files;

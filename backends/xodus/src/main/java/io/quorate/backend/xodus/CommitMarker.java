@@ -16,7 +16,7 @@ import java.util.function.LongFunction;
  * in the trailer of the last log file if the marker says so (ADR 10).
  *
  * <p>Recovery discards a checkpoint only if it is tentative and its last file does not match it.
- * The previous checkpoint is never discarded.
+ * The previous checkpoint is never discarded, unless an offline restore accepts a prefix.
  *
  * <p>One thread at a time may advance the marker, and any thread may read it.
  */
@@ -64,11 +64,15 @@ final class CommitMarker {
     }
 
     /** Reads a marker file, and confirms or discards a tentative checkpoint. */
-    static CommitMarker open(FileIo io, LongFunction<Path> logFileAt, Checkpoint.Area markerFile)
+    static CommitMarker open(
+            FileIo io,
+            LongFunction<Path> logFileAt,
+            Checkpoint.Area markerFile,
+            XodusSettings settings)
             throws IOException {
         Checkpoint.Slots slots = markerFile.read();
         var commitMarker = new CommitMarker(io, logFileAt, markerFile, slots.latest());
-        commitMarker.recoverCheckpoint(slots);
+        commitMarker.recoverCheckpoint(slots, settings.acceptsPrefix());
         return commitMarker;
     }
 
@@ -81,7 +85,8 @@ final class CommitMarker {
         return marker.hasTrailer();
     }
 
-    private void recoverCheckpoint(Checkpoint.Slots markers) throws IOException {
+    private void recoverCheckpoint(Checkpoint.Slots markers, boolean acceptsPrefix)
+            throws IOException {
         marker = recover(markerFile, markers);
         checkpoint = marker;
         if (!marker.hasTrailer()) return;
@@ -90,7 +95,8 @@ final class CommitMarker {
         try (FileIo.Channel channel = io.open(path, FileIo.Mode.READ_WRITE)) {
             var trailer =
                     ChecksummedFile.trailer(channel, path, marker.fileBytes(), marker.pageBytes());
-            Checkpoint latest = recover(trailer, trailer.read());
+            Checkpoint latest =
+                    acceptsPrefix ? latestIntact(trailer.read()) : recover(trailer, trailer.read());
             trailerSequence = latest.sequence();
             if (latest.highAddress() > marker.highAddress()) checkpoint = latest;
         }
@@ -122,6 +128,22 @@ final class CommitMarker {
         // A killed process may also have left a confirmed checkpoint in the page cache only.
         area.channel().sync(false);
         return latest;
+    }
+
+    /** In a copy of a running member, the trailer was read later than the data that it covers. */
+    private Checkpoint latestIntact(Checkpoint.Slots trailer) throws IOException {
+        if (isIntact(trailer.latest())) return trailer.latest();
+        Checkpoint previous = trailer.previous();
+        return previous != null && isIntact(previous) ? previous : marker;
+    }
+
+    private boolean isIntact(Checkpoint candidate) throws IOException {
+        try {
+            openTail(candidate).close();
+            return true;
+        } catch (StorageException.CorruptionException e) {
+            return false;
+        }
     }
 
     void requireTailExists(Checkpoint candidate) throws IOException {

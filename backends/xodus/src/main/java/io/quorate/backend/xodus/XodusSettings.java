@@ -11,14 +11,26 @@ import io.quorate.spi.storage.StorageProvider.Part;
  * @param fileBytes the size of a Xodus log file, which is also the unit of garbage collection
  * @param pageBytes the unit of reading, checksumming and caching; a power of two
  * @param cacheBytes the capacity of the caches of pages, of their checksums and of tree nodes
+ * @param acceptsPrefix whether to fall back to an older checkpoint if the latest lacks its data
  */
-record XodusSettings(Part part, long fileBytes, int pageBytes, long cacheBytes) {
+record XodusSettings(
+        Part part, long fileBytes, int pageBytes, long cacheBytes, boolean acceptsPrefix) {
     private static final long KIB = 1 << 10;
     private static final long MIB = 1 << 20;
 
+    XodusSettings(Part part, long fileBytes, int pageBytes, long cacheBytes) {
+        this(part, fileBytes, pageBytes, cacheBytes, false);
+    }
+
     /** The log is read sequentially, so its pages are larger. */
     static XodusSettings forLog(StorageEnv env) {
-        return parse(Part.LOG, env.settings(), env.memoryBudgetBytes(), 4 * MIB, 16 * KIB);
+        var parsed = parse(Part.LOG, env.settings(), env.memoryBudgetBytes(), 4 * MIB, 16 * KIB);
+        return new XodusSettings(
+                Part.LOG,
+                parsed.fileBytes,
+                parsed.pageBytes,
+                parsed.cacheBytes,
+                env.acceptsLogPrefix());
     }
 
     static XodusSettings forState(StorageEnv env) {

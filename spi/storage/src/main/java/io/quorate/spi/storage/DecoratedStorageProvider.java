@@ -243,6 +243,11 @@ public final class DecoratedStorageProvider implements StorageProvider {
         }
 
         @Override
+        public boolean acceptsLogPrefix() {
+            return outer.acceptsLogPrefix();
+        }
+
+        @Override
         public Executor background() {
             return outer.background();
         }

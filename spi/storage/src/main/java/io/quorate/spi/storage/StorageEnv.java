@@ -43,6 +43,17 @@ public interface StorageEnv {
     }
 
     /**
+     * Returns whether a damaged log may be opened with only its valid prefix, although that loses
+     * synced entries. True only for a temporary copy that an offline restore reads and then
+     * deletes, and never for a member. A backend may ignore it, and report the corruption.
+     *
+     * <p>The default implementation returns false.
+     */
+    default boolean acceptsLogPrefix() {
+        return false;
+    }
+
+    /**
      * Returns an executor for background work such as compaction. Tasks may block. Its threads may
      * be interrupted at shutdown, so file writes belong on a dedicated thread such as an {@link
      * IoThread}.

@@ -138,9 +138,18 @@ public final class FileRaftLog implements RaftLog {
             StorageEnv env, WalSettings settings, AutoCloseable directoryLock) {
         Path directory = env.directory();
         try {
+            if (env.acceptsLogPrefix() && WalHeadMarker.find(env.io(), directory) == null) {
+                // The marker was renamed while the directory was being copied.
+                WalHeadMarker.EMPTY.write(env.io(), directory, null);
+            }
             WalHeadMarker head = verifyOrCreateMarkers(env.io(), directory);
             WalRecovery.Result recoveryResult =
-                    WalRecovery.recover(env.io(), directory, head, settings.cacheBytes());
+                    WalRecovery.recover(
+                            env.io(),
+                            directory,
+                            head,
+                            settings.cacheBytes(),
+                            env.acceptsLogPrefix());
             return new FileRaftLog(env, settings, directoryLock, head, recoveryResult);
         } catch (IOException e) {
             throw StorageException.of("cannot open the raft log in " + directory, e);

@@ -36,6 +36,8 @@ import java.util.Objects;
  *       torn tail of unacknowledged writes.
  *   <li>The newest segment must be intact at least up to the {@link WalWatermark}.
  * </ol>
+ *
+ * <p>If a prefix is accepted, the log instead ends before the first invalid record of the chain.
  */
 final class WalRecovery {
     private final FileIo io;
@@ -85,12 +87,19 @@ final class WalRecovery {
     }
 
     static Result recover(
-            FileIo io, Path directory, @Nullable WalHeadMarker headMarker, long maxCacheBytes)
+            FileIo io,
+            Path directory,
+            @Nullable WalHeadMarker headMarker,
+            long maxCacheBytes,
+            boolean acceptsPrefix)
             throws IOException {
         WalRecovery recovery = new WalRecovery(io, directory, maxCacheBytes);
         boolean success = false;
         try {
-            Result result = recovery.run(headMarker);
+            recovery.findChain();
+            if (acceptsPrefix) recovery.replayPrefix();
+            else recovery.replayAll(headMarker);
+            Result result = recovery.finish();
             success = true;
             return result;
         } finally {
@@ -98,8 +107,22 @@ final class WalRecovery {
         }
     }
 
-    private Result run(@Nullable WalHeadMarker headMarker) throws IOException {
-        findChain();
+    private void replayPrefix() throws IOException {
+        for (int i = 0; i < chain.size(); i++) {
+            WalSegment segment = chain.get(i);
+            long end =
+                    i + 1 < chain.size()
+                            ? Objects.requireNonNull(readHeader(chain.get(i + 1))).previousEnd()
+                            : segment.bytes;
+            replay(openReader(segment, Math.clamp(end, 0, segment.bytes)), i == 0);
+            if (endOffset != end) {
+                while (chain.size() > i + 1) unusedSegments.add(chain.removeLast());
+            }
+        }
+        unusedSegments.sort(Comparator.comparingLong(segment -> segment.id));
+    }
+
+    private void replayAll(@Nullable WalHeadMarker headMarker) throws IOException {
         if (headMarker != null) verifyAgainstHeadMarker(headMarker);
         for (int i = 0; i < chain.size(); i++) {
             WalSegment segment = chain.get(i);
@@ -112,6 +135,9 @@ final class WalRecovery {
             }
         }
         for (WalSegment unusedSegment : unusedSegments) verifyUnusedSegment(unusedSegment);
+    }
+
+    private Result finish() {
         truncateToBaseIndex();
         boolean mustResume = !chain.isEmpty() && (hasTornTail || !groupEnded);
         return new Result(

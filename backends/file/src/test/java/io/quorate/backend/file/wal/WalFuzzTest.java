@@ -37,7 +37,7 @@ class WalFuzzTest {
                 channel.write(segment, 0);
             }
         }
-        LogIndex index = WalRecovery.recover(disk, DIRECTORY, null, 0).index();
+        LogIndex index = WalRecovery.recover(disk, DIRECTORY, null, 0, false).index();
         List<WalEntryReader.EntryLocation> locations = new ArrayList<>();
         for (long entryIndex = index.baseIndex() + 1;
                 entryIndex <= index.lastIndex();

@@ -104,20 +104,30 @@ public final class MemberBackup {
      */
     public static Result run(Request request) throws IOException {
         try (var stores = new OfflineStores(request.storage)) {
-            return new MemberBackup(request, stores).run();
+            return new MemberBackup(request, stores).backUp(false);
         }
     }
 
-    private Result run() throws IOException {
+    /** Like {@link #run}, but applies only the valid prefix of a damaged log. */
+    static void runWithLogPrefix(Request request) throws IOException {
+        try (var stores = new OfflineStores(request.storage)) {
+            new MemberBackup(request, stores).backUp(true);
+        }
+    }
+
+    private Result backUp(boolean logPrefix) throws IOException {
         var layout = new MemberLayout(request.dataDir, request.walDir);
         try (var target = StagedDataDirectory.acquire(request.backupDir, request.backupWalDir)) {
             // Root does not modify another user's member.
             Optional<Path> copyDir =
-                    Ownership.otherOwner(layout).isPresent()
+                    logPrefix || Ownership.otherOwner(layout).isPresent()
                             ? Optional.of(target.createWorkDirectory())
                             : Optional.empty();
             Result result;
-            try (var source = StoppedMember.open(stores, layout, copyDir)) {
+            try (var source =
+                    logPrefix
+                            ? StoppedMember.openLogPrefix(stores, layout, copyDir.orElseThrow())
+                            : StoppedMember.open(stores, layout, copyDir)) {
                 DataDirectory staged = target.begin();
                 try (RaftLog log = stores.openLog(source.logPlugin(), staged.logDir());
                         StateStore state =
@@ -135,7 +145,8 @@ public final class MemberBackup {
         Result result;
         Member self;
         try (StateWriter stateMachine = StateWriter.open(state)) {
-            LogReplayer.replay(from.log(), stateMachine, this::shouldReplay);
+            long lastIndex = lastIndexToReplay(from.log(), stateMachine.applied());
+            LogReplayer.replay(from.log(), lastIndex, stateMachine, this::shouldReplay);
             self = findLocalMember(stateMachine, from.log().identity());
             result =
                     new Result(
@@ -168,6 +179,16 @@ public final class MemberBackup {
             }
             installer.commit();
         }
+    }
+
+    /** A log that was copied before the state store may end with entries that were replaced. */
+    private static long lastIndexToReplay(RaftLog log, LogPosition applied) {
+        long next = applied.index() + 1;
+        boolean replaced =
+                next > log.baseIndex()
+                        && next <= log.lastIndex()
+                        && log.term(next) < applied.term();
+        return replaced ? applied.index() : log.lastIndex();
     }
 
     private boolean shouldReplay(Command command) {

@@ -90,21 +90,28 @@ final class OfflineStores implements AutoCloseable {
     }
 
     RaftLog openLog(StoragePlugin plugin, Path directory) {
-        return plugin.openLog(createEnv(plugin, directory, Part.LOG));
+        return plugin.openLog(createEnv(plugin, directory, Part.LOG, false));
+    }
+
+    /** Opens the valid prefix of a log. It must be a temporary copy, because the rest is lost. */
+    RaftLog openLogPrefix(StoragePlugin plugin, Path directory) {
+        return plugin.openLog(createEnv(plugin, directory, Part.LOG, true));
     }
 
     StateStore openState(StoragePlugin plugin, Path directory) {
-        return plugin.openState(createEnv(plugin, directory, Part.STATE));
+        return plugin.openState(createEnv(plugin, directory, Part.STATE, false));
     }
 
-    private Stores.Env createEnv(StoragePlugin plugin, Path directory, Part part) {
+    private Stores.Env createEnv(
+            StoragePlugin plugin, Path directory, Part part, boolean acceptsLogPrefix) {
         return new Stores.Env(
                 directory,
                 Stores.settings(storage, plugins, plugin, part),
                 Stores.memoryBudgetBytes(STORAGE_BYTES, part),
                 backgroundExecutor,
                 (timing, nanos) -> {},
-                failure -> {});
+                failure -> {},
+                acceptsLogPrefix);
     }
 
     /** Closes this, and waits for the background tasks of the closed stores. */

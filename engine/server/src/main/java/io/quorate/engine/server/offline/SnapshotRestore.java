@@ -1,6 +1,7 @@
 package io.quorate.engine.server.offline;
 
 import io.quorate.api.common.ConfigException;
+import io.quorate.api.common.DurableFiles;
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.formats.bbolt.BoltCursor;
 import io.quorate.engine.formats.bbolt.BoltFile;
@@ -55,6 +56,8 @@ public final class SnapshotRestore {
     private final Request request;
     private final RestoredMember member;
     private final BiConsumer<String, Map<String, Object>> log;
+    private boolean logTruncated;
+    private long sourceRevision;
 
     private SnapshotRestore(Request request, BiConsumer<String, Map<String, Object>> log) {
         this.request = request;
@@ -67,7 +70,8 @@ public final class SnapshotRestore {
      *
      * @param snapshot a snapshot file, the data directory of a stopped etcd 2.3 to 3.4, or {@code
      *     member/snap/db} in that of a stopped Quorate member
-     * @param skipHashCheck whether to ignore a missing or wrong digest
+     * @param skipHashCheck whether to ignore a missing or wrong digest, and to accept the valid
+     *     prefix of a damaged Raft log
      */
     public record Request(Path snapshot, boolean skipHashCheck, RestoredMember member) {}
 
@@ -75,15 +79,21 @@ public final class SnapshotRestore {
      * Runs the restore.
      *
      * @param log receives progress messages, which match etcd's, with their fields
+     * @return a warning if a part of the Raft log was left out
      * @throws ConfigException if the request is invalid or a directory is unsuitable; nothing has
      *     been written
      * @throws StorageException if the file is corrupt or not a snapshot, in which case nothing has
      *     been written, or if a store cannot be written
      * @throws IOException if the file cannot be read
      */
-    public static void run(Request request, BiConsumer<String, Map<String, Object>> log)
+    public static Optional<String> run(Request request, BiConsumer<String, Map<String, Object>> log)
             throws IOException {
-        new SnapshotRestore(request, log).run();
+        var restore = new SnapshotRestore(request, log);
+        restore.run();
+        if (!restore.logTruncated) return Optional.empty();
+        return Optional.of(
+                "the Raft log is damaged, or was copied while the member was running; only its valid prefix was restored, and writes after revision %d are lost. Take backups with \"etcdctl snapshot save\""
+                        .formatted(restore.sourceRevision));
     }
 
     private void run() throws IOException {
@@ -129,9 +139,23 @@ public final class SnapshotRestore {
     /** Returns a snapshot of a stopped member, including the entries it has not applied. */
     private BoltFile export(Path dataDir, Path scratch) throws IOException {
         ServerConfig.Storage storage = member.storage();
-        MemberBackup.run(
+        var backup =
                 new MemberBackup.Request(
-                        dataDir, Optional.empty(), scratch, Optional.empty(), true, storage));
+                        dataDir, Optional.empty(), scratch, Optional.empty(), true, storage);
+        try {
+            MemberBackup.run(backup);
+        } catch (StorageException.CorruptionException e) {
+            if (!request.skipHashCheck) throw e;
+            // If the damage is not in the log, this fails in the same way.
+            DurableFiles.deleteTree(scratch);
+            try {
+                MemberBackup.runWithLogPrefix(backup);
+            } catch (ConfigException prefixWithoutMember) {
+                e.addSuppressed(prefixWithoutMember);
+                throw e;
+            }
+            logTruncated = true;
+        }
 
         try (var copy =
                         OfflineState.open(
@@ -218,6 +242,7 @@ public final class SnapshotRestore {
             List<byte[]> unappliedRequests)
             throws IOException {
         SnapshotStatus status = SnapshotStatus.of(file);
+        sourceRevision = status.revision();
         logStep("restoring snapshot");
         SnapshotImporter importer =
                 new SnapshotImporter(

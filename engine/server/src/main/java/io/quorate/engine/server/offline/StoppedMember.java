@@ -45,6 +45,12 @@ record StoppedMember(
      */
     static StoppedMember open(OfflineStores stores, MemberLayout source, Optional<Path> copyDir)
             throws IOException {
+        return open(stores, source, copyDir, false);
+    }
+
+    private static StoppedMember open(
+            OfflineStores stores, MemberLayout source, Optional<Path> copyDir, boolean logPrefix)
+            throws IOException {
         Path dataDir = source.dataDir();
         DataDirectory.requireQuorateFormat(dataDir);
         StoragePlugin logPlugin = stores.detectPlugin(source.logDir(), Part.LOG);
@@ -52,7 +58,10 @@ record StoppedMember(
         MemberLayout layout = copyDir.isPresent() ? MemberLayout.of(copyDir.get()) : source;
         try {
             if (copyDir.isPresent()) StoreCopy.copy(source, layout);
-            RaftLog log = stores.openLog(logPlugin, layout.logDir());
+            RaftLog log =
+                    logPrefix
+                            ? stores.openLogPrefix(logPlugin, layout.logDir())
+                            : stores.openLog(logPlugin, layout.logDir());
             try {
                 StateStore state = stores.openState(statePlugin, layout.stateDir());
                 return new StoppedMember(layout, logPlugin, log, statePlugin, state);
@@ -66,6 +75,12 @@ record StoppedMember(
                             + " is in use by a running member; stop it first, or take a snapshot"
                             + " with \"etcdctl snapshot save\"");
         }
+    }
+
+    /** Opens a copy of both stores in an empty directory, with the valid prefix of the log. */
+    static StoppedMember openLogPrefix(OfflineStores stores, MemberLayout source, Path copyDir)
+            throws IOException {
+        return open(stores, source, Optional.of(copyDir), true);
     }
 
     @Override

@@ -398,9 +398,28 @@ public final class Stores implements AutoCloseable {
             long memoryBudgetBytes,
             Executor background,
             ObjLongConsumer<Timing> timingObserver,
-            Consumer<StorageException> failureHandler)
+            Consumer<StorageException> failureHandler,
+            boolean acceptsLogPrefix)
             implements StorageEnv {
         private static final FileIo FILES = new NioFileIo();
+
+        /** Creates an environment in which a damaged log is an error. */
+        public Env(
+                Path directory,
+                Settings settings,
+                long memoryBudgetBytes,
+                Executor background,
+                ObjLongConsumer<Timing> timingObserver,
+                Consumer<StorageException> failureHandler) {
+            this(
+                    directory,
+                    settings,
+                    memoryBudgetBytes,
+                    background,
+                    timingObserver,
+                    failureHandler,
+                    false);
+        }
 
         @Override
         public FileIo io() {

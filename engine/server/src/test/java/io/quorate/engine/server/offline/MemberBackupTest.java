@@ -16,11 +16,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
 import java.util.Optional;
 
 /** Checks that the backup of a stopped member starts as a separate cluster. */
@@ -61,18 +64,65 @@ class MemberBackupTest {
         }
     }
 
+    /** The start of each log file is copied before some writes, and everything else after them. */
+    @ParameterizedTest
+    @CsvSource({"file, 1", "file, 400000", "xodus, 1"})
+    void copyOfARunningMemberRestoresItsValidPrefixOnlyWithSkipHashCheck(
+            String backend, int valueBytes) throws Exception {
+        long revision;
+        try (LiveMember member = new LiveMember(directory.resolve("member"), backend)) {
+            revision = member.put("early", "value");
+        }
+        try (LiveMember member = new LiveMember(directory.resolve("member"), backend)) {
+            long logRevision = member.put("only-in-log", "value");
+            // On xodus, only the checkpoint from the restart has its data.
+            if (backend.equals("file")) revision = logRevision;
+            member.copyAsCrashed(directory.resolve("early"));
+            for (int i = 0; i < 3; i++) member.put("late" + i, "x".repeat(valueBytes));
+            member.copyAsCrashed(directory.resolve("copy"));
+        }
+        try (var files = Files.list(directory.resolve("early/member/log"))) {
+            Path first =
+                    files.filter(file -> file.toFile().length() >= 1 << 20)
+                            .sorted()
+                            .findFirst()
+                            .orElseThrow();
+            Files.write(
+                    directory.resolve("copy/member/log").resolve(first.getFileName()),
+                    Arrays.copyOf(Files.readAllBytes(first), 1 << 20),
+                    StandardOpenOption.WRITE);
+        }
+
+        String warning = restoreDatabaseOf("copy", true, "restored").orElseThrow();
+
+        assertTrue(warning.contains("writes after revision " + revision + " are lost"), warning);
+        try (LiveMember restored = new LiveMember(directory.resolve("restored"), "file")) {
+            assertEquals("value", restored.get("early"));
+            assertEquals(revision + 1, restored.put("new", "value"));
+        }
+        // This also shows that the first restore has not repaired its source.
+        assertThrows(
+                StorageException.CorruptionException.class,
+                () -> restoreDatabaseOf("copy", false, "refused"));
+    }
+
     private void restoreDatabaseOf(String dataDirName) throws IOException {
-        SnapshotRestore.run(
+        assertEquals(Optional.empty(), restoreDatabaseOf(dataDirName, true, "restored"));
+    }
+
+    private Optional<String> restoreDatabaseOf(
+            String dataDirName, boolean skipHashCheck, String targetDirName) throws IOException {
+        return SnapshotRestore.run(
                 new SnapshotRestore.Request(
                         directory.resolve(dataDirName).resolve("member/snap/db"),
-                        true,
+                        skipHashCheck,
                         new RestoredMember(
                                 0,
                                 "default",
                                 SnapshotRestore.DEFAULT_PEER_URL,
                                 SnapshotRestore.DEFAULT_CLUSTER,
                                 "token",
-                                directory.resolve("restored"),
+                                directory.resolve(targetDirName),
                                 Optional.empty(),
                                 Storage.of("file"))),
                 (message, fields) -> {});
