@@ -10,8 +10,10 @@ import io.quorate.cli.terminal.Terminal;
 import io.quorate.engine.formats.bbolt.SnapshotStatus;
 import io.quorate.engine.state.mvcc.KvHash;
 
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** The output formats of {@code --write-out}. */
@@ -58,28 +60,36 @@ enum OutputFormat {
         }
     }
 
-    void print(SnapshotStatus status, Terminal terminal) {
+    /** Prints a status as etcd 3.7 does, or as etcd 3.5 does if {@code legacy} is set. */
+    void print(SnapshotStatus status, boolean legacy, Terminal terminal) {
+        long keys = legacy ? status.totalRecords() : status.totalKeys();
         long hash = Integer.toUnsignedLong(status.hash());
         long size = status.totalBytes();
-        print(
-                terminal,
-                new Column("Hash", "hash", "hash", hash, Long.toHexString(hash)),
-                new Column("Revision", "revision", "revision", status.revision()),
-                new Column("Keys", "totalKey", "total keys", status.totalKeys()),
-                new Column("Size", "totalSize", "total size", size, ByteSizes.format(size)),
-                new Column("Version", "version", "version", status.version()));
+        Column[] columns = {
+            new Column("Hash", "hash", "hash", hash, Long.toHexString(hash)),
+            new Column("Revision", "revision", "revision", status.revision()),
+            new Column("Keys", "totalKey", "total keys", keys),
+            new Column("Size", "totalSize", "total size", size, ByteSizes.format(size)),
+            new Column("Version", "version", "version", status.version())
+        };
+        if (legacy) {
+            print(terminal, Table::renderAscii, Arrays.copyOf(columns, columns.length - 1));
+        } else {
+            print(terminal, Table::render, columns);
+        }
     }
 
     void print(KvHash hash, Terminal terminal) {
         long compacted = hash.compactRevision();
         print(
                 terminal,
+                Table::render,
                 new Column("Hash", "hash", "hash", Integer.toUnsignedLong(hash.hash())),
                 new Column("Hash revision", "hashRevision", "hash revision", hash.hashRevision()),
                 new Column("Compact revision", "compactRevision", "compact revision", compacted));
     }
 
-    private void print(Terminal terminal, Column... columns) {
+    private void print(Terminal terminal, Function<Table, String> renderer, Column... columns) {
         List<String> texts = Stream.of(columns).map(Column::text).toList();
         switch (this) {
             case SIMPLE -> terminal.println(String.join(", ", texts));
@@ -93,7 +103,7 @@ enum OutputFormat {
                             Stream.of(columns).map(Column::toJson).collect(joining(",", "{", "}")));
             case TABLE -> {
                 List<String> headings = Stream.of(columns).map(Column::heading).toList();
-                terminal.print(new Table(headings, List.of(texts)).render());
+                terminal.print(renderer.apply(new Table(headings, List.of(texts))));
             }
             case PROTOBUF ->
                     throw new ExitException(

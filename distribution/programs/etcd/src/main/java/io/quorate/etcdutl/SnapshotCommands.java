@@ -30,6 +30,9 @@ final class SnapshotCommands {
     private static final String BUMP_REVISION = "bump-revision";
     private static final String MARK_COMPACTED = "mark-compacted";
 
+    /** Passed by {@code etcdctl snapshot status}. */
+    private static final String LEGACY_OUTPUT = "legacy-output";
+
     /** The flags of a restore that apply only if it creates a data directory. */
     static final List<String> MEMBER_FLAGS =
             List.of(
@@ -53,7 +56,9 @@ final class SnapshotCommands {
                 Command.leaf(
                         "status <filename>",
                         "Gets backend snapshot status of a given file",
-                        SnapshotCommands::status));
+                        SnapshotCommands::status,
+                        Flag.bool(LEGACY_OUTPUT, "Print the status as etcd 3.5 does")
+                                .withHidden(true)));
     }
 
     private static Command restoreCommand(Installation installation) {
@@ -117,7 +122,8 @@ final class SnapshotCommands {
         OfflineErrors.runAndTranslate(() -> {
             try (BoltFile file = BoltFile.open(toPath(name))) {
                 OutputFormat format = OutputFormat.of(invocation);
-                format.print(SnapshotStatus.of(file), invocation.terminal());
+                boolean legacy = invocation.flags().getBoolean(LEGACY_OUTPUT);
+                format.print(SnapshotStatus.of(file), legacy, invocation.terminal());
             }
         });
     }
@@ -133,7 +139,17 @@ final class SnapshotCommands {
         ConsoleLog log =
                 new ConsoleLog(invocation.terminal(), Clock.systemUTC(), "snapshot/restore");
         StorageFlags.checkPlugins(invocation, installation);
-        OfflineErrors.runAndTranslate("open", () -> SnapshotRestore.run(request, log));
+        OfflineErrors.runAndTranslate(
+                "open",
+                () ->
+                        SnapshotRestore.run(request, log)
+                                .ifPresent(warning ->
+                                        invocation
+                                                .terminal()
+                                                .printlnErr(
+                                                        "Warning: "
+                                                                + Latin1Strings.encodeUtf8(
+                                                                        warning))));
     }
 
     /** Returns the member that the flags of {@link #restoreFlags} describe. */

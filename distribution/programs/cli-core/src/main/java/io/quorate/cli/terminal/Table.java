@@ -29,15 +29,25 @@ public final class Table {
 
     /** Returns the table as a byte string that ends with a newline. */
     public String render() {
+        return render("─", "│", "┌┬┐", "├┼┤", "└┴┘");
+    }
+
+    /** Like {@link #render()}, but with the ASCII borders of etcd 3.5. */
+    public String renderAscii() {
+        return render("-", "|", "+++", "+++", "+++");
+    }
+
+    /** Takes the left, inner and right junction of each border as one string. */
+    private String render(String dash, String bar, String top, String middle, String bottom) {
         int[] widths = columnWidths();
         StringBuilder out = new StringBuilder();
-        appendBorder(out, widths, "┌", "┬", "┐");
+        appendBorder(out, widths, dash, top);
         List<String> centeredHeadings = new ArrayList<>();
         for (int i = 0; i < widths.length; i++) {
             centeredHeadings.add(center(headings.get(i), widths[i]));
         }
-        appendRow(out, centeredHeadings);
-        if (!rows.isEmpty()) appendBorder(out, widths, "├", "┼", "┤");
+        appendRow(out, centeredHeadings, bar);
+        if (!rows.isEmpty()) appendBorder(out, widths, dash, middle);
         for (List<String> row : rows) {
             List<String> cells = new ArrayList<>();
             for (int i = 0; i < widths.length; i++) {
@@ -45,9 +55,9 @@ public final class Table {
                         " ".repeat(widths[i] - Latin1Strings.countCharacters(row.get(i)))
                                 + row.get(i));
             }
-            appendRow(out, cells);
+            appendRow(out, cells, bar);
         }
-        appendBorder(out, widths, "└", "┴", "┘");
+        appendBorder(out, widths, dash, bottom);
         return out.toString();
     }
 
@@ -68,15 +78,16 @@ public final class Table {
     }
 
     private static void appendBorder(
-            StringBuilder out, int[] widths, String left, String middle, String right) {
+            StringBuilder out, int[] widths, String dash, String junctions) {
         List<String> segments = new ArrayList<>();
-        for (int width : widths) segments.add("─".repeat(width + 2));
-        out.append(Latin1Strings.encodeUtf8(left + String.join(middle, segments) + right))
+        for (int width : widths) segments.add(dash.repeat(width + 2));
+        String inner = String.join(junctions.substring(1, 2), segments);
+        out.append(Latin1Strings.encodeUtf8(junctions.charAt(0) + inner + junctions.charAt(2)))
                 .append('\n');
     }
 
-    private static void appendRow(StringBuilder out, List<String> cells) {
-        String bar = Latin1Strings.encodeUtf8("│");
+    private static void appendRow(StringBuilder out, List<String> cells, String separator) {
+        String bar = Latin1Strings.encodeUtf8(separator);
         out.append(bar);
         for (String cell : cells) out.append(' ').append(cell).append(' ').append(bar);
         out.append('\n');

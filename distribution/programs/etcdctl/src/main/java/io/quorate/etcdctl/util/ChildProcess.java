@@ -39,6 +39,23 @@ public final class ChildProcess {
      */
     public static int run(List<String> command, Map<String, String> variables)
             throws ExecException {
+        return waitFor(start(command, variables));
+    }
+
+    /** Like {@link #run}, but a signal that shuts this JVM down also terminates the command. */
+    public static int runAttached(List<String> command) throws ExecException {
+        Process process = start(command, Map.of());
+        Runtime.getRuntime()
+                .addShutdownHook(
+                        new Thread(() -> {
+                            process.destroy();
+                            process.onExit().join();
+                        }));
+        return waitFor(process);
+    }
+
+    private static Process start(List<String> command, Map<String, String> variables)
+            throws ExecException {
         String program = command.getFirst();
         if (!program.contains("/") && !isOnPath(program)) {
             throw new ExecException(
@@ -53,9 +70,15 @@ public final class ChildProcess {
         variables.forEach(
                 (name, value) -> builder.environment().put(name, Latin1Strings.decodeUtf8(value)));
         try {
-            return builder.start().waitFor();
+            return builder.start();
         } catch (IOException e) {
             throw new ExecException("fork/exec " + program + ": " + extractSystemError(e));
+        }
+    }
+
+    private static int waitFor(Process process) throws ExecException {
+        try {
+            return process.waitFor();
         } catch (InterruptedException e) {
             throw new ExecException("interrupted");
         }

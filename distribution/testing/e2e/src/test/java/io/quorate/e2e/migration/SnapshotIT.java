@@ -128,6 +128,35 @@ class SnapshotIT {
         assertEquals("after\nrestore\n", etcdctl(quorate, "get", "after"));
     }
 
+    /** The standard output of etcdctl 3.4 is that of 3.5, which added the notice. */
+    @Test
+    @Tag("CT-45")
+    void etcdctlChecksAndRestoresSnapshotsAsInEtcd35() throws IOException {
+        Member etcd = members.start("etcd", Binaries.etcd37());
+        populate(etcd);
+        Path file = members.newDirectory("files").resolve("etcd.db");
+        saveSnapshot(etcd, file);
+        String hash = kvHash(etcd);
+        etcd.stop();
+
+        for (String format : List.of("simple", "table", "json", "fields")) {
+            List<String> args = List.of("-w", format, "snapshot", "status", file.toString());
+            Exec.Result status = run(Binaries.quorateEtcdctl(), args);
+            assertEquals(0, status.exitCode(), status::stderr);
+            assertEquals(run(Binaries.etcdctl34(), args).stdout(), status.stdout());
+            assertEquals("Deprecated: Use `etcdutl snapshot status` instead.\n\n", status.stderr());
+        }
+        Member quorate = members.create("quorate", Binaries.quorate());
+        restore(Binaries.quorateEtcdctl(), file, quorate, "--endpoints=unused:1", "--cacert=none");
+        quorate.start();
+        assertEquals(hash, kvHash(quorate));
+
+        Files.writeString(file, "not a snapshot");
+        List<String> args = List.of("snapshot", "status", file.toString());
+        assertEquals(1, run(Binaries.quorateEtcdctl(), args).exitCode());
+        assertEquals(128, run(Binaries.quorateEtcdctl(), args.subList(0, 2)).exitCode());
+    }
+
     /** The database file of a stopped etcd has no trailing checksum. */
     @Test
     @Tag("UT-13")

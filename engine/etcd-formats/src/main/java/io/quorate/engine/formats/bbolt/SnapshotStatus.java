@@ -14,11 +14,17 @@ import java.util.zip.CRC32C;
  * @param hash the CRC-32C of all bucket names, each followed by the bucket's keys and values
  * @param revision the main revision of the last key record, or 0 if there is none
  * @param totalKeys the number of live keys at that revision
+ * @param totalRecords the number of records in all buckets, which etcd 3.5 reports as its keys
  * @param totalBytes the size of the allocated pages
  * @param version the storage version, such as {@code 3.7.0}, or empty if none is stored
  */
 public record SnapshotStatus(
-        int hash, long revision, long totalKeys, long totalBytes, String version) {
+        int hash,
+        long revision,
+        long totalKeys,
+        long totalRecords,
+        long totalBytes,
+        String version) {
     private static final byte[] STORAGE_VERSION_KEY = utf8("storageVersion");
 
     /**
@@ -33,6 +39,7 @@ public record SnapshotStatus(
         CRC32C crc = new CRC32C();
         LiveKeyCounter liveKeys = new LiveKeyCounter(Runtime.getRuntime().maxMemory() / 4);
         long revision = 0;
+        long records = 0;
         boolean hasMetaBucket = false;
         for (byte[] bucket : file.bucketNames()) {
             crc.update(bucket);
@@ -43,6 +50,7 @@ public record SnapshotStatus(
                     byte[] record = cursor.value();
                     crc.update(cursor.key());
                     crc.update(record);
+                    records++;
                     if (!isKeyBucket) continue;
                     revision = KeyRecords.revision(cursor.key());
                     count(cursor.key(), record, liveKeys);
@@ -62,6 +70,7 @@ public record SnapshotStatus(
                 (int) crc.getValue(),
                 revision,
                 liveKeys.count(),
+                records,
                 file.sizeInBytes(),
                 storageVersion(file));
     }

@@ -14,6 +14,7 @@ import io.quorate.cli.Command;
 import io.quorate.cli.Invocation;
 import io.quorate.cli.terminal.ExitException;
 import io.quorate.cli.terminal.LogLine;
+import io.quorate.etcdctl.command.utility.DataDirCommand;
 import io.quorate.etcdctl.connection.CommandContext;
 import io.quorate.etcdctl.connection.EtcdctlClient;
 import io.quorate.etcdctl.connection.RpcException;
@@ -94,7 +95,9 @@ public final class SnapshotCommand {
                                         "save <filename>",
                                         "Stores an etcd node backend snapshot to a given file",
                                         SnapshotCommand::run)
-                                .withExample(EXAMPLE))
+                                .withExample(EXAMPLE),
+                        DataDirCommand.snapshotRestore(),
+                        DataDirCommand.snapshotStatus())
                 .withExample(EXAMPLE);
     }
 

@@ -1,8 +1,10 @@
 package io.quorate.etcdctl.command.utility;
 
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.cli.Command;
 import io.quorate.cli.Invocation;
 import io.quorate.cli.flag.Flag;
+import io.quorate.cli.flag.FlagType;
 import io.quorate.cli.terminal.ExitException;
 import io.quorate.etcdctl.util.ChildProcess;
 import io.quorate.etcdctl.util.ChildProcess.ExecException;
@@ -10,7 +12,6 @@ import io.quorate.etcdctl.util.ChildProcess.ExecException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 
 /**
  * The data directory commands of older etcdctl releases. They delegate to {@code etcdutl}, so that
@@ -38,6 +39,61 @@ public final class DataDirCommand {
                 Flag.string("wal-dir", "Path to the WAL directory"));
     }
 
+    /** Returns the {@code snapshot status} command of etcdctl 3.5. */
+    public static Command snapshotStatus() {
+        return Command.leaf(
+                "status <filename>",
+                "[deprecated] Gets backend snapshot status of a given file",
+                invocation ->
+                        runSnapshotCommand(
+                                invocation,
+                                "--legacy-output",
+                                "--write-out=" + invocation.flags().getString("write-out")));
+    }
+
+    /** Returns the {@code snapshot restore} command of etcdctl 3.5. */
+    public static Command snapshotRestore() {
+        return Command.leaf(
+                "restore <filename> [options]",
+                "[deprecated] Restores an etcd member snapshot to an etcd directory",
+                DataDirCommand::runSnapshotCommand,
+                Flag.string(DATA_DIR, "Path to the data directory"),
+                Flag.string("wal-dir", "Path to the WAL directory (use --data-dir if none given)"),
+                Flag.of(
+                        "initial-cluster",
+                        FlagType.STRING,
+                        "default=http://localhost:2380",
+                        "Members of the restored cluster"),
+                Flag.of(
+                        "initial-cluster-token",
+                        FlagType.STRING,
+                        "etcd-cluster",
+                        "Token of the restored cluster"),
+                Flag.of(
+                        "initial-advertise-peer-urls",
+                        FlagType.STRING,
+                        "http://localhost:2380",
+                        "Peer URLs of this member"),
+                Flag.of("name", FlagType.STRING, "default", "Name of this member"),
+                Flag.bool("skip-hash-check", "Accept a copy from a data directory"),
+                Flag.of("bump-revision", FlagType.UINT, "0", "Amount to add to the revision"),
+                Flag.bool("mark-compacted", "Compact at the revision that --bump-revision sets"),
+                Flag.of("initial-memory-map-size", FlagType.UINT, "0", "Has no effect"));
+    }
+
+    private static void runSnapshotCommand(Invocation invocation, String... extraFlags) {
+        String name = invocation.command().name();
+        invocation
+                .terminal()
+                .printlnErr("Deprecated: Use `etcdutl snapshot " + name + "` instead.\n");
+        String file =
+                invocation.requireArgument("snapshot " + name + " requires exactly one argument");
+        List<String> args = commandLine(invocation, "snapshot", name);
+        args.addAll(List.of(extraFlags));
+        args.addAll(List.of("--", file));
+        run(invocation, args);
+    }
+
     /**
      * Runs an {@code etcdutl} command with the flags of this invocation, and exits with its exit
      * code.
@@ -52,7 +108,11 @@ public final class DataDirCommand {
                         ExitException.ERROR, "required flag(s) \"" + flag + "\" not set");
             }
         }
-        List<String> args = new ArrayList<>(List.of(etcdutlPath()));
+        run(invocation, commandLine(invocation, command));
+    }
+
+    private static List<String> commandLine(Invocation invocation, String... command) {
+        List<String> args = new ArrayList<>(List.of(Latin1Strings.encodeUtf8(etcdutlPath())));
         args.addAll(List.of(command));
         for (Flag flag : invocation.command().flags()) {
             if (!invocation.flags().isSet(flag.name())) continue;
@@ -62,9 +122,13 @@ public final class DataDirCommand {
                             : invocation.flags().getString(flag.name());
             args.add("--" + flag.name() + "=" + value);
         }
+        return args;
+    }
+
+    private static void run(Invocation invocation, List<String> args) {
         invocation.terminal().flush();
         try {
-            int exitCode = ChildProcess.run(args, Map.of());
+            int exitCode = ChildProcess.runAttached(args);
             if (exitCode != 0) throw ExitException.silently(exitCode);
         } catch (ExecException e) {
             throw new ExitException(ExitException.ERROR, e.getMessage());
