@@ -203,12 +203,13 @@ adapt_defaults() {
 }
 
 # The shipped options are those of JDK 25. Sets $lenient to what makes any other JDK skip those that it has dropped.
-tolerate_dropped_options() {
-  lenient=
-  { while read -r line; do
-    case $line in 'JAVA_VERSION="25'*) return 0 ;; esac
-  done <"${java%/bin/java}/release"; } 2>/dev/null || true
+adapt_to_jdk() {
   lenient="-XX:+IgnoreUnrecognizedVMOptions -XX:-PrintWarnings"
+  { while read -r line; do
+    case $line in 'JAVA_VERSION="25'*) lenient= && return 0 ;; 'JAVA_VERSION="2'[67]*) return 0 ;; esac
+  done <"${java%/bin/java}/release"; } 2>/dev/null || true
+  # JDK 28 uses no AOT cache if a directory on the module path contains anything but jars.
+  [ -n "$modules" ] || { path=$(printf ':%s' "$home"/lib/*.jar) && path=${path#:}; }
 }
 
 # Succeeds if the option $1 starts an agent, a JMX port or a flight recording, or is an @FILE with such an option.
@@ -276,7 +277,7 @@ start() {
     cached=
     java=$(find_java) || exit 1
   fi
-  tolerate_dropped_options
+  adapt_to_jdk
   read_overrides
   adapt_defaults
   case ${QUORATE_AOT-} in
