@@ -44,12 +44,11 @@ record LsmSettings(
 
     /**
      * Returns the memory usage at which the memtable is flushed to an SSTable. A small store is
-     * cheap to rewrite, so a large memtable would save it little. A growing one doubles with each
-     * flush.
+     * cheap to rewrite, so a large memtable would save it little.
      *
      * @param liveBytes the size of the store's live entries, including those in the memtable
      */
     long memtableBytes(long liveBytes) {
-        return Math.clamp(liveBytes / 2, minMemtableBytes, maxMemtableBytes);
+        return Math.clamp(liveBytes / 4, minMemtableBytes, maxMemtableBytes);
     }
 }
