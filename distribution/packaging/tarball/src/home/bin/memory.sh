@@ -102,8 +102,9 @@ replace_max_ram() {
   limit= percent="MaxRAMPercentage=25 $jvm $QUORATE_JAVA_OPTS"
   percent=${percent##*MaxRAMPercentage=}
   lower_limit "$1"
-  heap=$(((${limit:-0} >> 20) * ${percent%%[!0-9]*} / 100))
-  [ -n "$limit" ] && echo "-XX:ErgoHeapSizeLimit=$((heap < 29696 ? heap : 29696))m" || echo "-XX:MaxRAM=$1"
+  [ -n "$limit" ] || { echo "$tool: invalid size in -XX:MaxRAM=$1; use one such as 512m" >&2 && exit 1; }
+  heap=$(((limit >> 20) * ${percent%%[!0-9]*} / 100))
+  echo "-XX:ErgoHeapSizeLimit=$((heap < 29696 ? heap : 29696))m"
 }
 
 # For a tool that runs in a member's container, where exceeding the limit would get the member killed. If the member's

@@ -19,6 +19,10 @@
 # A normal start never records: the training run opens ports that the configuration does not name.
 # With a current cache the script forks only a few times, because each process adds to the start-up time.
 
+# Like Go, replaces a closed output, whose descriptor the next open file would get.
+true 3>&2 || exec 2>/dev/null
+true 2>/dev/null 3>&1 || exec >/dev/null
+
 # Maps the cache at its recorded address. Relocation would make the JVM read and copy all of it (ADR 27).
 jvm="-XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0 $jvm -XX:-UsePerfData -Xlog:disable -Xlog:all=error:stderr"
 # By default, an exiting JVM waits 300 ms for threads in system calls, with its sockets open but not served.
@@ -216,6 +220,7 @@ adapt_to_jdk() {
 is_monitoring() {
   case $1 in
     -javaagent:* | -agentpath:* | -agentlib:*server=y* | -Dcom.sun.management.* | -XX:*FlightRecord*) return 0 ;;
+    -XX:VMOptionsFile=*) is_monitoring "@${1#*=}" && return 0 ;;
     @*) for word in $(sed "s/#.*//; s/[\"'@]//g" "${1#@}" 2>/dev/null); do is_monitoring "$word" && return 0; done ;;
   esac
   return 1

@@ -33,7 +33,9 @@ final class AotCacheStatus {
     }
 
     private static void logSelected(Log log, String path) {
-        if (System.getProperty("java.vm.info", "").contains("sharing")) {
+        String mode = System.getProperty("java.vm.info", "");
+        // JDK 28 uses the second term.
+        if (mode.contains("sharing") || mode.contains("aot production")) {
             log.info("using the AOT cache", "path", path);
         } else {
             log.warn(

@@ -59,10 +59,12 @@ record ClientEndpoint(String host, int port, boolean tls, Optional<Path> unixSoc
         if (!url.port().isEmpty() || url.hostPort().endsWith(":")) {
             port = parsePort(text, url.port());
         }
-        if (url.host().isEmpty()) {
+        if (url.hostPort().isEmpty()) {
             throw new IllegalArgumentException("endpoint \"" + text + "\" has no host");
         }
-        return new ClientEndpoint(url.host(), port, tls, Optional.empty());
+        // As in Go, ":2379" is on this host.
+        String host = url.host().isEmpty() ? "localhost" : url.host();
+        return new ClientEndpoint(host, port, tls, Optional.empty());
     }
 
     private static ClientEndpoint parseUnixSocket(String text, String address, boolean tls) {

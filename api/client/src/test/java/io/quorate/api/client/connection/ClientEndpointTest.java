@@ -16,6 +16,8 @@ class ClientEndpointTest {
         assertEquals(tcpEndpoint("h", 1, true), ClientEndpoint.parse("h:1", true));
         assertEquals(tcpEndpoint("h", 443, true), ClientEndpoint.parse("https://h", false));
         assertEquals(tcpEndpoint("h", 80, false), ClientEndpoint.parse("HTTP://h", true));
+        assertEquals(tcpEndpoint("localhost", 1, false), ClientEndpoint.parse(":1", false));
+        assertEquals(tcpEndpoint("localhost", 1, true), ClientEndpoint.parse("https://:1", false));
         assertEquals(List.of("a:1", "b:2"), ClientConfig.of("a:1", "b:2", "").endpoints());
         assertEquals(
                 tcpEndpoint("::1", 2379, false), ClientEndpoint.parse("http://[::1]:2379/", true));

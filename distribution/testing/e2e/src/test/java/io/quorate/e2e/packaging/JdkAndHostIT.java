@@ -11,6 +11,7 @@ import io.quorate.e2e.framework.Members;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,7 +25,7 @@ import java.util.regex.Pattern;
 
 /**
  * Every program on a host that appears to have 256 CPUs and 1 TiB. {@code -Dprograms.jdk=DIRECTORY}
- * selects their JDK.
+ * selects their JDK, and {@code -Dprograms.record=true} also records a cache with it.
  */
 @Tag("ci")
 final class JdkAndHostIT {
@@ -85,6 +86,32 @@ final class JdkAndHostIT {
         assertFlagAtMost(maxCpus, "ActiveProcessorCount", result);
     }
 
+    @Test
+    @EnabledIfSystemProperty(named = "programs.record", matches = "true")
+    void memberUsesTheCacheThatItsJdkHasRecorded() {
+        assertEquals(
+                new Exec.Result(0, "", ""),
+                shell("cp -r \"$1/.\" . && QUORATE_AOT=record bin/etcd"));
+        Member member = members.create("member", directory.resolve("bin/etcd"));
+        start(member, "ready to serve client requests");
+        assertTrue(member.log().contains("using the AOT cache"), member::log);
+    }
+
+    @Test
+    void outputToClosedDescriptorsIsDiscarded() {
+        assertEquals(new Exec.Result(0, "", ""), shell("etcdutl version >&-"));
+        String usageError = "etcdctl get a --prefix --from-key";
+        assertEquals(shell(usageError).exitCode(), shell(usageError + " 2>&-").exitCode());
+    }
+
+    @Test
+    void toolSkipsAnOptionsFileWithAnAgent() {
+        Exec.Result result =
+                shell(
+                        "echo -javaagent:a.jar >f; QUORATE_JAVA_OPTS=-XX:VMOptionsFile=f etcdctl version");
+        assertEquals(0, result.exitCode(), result::toString);
+    }
+
     /** The JDK claims a future version, and the first shipped option is one that it lacks. */
     @ParameterizedTest
     @CsvSource({
@@ -92,6 +119,7 @@ final class JdkAndHostIT {
         "-XX:MaxRAM=1g --add-modules java.sql, -Xss1m, ''",
         "-XX:MaxGCPauseMilis=9, '', MaxGCPauseMilis",
         "-Xmz1g, '', -Xmz1g",
+        "-XX:MaxRAM=512mb, '', invalid size",
         "@own.options, '', Mistyped",
         "'', -XX:+Appended, Appended"
     })

@@ -11,6 +11,7 @@ import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.engine.node.metrics.RequestFormatter;
+import io.quorate.engine.service.policy.ClientInfo;
 import io.quorate.engine.service.v3.response.ResponseCounts;
 import io.quorate.engine.service.v3.response.StreamedResponse;
 import io.quorate.engine.state.command.Command;
@@ -72,7 +73,7 @@ public final class SlowRequestLog {
                         "time spent",
                         Duration.ofNanos(elapsedNanos),
                         "remote",
-                        remoteAddress == null ? "unknown" : remoteAddress.toString(),
+                        ClientInfo.of(remoteAddress, null).address(),
                         "response type",
                         "/" + call.getMethodDescriptor().getFullMethodName(),
                         "response code",

@@ -223,7 +223,7 @@ class GrpcPipelineTest {
         assertEquals(Duration.ofMillis(301), fields.get("time spent"));
         assertEquals(request.getSerializedSize(), fields.get("request size"));
         assertEquals(0, fields.get("response size"));
-        assertTrue(fields.get("remote").toString().contains("127.0.0.1"), fields.toString());
+        assertTrue(fields.get("remote").toString().startsWith("127.0.0.1:"), fields.toString());
         assertFalse(fields.toString().contains("secret"), fields.toString());
     }
 
