@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.ServiceConfigurationError;
 import java.util.stream.Stream;
 
 /** Explains why the classes of a plugin cannot be loaded or linked. Thread-safe. */
@@ -61,12 +62,20 @@ public final class LinkageErrors {
         if (causes.getFirst() instanceof MissingJdkModuleException e) {
             return String.valueOf(e.getMessage());
         }
+        if (isProviderMissing(thrown)) return describe(thrown) + "; " + otherwise;
         return describe(thrown)
                 + "; "
                 + causes.stream()
                         .flatMap(cause -> remedy(cause).stream())
                         .findFirst()
                         .orElse(otherwise);
+    }
+
+    /** JDK 27 gives this error the same cause as one for a missing library. */
+    private static boolean isProviderMissing(Throwable thrown) {
+        return thrown instanceof ServiceConfigurationError
+                && thrown.getCause() instanceof ClassNotFoundException
+                && String.valueOf(thrown.getMessage()).endsWith(" not found");
     }
 
     private static List<Throwable> causes(Throwable thrown) {
