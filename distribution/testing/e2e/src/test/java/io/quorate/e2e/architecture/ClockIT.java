@@ -36,6 +36,7 @@ final class ClockIT {
                     // Log timestamps.
                     "io/quorate/etcd/logging/Log",
                     "io/quorate/gateway/GatewayLog",
+                    "io/quorate/engine/service/v3/rpc/SlowRequestLog",
                     // File names of rotated audit logs.
                     "io/quorate/engine/server/network/RequestPoliciesFactory",
                     // Credentials of external users expire at an absolute time.
