@@ -19,8 +19,8 @@
 # A normal start never records: the training run opens ports that the configuration does not name.
 # With a current cache the script forks only a few times, because each process adds to the start-up time.
 
-# Like Go, replaces a closed output, whose descriptor the next open file would get.
-true 3>&2 || exec 2>/dev/null
+# Like Go, replaces a closed output, whose descriptor the next open file would get. In bash, that is the script.
+true 3>&2 && [ ! /dev/stderr -ef "$0" ] || exec 2>/dev/null
 true 2>/dev/null 3>&1 || exec >/dev/null
 
 # Maps the cache at its recorded address. Relocation would make the JVM read and copy all of it (ADR 27).

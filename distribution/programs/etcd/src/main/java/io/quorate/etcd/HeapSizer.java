@@ -46,8 +46,8 @@ final class HeapSizer {
                     try {
                         // Waiting first keeps the management classes out of the start-up.
                         awaitDue(SETTLED_HEAP_BYTES);
-                        if (jvm().getVMOption(IDLE_OPTION).getOrigin() != VMOption.Origin.DEFAULT)
-                            return;
+                        var origin = jvm().getVMOption(IDLE_OPTION).getOrigin();
+                        if (origin != VMOption.Origin.DEFAULT) return;
                         for (var collector : ManagementFactory.getGarbageCollectorMXBeans()) {
                             if (collector.getName().equals("G1 Concurrent GC")) {
                                 markPeriodically(collector);
