@@ -12,6 +12,9 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
+
+import io.quorate.api.proto.Compare;
 import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
@@ -394,6 +397,34 @@ class NodeTest {
                         "etcd_server_apply_duration_seconds_count"
                                 + "{op=\"Put\",success=\"true\",version=\"v3\"} 1")) {
             assertTrue(member.metricsText().contains("\n" + line + "\n"), () -> line);
+        }
+    }
+
+    /** Only the proposing member has the full result. */
+    @Test
+    void allMembersCountTheOperationsOfNestedTransactions() {
+        Command.Op put = TestMember.putCommand("a", "");
+        var failing =
+                List.of(
+                        Compare.newBuilder()
+                                .setKey(ByteString.copyFromUtf8("k"))
+                                .setVersion(9)
+                                .build());
+        var inner = new Command.Txn(failing, List.of(), List.of(put));
+        var first = new Command.Txn(List.of(), List.of(inner), List.of());
+        var second = new Command.Txn(List.of(), List.of(TestMember.putCommand("b", "")), List.of());
+        try (var cluster = TestCluster.of(3)) {
+            await(
+                    cluster.leader()
+                            .node
+                            .kv()
+                            .propose(
+                                    new Command.Txn(List.of(), List.of(first, second), List.of())));
+            assertTrue(cluster.hashesMatch());
+            for (var member : List.of(cluster.leader(), cluster.followers().getFirst())) {
+                assertEquals(2, member.metric("etcd_mvcc_put_total"));
+                assertEquals(1, member.metric("etcd_mvcc_range_total"));
+            }
         }
     }
 

@@ -6,6 +6,8 @@ import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 
+import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.function.ToIntBiFunction;
 
@@ -43,13 +45,13 @@ public final class MvccMetrics {
 
     /** Counts a read-only transaction, whose compares and ranges are one group. */
     public void recordRead(Command.Txn txn, Result.Txn result) {
-        endGroup(countCompares(txn, result) + countOperations(txn, result));
+        endGroup(countCompares(txn, outcomes(result)) + countOperations(txn, outcomes(result)));
     }
 
     /** Counts an applied write, whose compares are a separate group. */
     public void recordWrite(Command.Op write, Result result) {
-        endGroup(countCompares(write, result));
-        endGroup(countOperations(write, result));
+        endGroup(countCompares(write, outcomes(result)));
+        endGroup(countOperations(write, outcomes(result)));
     }
 
     /** Counts the deletion of a revoked lease's keys. */
@@ -63,13 +65,13 @@ public final class MvccMetrics {
     }
 
     /** Unlike etcd, also counts the compares after the first that fails. */
-    private int countCompares(Command.Op op, Result result) {
-        if (!(op instanceof Command.Txn txn && result instanceof Result.Txn outcome)) return 0;
+    private int countCompares(Command.Op op, Iterator<Boolean> outcomes) {
+        if (!(op instanceof Command.Txn txn)) return 0;
         ranges.add(txn.compares().size());
-        return txn.compares().size() + sumOverBranch(txn, outcome, this::countCompares);
+        return txn.compares().size() + sumOverBranch(txn, outcomes, this::countCompares);
     }
 
-    private int countOperations(Command.Op op, Result result) {
+    private int countOperations(Command.Op op, Iterator<Boolean> outcomes) {
         return switch (op) {
             case Command.RangeOp _ -> count(ranges);
             case Command.Put(var put) -> {
@@ -79,10 +81,7 @@ public final class MvccMetrics {
             }
             case Command.DeleteRange(var delete) ->
                     count(deletes) + (delete.getPrevKv() ? count(ranges) : 0);
-            case Command.Txn txn ->
-                    result instanceof Result.Txn outcome
-                            ? sumOverBranch(txn, outcome, this::countOperations)
-                            : 0;
+            case Command.Txn txn -> sumOverBranch(txn, outcomes, this::countOperations);
             case Command.EmptyOp _ -> 0;
         };
     }
@@ -92,21 +91,28 @@ public final class MvccMetrics {
         return 1;
     }
 
-    /** Visits the executed operations. The result is meaningful only for a nested transaction. */
     private static int sumOverBranch(
-            Command.Txn txn, Result.Txn outcome, ToIntBiFunction<Command.Op, Result> count) {
-        List<Result.OpResult> results = outcome.results();
-        int next = 0;
+            Command.Txn txn,
+            Iterator<Boolean> outcomes,
+            ToIntBiFunction<Command.Op, Iterator<Boolean>> count) {
         int sum = 0;
-        for (Command.Op op : txn.branch(outcome.succeeded())) {
-            Result result = outcome;
-            if (op instanceof Command.Txn) {
-                do {
-                    result = results.get(next++);
-                } while (!(result instanceof Result.Txn));
-            }
-            sum += count.applyAsInt(op, result);
-        }
+        for (Command.Op op : txn.branch(outcomes.next())) sum += count.applyAsInt(op, outcomes);
         return sum;
+    }
+
+    /**
+     * Returns the outcomes of the transactions in pre-order, for both forms of a {@link
+     * Result.Txn}.
+     */
+    private static Iterator<Boolean> outcomes(Result result) {
+        List<Boolean> outcomes = new ArrayList<>();
+        addOutcomes(result, outcomes);
+        return outcomes.iterator();
+    }
+
+    private static void addOutcomes(Result result, List<Boolean> outcomes) {
+        if (!(result instanceof Result.Txn txn)) return;
+        outcomes.add(txn.succeeded());
+        for (Result.OpResult nested : txn.results()) addOutcomes(nested, outcomes);
     }
 }

@@ -65,6 +65,9 @@ public sealed interface Result {
     /**
      * The result of a transaction, with one result per operation of the executed branch. The
      * revision of a nested transaction is 0, because etcd leaves its header empty.
+     *
+     * <p>If no caller waits for it, as on the members that did not propose it, the results are
+     * instead a flat list of the outcomes of all nested transactions, in pre-order.
      */
     record Txn(long revision, boolean succeeded, List<OpResult> results) implements OpResult {
         @Override
