@@ -18,6 +18,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
@@ -40,6 +41,10 @@ final class RemotePeer {
     private final Map<StreamType, StreamWriter> writers = new ConcurrentHashMap<>();
     private final Set<SnapshotUpload> snapshots = ConcurrentHashMap.newKeySet();
     private final PeerDownDetector downDetector;
+
+    /** Completes when the peer has requested its message stream, or has had the time to do so. */
+    private final CompletableFuture<Boolean> streamRequested = new CompletableFuture<>();
+
     private volatile boolean lastMessageDropped;
     private volatile boolean readingMessages;
 
@@ -56,6 +61,9 @@ final class RemotePeer {
         this.urls = PeerUrls.dialableUrls(peer);
         this.peerId = peer.memberId();
         this.downDetector = new PeerDownDetector(context.handler(), context.settings());
+        var _ =
+                streamRequested.completeOnTimeout(
+                        false, context.settings().connectTimeout().toNanos(), TimeUnit.NANOSECONDS);
         this.pipeline = new Pipeline(context, peerId, this::onConnected, this::onFailure);
         this.readerDialers =
                 List.of(
@@ -123,6 +131,7 @@ final class RemotePeer {
         onConnected();
         StreamWriter previousWriter = writers.put(streamType, writer);
         if (previousWriter != null) previousWriter.close();
+        if (streamType == StreamType.MESSAGES) streamRequested.complete(true);
         readerDialers.forEach(ReconnectingDialer::wake);
         try {
             // Checked after the put, so that a concurrent close() cannot miss the writer.
@@ -137,7 +146,8 @@ final class RemotePeer {
 
     private void setReadingMessages(boolean reading) {
         readingMessages = reading;
-        probeIfNoStream();
+        // A peer that was just added may be posting messages, and still lack its stream.
+        var _ = streamRequested.thenRun(this::probeIfNoStream);
     }
 
     /**
