@@ -23,6 +23,7 @@
     <module>api/internal/net</module>
     <module>api/json</module>
     <module>api/proto</module>
+    <module>spi/discovery</module>
     <module>spi/extension</module>
     <module>spi/loader</module>
     <module>spi/plugin</module>
@@ -700,6 +701,11 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-engine-v3</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-spi-discovery</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -15,7 +15,7 @@
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-spi-extension</artifactId>
+      <artifactId>quorate-spi-discovery</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>

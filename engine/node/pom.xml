@@ -68,6 +68,10 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
+      <artifactId>quorate-spi-discovery</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
       <artifactId>quorate-backends-memory</artifactId>
       <scope>test</scope>
     </dependency>

@@ -74,6 +74,10 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
+      <artifactId>quorate-spi-discovery</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
       <artifactId>quorate-engine-v2</artifactId>
       <scope>test</scope>
     </dependency>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-spi-extension</artifactId>
   <name>Quorate spi/extension</name>
-  <description>The admission, audit, authentication, backup, discovery and witness SPIs.</description>
+  <description>The admission, audit, authentication, backup and witness SPIs.</description>
 
   <properties>
     <publish.skip>false</publish.skip>
@@ -20,6 +20,10 @@
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-spi-plugin</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-spi-discovery</artifactId>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

@@ -51,6 +51,10 @@
       <artifactId>quorate-spi-service</artifactId>
       <scope>provided</scope>
     </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-spi-discovery</artifactId>
+    </dependency>
     <!-- Runs the TCK against deliberately defective plugins. -->
     <dependency>
       <groupId>org.junit.platform</groupId>

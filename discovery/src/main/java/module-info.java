@@ -7,7 +7,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 module io.quorate.discovery {
     requires static transitive org.jspecify;
-    requires io.quorate.spi.extension;
+    requires io.quorate.spi.discovery;
     requires io.quorate.api.common;
     requires io.quorate.api.client;
     requires io.quorate.api.net;

@@ -13,7 +13,7 @@
     <!-- The server provides the SPI; the plugin need not bundle it. -->
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-spi-extension</artifactId>
+      <artifactId>quorate-spi-discovery</artifactId>
       <scope>provided</scope>
     </dependency>
     <dependency>

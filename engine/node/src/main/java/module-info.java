@@ -12,6 +12,7 @@ module io.quorate.engine.node {
     requires transitive io.quorate.engine.raft;
     requires transitive io.quorate.engine.state;
     requires transitive io.quorate.api.common;
+    requires transitive io.quorate.spi.discovery;
     requires transitive io.quorate.spi.extension;
     requires transitive io.quorate.spi.storage;
     requires transitive io.quorate.spi.toolkit;

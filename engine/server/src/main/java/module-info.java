@@ -18,6 +18,7 @@ module io.quorate.engine.server {
     requires transitive io.quorate.api.common;
     requires io.quorate.engine.formats;
     requires io.quorate.api.proto;
+    requires transitive io.quorate.spi.discovery;
     requires transitive io.quorate.spi.extension;
     // For SelfSignedCertificates.
     requires org.bouncycastle.pkix;

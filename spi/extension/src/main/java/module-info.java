@@ -1,15 +1,16 @@
 import org.jspecify.annotations.NullMarked;
 
-/** The admission, audit, authentication, backup, discovery and witness SPIs. */
+/** The admission, audit, authentication, backup and witness SPIs. */
 @NullMarked
 module io.quorate.spi.extension {
     requires static transitive org.jspecify;
     requires transitive io.quorate.spi.plugin;
+    // For discovery plugins that were built when this module contained their SPI.
+    requires transitive io.quorate.spi.discovery;
 
     exports io.quorate.spi.admission;
     exports io.quorate.spi.audit;
     exports io.quorate.spi.authentication;
     exports io.quorate.spi.backup;
-    exports io.quorate.spi.discovery;
     exports io.quorate.spi.witness;
 }

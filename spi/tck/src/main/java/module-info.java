@@ -11,6 +11,7 @@ module io.quorate.spi.tck {
     requires transitive org.junit.jupiter.params;
     requires org.opentest4j;
     requires transitive io.quorate.spi.transport;
+    requires transitive io.quorate.spi.discovery;
     requires transitive io.quorate.spi.extension;
     requires java.logging;
     // Only service plugins need it, and they require it themselves.

@@ -141,6 +141,7 @@ public final class TestPluginBuilder {
         deleteRecursively(buildDir);
     }
 
+    /** Discovery plugins use the former module of their SPI, which must keep working. */
     private String spiModule() {
         boolean hasOwnModule = spiPackage.equals(STORAGE_SPI) || spiPackage.equals(TRANSPORT_SPI);
         return hasOwnModule ? spiPackage : "io.quorate.spi.extension";

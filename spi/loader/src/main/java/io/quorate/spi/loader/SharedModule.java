@@ -18,6 +18,7 @@ record SharedModule(String name, List<String> members) {
                     of("io.quorate.spi.storage"),
                     of("io.quorate.spi.toolkit"),
                     of("io.quorate.spi.transport"),
+                    of("io.quorate.spi.discovery"),
                     of("io.quorate.spi.service"),
                     of(
                             "io.quorate.spi.extension",
@@ -25,7 +26,6 @@ record SharedModule(String name, List<String> members) {
                             "io.quorate.spi.audit",
                             "io.quorate.spi.authentication",
                             "io.quorate.spi.backup",
-                            "io.quorate.spi.discovery",
                             "io.quorate.spi.witness"),
                     of(
                             "io.quorate.transport.common",

@@ -44,6 +44,7 @@ record Release(Path directory, String version) {
                     "spi/storage",
                     "spi/toolkit",
                     "spi/transport",
+                    "spi/discovery",
                     "spi/extension",
                     "spi/service",
                     "spi/tck",
