@@ -34,6 +34,9 @@
     <module>engine/backup</module>
     <module>engine/etcd-formats</module>
     <module>engine/node</module>
+    <module>engine/optional/auto-tls</module>
+    <module>engine/optional/compression</module>
+    <module>engine/optional/jwt</module>
     <module>engine/raft</module>
     <module>engine/server</module>
     <module>engine/services/console</module>
@@ -72,6 +75,9 @@
     <grpc.protoc.version>1.83.1</grpc.protoc.version>
     <grpc.interop.version>1.79.0</grpc.interop.version>
     <protobuf.version>4.36.2</protobuf.version>
+    <!-- Generated code does not run on an older runtime, so this is the lower bound in LibraryVersions. -->
+    <protoc.version>3.25.5</protoc.version>
+    <common-protos.version>2.64.1</common-protos.version>
     <jersey.version>4.0.2</jersey.version>
     <jakarta.inject.version>2.0.1.MR</jakarta.inject.version>
     <jakarta.rest.version>4.0.0</jakarta.rest.version>
@@ -198,10 +204,102 @@
         <type>pom</type>
         <scope>import</scope>
       </dependency>
+      <!-- Annotations are not needed at run time. The published POMs repeat these exclusions. -->
       <dependency>
         <groupId>com.google.guava</groupId>
         <artifactId>guava</artifactId>
         <version>${guava.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>com.google.errorprone</groupId>
+            <artifactId>error_prone_annotations</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>com.google.j2objc</groupId>
+            <artifactId>j2objc-annotations</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>com.google.guava</groupId>
+            <artifactId>listenablefuture</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <!-- A module that declares gRPC also declares Guava, in place of its Android variant. -->
+      <dependency>
+        <groupId>io.grpc</groupId>
+        <artifactId>grpc-api</artifactId>
+        <version>${grpc.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>com.google.code.findbugs</groupId>
+            <artifactId>jsr305</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>com.google.errorprone</groupId>
+            <artifactId>error_prone_annotations</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>com.google.guava</groupId>
+            <artifactId>guava</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>io.grpc</groupId>
+        <artifactId>grpc-stub</artifactId>
+        <version>${grpc.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>com.google.code.findbugs</groupId>
+            <artifactId>jsr305</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>com.google.errorprone</groupId>
+            <artifactId>error_prone_annotations</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>animal-sniffer-annotations</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>com.google.guava</groupId>
+            <artifactId>guava</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>io.grpc</groupId>
+        <artifactId>grpc-protobuf</artifactId>
+        <version>${grpc.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>com.google.code.findbugs</groupId>
+            <artifactId>jsr305</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>com.google.errorprone</groupId>
+            <artifactId>error_prone_annotations</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>com.google.guava</groupId>
+            <artifactId>guava</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>com.google.api.grpc</groupId>
+            <artifactId>proto-google-common-protos</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>com.google.api.grpc</groupId>
+        <artifactId>proto-google-common-protos</artifactId>
+        <version>${common-protos.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>org.mvnpm</groupId>
@@ -645,7 +743,17 @@
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
+        <artifactId>quorate-engine-auto-tls</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
         <artifactId>quorate-engine-backup</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-engine-compression</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -661,6 +769,11 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-engine-history-checker</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-engine-jwt</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -799,9 +912,9 @@
             <compilerArgs>
               <!--
                 gRPC, protobuf and Guava publish no module descriptors, so they are deliberately required as automatic
-                modules (ADR 3).
+                modules (ADR 3). The classes of several libraries refer to annotations whose jars are excluded.
               -->
-              <arg>-Xlint:all,-processing,-requires-automatic,-requires-transitive-automatic,-missing-explicit-ctor${lint.off}</arg>
+              <arg>-Xlint:all,-classfile,-processing,-requires-automatic,-requires-transitive-automatic,-missing-explicit-ctor${lint.off}</arg>
               <arg>-Werror</arg>
             </compilerArgs>
           </configuration>
@@ -845,6 +958,14 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-jar-plugin</artifactId>
           <version>3.5.1</version>
+          <configuration>
+            <archive>
+              <manifest>
+                <!-- The version of a plugin on a class path. -->
+                <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
+              </manifest>
+            </archive>
+          </configuration>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>

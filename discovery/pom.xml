@@ -12,6 +12,10 @@
   <name>Quorate discovery</name>
   <description>The built-in discovery plugins: static configuration, DNS SRV records, and the v3 (token) and v2 (URL) discovery protocols.</description>
 
+  <properties>
+    <publish.skip>false</publish.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>

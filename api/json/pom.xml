@@ -12,6 +12,10 @@
   <name>Quorate api/json</name>
   <description>The JSON mappings of the v3 API, and the gRPC gateway that serves them.</description>
 
+  <properties>
+    <publish.skip>false</publish.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>

@@ -13,6 +13,7 @@
   <description>Optional backup and witness stores for Amazon S3 and compatible services.</description>
 
   <properties>
+    <publish.skip>false</publish.skip>
     <plugin.zip.skip>false</plugin.zip.skip>
   </properties>
 

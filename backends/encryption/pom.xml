@@ -13,9 +13,8 @@
   <description>Optional storage decorator that encrypts the Raft log and the state store at rest.</description>
 
   <properties>
+    <publish.skip>false</publish.skip>
     <plugin.zip.skip>false</plugin.zip.skip>
-    <!-- Tink's classes refer to annotations that are not in its jar. -->
-    <lint.off>,-classfile</lint.off>
     <!-- Without C2, the JVM does not use the AES instructions. -->
     <test.jvm/>
   </properties>

@@ -12,6 +12,10 @@
   <name>Quorate backends/xodus-shaded</name>
   <description>JetBrains Xodus, repackaged unchanged as a single JPMS module.</description>
 
+  <properties>
+    <publish.skip>false</publish.skip>
+  </properties>
+
   <dependencies>
     <!-- Shaded into this jar, so dependents must not inherit them. -->
     <dependency>
@@ -41,12 +45,6 @@
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
-    </dependency>
-    <!-- Xodus logs through SLF4J; this forwards to java.util.logging. The launcher uses Logback instead. -->
-    <dependency>
-      <groupId>org.slf4j</groupId>
-      <artifactId>slf4j-jdk14</artifactId>
-      <scope>runtime</scope>
     </dependency>
   </dependencies>
 

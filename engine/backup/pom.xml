@@ -13,6 +13,7 @@
   <description>Continuous backup: the object format, the uploader and point-in-time restore.</description>
 
   <properties>
+    <publish.skip>false</publish.skip>
     <!-- The simulation silences System.Logger. -->
     <test.jvm.args>--add-modules java.logging --add-reads io.quorate.engine.backup=java.logging</test.jvm.args>
   </properties>
@@ -29,6 +30,7 @@
     <dependency>
       <groupId>at.yawk.lz4</groupId>
       <artifactId>lz4-java</artifactId>
+      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>

@@ -12,6 +12,10 @@
   <name>Quorate engine/etcd-formats</name>
   <description>Readers and writers for etcd's file formats: bbolt snapshots, the WAL and v2 store snapshots.</description>
 
+  <properties>
+    <publish.skip>false</publish.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>

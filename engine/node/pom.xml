@@ -13,6 +13,7 @@
   <description>One cluster member: drives Raft over the storage and transport SPIs, applies committed entries and authenticates users.</description>
 
   <properties>
+    <publish.skip>false</publish.skip>
     <!-- Most other modules wait for these tests, so they run in two JVMs. -->
     <forkCount>2</forkCount>
     <!-- The public constructors by which the packages are wired together take types that only this module needs. -->
@@ -61,6 +62,7 @@
     <dependency>
       <groupId>com.nimbusds</groupId>
       <artifactId>nimbus-jose-jwt</artifactId>
+      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
@@ -98,6 +100,11 @@
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-jdk14</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -12,6 +12,10 @@
   <name>Quorate engine/raft</name>
   <description>The Raft consensus algorithm as a deterministic state machine without I/O, clocks or threads.</description>
 
+  <properties>
+    <publish.skip>false</publish.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>

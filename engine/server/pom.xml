@@ -13,6 +13,7 @@
   <description>The composition root: assembles a member from its configuration and plugins, and provides the offline data directory tools.</description>
 
   <properties>
+    <publish.skip>false</publish.skip>
     <!-- Most other modules wait for these tests, so they run in two JVMs. -->
     <forkCount>2</forkCount>
     <!-- Tests capture the output of System.Logger, and use the Java client to send requests. -->
@@ -75,6 +76,15 @@
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-spi-discovery</artifactId>
+    </dependency>
+    <!-- Plugins rely on the server for these two; see SharedModule. -->
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-transports-common</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-api</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
@@ -145,6 +155,21 @@
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-engine-auto-tls</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-engine-compression</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-jdk14</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -12,6 +12,10 @@
   <name>Quorate engine/state</name>
   <description>The replicated state machine: an MVCC key-value store with watches, leases, auth, membership and alarms, and the v2 store.</description>
 
+  <properties>
+    <publish.skip>false</publish.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>

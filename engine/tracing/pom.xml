@@ -13,6 +13,7 @@
   <description>Exports the spans of requests with the OpenTelemetry SDK.</description>
 
   <properties>
+    <publish.skip>false</publish.skip>
     <!-- The default limit of the final export is too short for a busy machine. -->
     <test.jvm.args>-Dquorate.tracing.flush.seconds=60</test.jvm.args>
   </properties>

@@ -13,9 +13,8 @@
   <description>Optional peer transport over the topics of a Hazelcast cluster.</description>
 
   <properties>
+    <publish.skip>false</publish.skip>
     <plugin.zip.skip>false</plugin.zip.skip>
-    <!-- Hazelcast's classes refer to annotations that are not in its jar. -->
-    <lint.off>,-classfile</lint.off>
   </properties>
 
   <dependencies>

@@ -12,6 +12,10 @@
   <name>Quorate transports/http2</name>
   <description>Peer transport that carries the framed protocol in HTTP/2 streams.</description>
 
+  <properties>
+    <publish.skip>false</publish.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>

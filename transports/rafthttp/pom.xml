@@ -12,6 +12,10 @@
   <name>Quorate transports/rafthttp</name>
   <description>Peer transport that speaks etcd's peer protocol, for clusters with etcd members.</description>
 
+  <properties>
+    <publish.skip>false</publish.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>

@@ -12,6 +12,10 @@
   <name>Quorate transports/tcp</name>
   <description>Peer transport that carries the framed protocol directly over TCP or Unix domain sockets.</description>
 
+  <properties>
+    <publish.skip>false</publish.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>

@@ -13,9 +13,9 @@
   <description>Serves gRPC, HTTP/2 and HTTP/1.1 on one TCP port or Unix domain socket, on top of Helidon WebServer.</description>
 
   <properties>
+    <publish.skip>false</publish.skip>
     <!-- The futures of grpc-java's generated stubs are Guava's; only tests call such stubs. -->
-    <!-- The tests use SelfSignedCertificates, and Surefire puts Bouncy Castle on the class path. -->
-    <test.jvm.args>--add-reads io.quorate.api.net=ALL-UNNAMED --add-modules java.net.http --add-reads io.quorate.api.http.server=com.google.common,io.helidon.webserver.grpc,io.helidon.webserver.http2,java.net.http</test.jvm.args>
+    <test.jvm.args>--add-modules java.net.http --add-reads io.quorate.api.http.server=com.google.common,io.helidon.webserver.grpc,io.helidon.webserver.http2,java.net.http</test.jvm.args>
   </properties>
 
   <dependencies>
@@ -59,6 +59,11 @@
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-engine-auto-tls</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -13,9 +13,10 @@
   <description>Optional service plugin: a service registry over gRPC and REST.</description>
 
   <properties>
+    <publish.skip>false</publish.skip>
     <plugin.zip.skip>false</plugin.zip.skip>
     <!-- For the code that protoc generates. -->
-    <lint.off>,-deprecation,-unchecked,-rawtypes,-serial,-classfile</lint.off>
+    <lint.off>,-deprecation,-unchecked,-rawtypes,-serial</lint.off>
   </properties>
 
   <dependencies>

@@ -7,4 +7,7 @@ without:
   - engine/v2
   - engine/service-host
   - engine/tracing
+  - engine/auto-tls
+  - distribution/grpc-proxy
+  - distribution/maven-resolver
   - distribution/packager

@@ -19,6 +19,8 @@
     <service-host.artifacts>quorate-engine-service-host,helidon-webserver-grpc,helidon-webserver-http2,helidon-http-http2,helidon-grpc-core,helidon-tracing,helidon-config-metadata,grpc-services</service-host.artifacts>
     <!-- Likewise, loaded only if distributed tracing is enabled (ADR 40). -->
     <tracing.artifacts>quorate-engine-tracing,opentelemetry-api,opentelemetry-common,opentelemetry-context,opentelemetry-exporter-common,opentelemetry-exporter-otlp,opentelemetry-exporter-otlp-common,opentelemetry-sdk-common,opentelemetry-sdk-logs,opentelemetry-sdk-metrics,opentelemetry-sdk-trace</tracing.artifacts>
+    <!-- Likewise, loaded only to generate a certificate. -->
+    <auto-tls.artifacts>quorate-engine-auto-tls,bcpkix-jdk18on,bcprov-jdk18on,bcutil-jdk18on</auto-tls.artifacts>
   </properties>
 
   <dependencies>
@@ -68,7 +70,7 @@
             </goals>
             <configuration>
               <includeScope>runtime</includeScope>
-              <excludeArtifactIds>${service-host.artifacts},${tracing.artifacts}</excludeArtifactIds>
+              <excludeArtifactIds>${service-host.artifacts},${tracing.artifacts},${auto-tls.artifacts}</excludeArtifactIds>
               <outputDirectory>${home}/lib</outputDirectory>
               <overWriteSnapshots>true</overWriteSnapshots>
             </configuration>
@@ -96,6 +98,19 @@
               <includeScope>runtime</includeScope>
               <includeArtifactIds>${tracing.artifacts}</includeArtifactIds>
               <outputDirectory>${home}/lib/tracing</outputDirectory>
+              <overWriteSnapshots>true</overWriteSnapshots>
+            </configuration>
+          </execution>
+          <execution>
+            <id>auto-tls</id>
+            <phase>package</phase>
+            <goals>
+              <goal>copy-dependencies</goal>
+            </goals>
+            <configuration>
+              <includeScope>runtime</includeScope>
+              <includeArtifactIds>${auto-tls.artifacts}</includeArtifactIds>
+              <outputDirectory>${home}/lib/auto-tls</outputDirectory>
               <overWriteSnapshots>true</overWriteSnapshots>
             </configuration>
           </execution>

@@ -13,6 +13,7 @@
   <description>Optional authentication plugin for LDAP directories.</description>
 
   <properties>
+    <publish.skip>false</publish.skip>
     <plugin.zip.skip>false</plugin.zip.skip>
   </properties>
 

@@ -13,6 +13,7 @@
   <description>Optional authentication plugin for OpenID Connect tokens.</description>
 
   <properties>
+    <publish.skip>false</publish.skip>
     <plugin.zip.skip>false</plugin.zip.skip>
     <!-- Only the tests use an HTTP server. -->
     <test.jvm.args>--add-modules jdk.httpserver --add-reads io.quorate.plugin.oidc=jdk.httpserver</test.jvm.args>

@@ -13,6 +13,7 @@
   <description>Optional admission plugin that enforces JSON Schemas and size limits per key prefix.</description>
 
   <properties>
+    <publish.skip>false</publish.skip>
     <plugin.zip.skip>false</plugin.zip.skip>
   </properties>
 

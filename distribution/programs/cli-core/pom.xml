@@ -12,6 +12,10 @@
   <name>Quorate distribution/programs/cli-core</name>
   <description>Command-line framework that reproduces the flag parsing, help and completion of etcd's Go tools.</description>
 
+  <properties>
+    <publish.skip>false</publish.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>

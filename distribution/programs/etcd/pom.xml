@@ -30,6 +30,7 @@
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-distribution-grpc-proxy</artifactId>
+      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
@@ -75,13 +76,6 @@
       <groupId>io.quorate</groupId>
       <artifactId>quorate-backends-xodus</artifactId>
       <scope>runtime</scope>
-      <exclusions>
-        <!-- Logback is the SLF4J provider here. -->
-        <exclusion>
-          <groupId>org.slf4j</groupId>
-          <artifactId>slf4j-jdk14</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
@@ -102,6 +96,25 @@
       <groupId>io.quorate</groupId>
       <artifactId>quorate-transports-rafthttp</artifactId>
       <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-engine-auto-tls</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-engine-compression</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-engine-jwt</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-api-client</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>

@@ -68,5 +68,10 @@
       <artifactId>quorate-spi-tck</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-engine-auto-tls</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

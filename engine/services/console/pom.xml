@@ -12,6 +12,10 @@
   <name>Quorate engine/services/console</name>
   <description>The web console, served under /console.</description>
 
+  <properties>
+    <publish.skip>false</publish.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>

@@ -12,6 +12,10 @@
   <name>Quorate engine/services/v2</name>
   <description>The etcd v2 HTTP API: keys, members, statistics, users and roles.</description>
 
+  <properties>
+    <publish.skip>false</publish.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>

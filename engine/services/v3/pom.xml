@@ -13,6 +13,7 @@
   <description>The gRPC services of the etcd v3 API, the plain HTTP endpoints, and the request handling that all APIs share.</description>
 
   <properties>
+    <publish.skip>false</publish.skip>
     <!-- Most other modules wait for these tests, so they run in two JVMs. -->
     <forkCount>2</forkCount>
     <!-- The futures of grpc-java's generated stubs are Guava's; only tests call such stubs, or use an HTTP client. -->
@@ -47,6 +48,12 @@
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-spi-service</artifactId>
+      <exclusions>
+        <exclusion>
+          <groupId>com.google.api.grpc</groupId>
+          <artifactId>proto-google-common-protos</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>

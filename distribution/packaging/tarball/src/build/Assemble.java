@@ -39,45 +39,11 @@ public final class Assemble {
             for (Path script : scripts.toList()) makeExecutable(script);
         }
         Files.copy(license, home.resolve("LICENSE"), StandardCopyOption.REPLACE_EXISTING);
-        for (Path jar : listJars(home.resolve("lib"))) removeSignature(jar);
         for (Path file : findFiles(home)) Files.setLastModifiedTime(file, modificationTime);
         if (!args[5].equals("tarball")) return;
 
         runPackager(home, recipe);
         if (Boolean.parseBoolean(args[6])) recordAotCaches(home);
-    }
-
-    /**
-     * Rewrites a signed jar without its signature. The JVM verifies every signed jar on the module
-     * path at each start, used or not, which takes about 0.3 s for Bouncy Castle.
-     */
-    private static void removeSignature(Path jar) throws IOException {
-        Predicate<ZipEntry> isSignature =
-                entry -> entry.getName().matches("META-INF/[^/]+\\.(SF|RSA|DSA|EC)");
-        Path unsignedJar = jar.resolveSibling(jar.getFileName() + ".tmp");
-        try (JarFile in = new JarFile(jar.toFile(), false)) {
-            if (in.stream().noneMatch(isSignature)) return;
-            Manifest manifest = in.getManifest();
-            manifest.getEntries().clear();
-            try (var out =
-                    new ZipOutputStream(
-                            new BufferedOutputStream(Files.newOutputStream(unsignedJar)))) {
-                for (ZipEntry entry : in.stream().filter(isSignature.negate()).toList()) {
-                    ZipEntry copy = new ZipEntry(entry.getName());
-                    copy.setTimeLocal(entry.getTimeLocal());
-                    out.putNextEntry(copy);
-                    if (entry.getName().equals(JarFile.MANIFEST_NAME)) manifest.write(out);
-                    else in.getInputStream(entry).transferTo(out);
-                }
-            }
-        }
-        Files.move(unsignedJar, jar, StandardCopyOption.REPLACE_EXISTING);
-    }
-
-    private static List<Path> listJars(Path directory) throws IOException {
-        try (Stream<Path> files = Files.list(directory)) {
-            return files.filter(file -> file.toString().endsWith(".jar")).sorted().toList();
-        }
     }
 
     private static void copyTree(Path from, Path to) throws IOException {

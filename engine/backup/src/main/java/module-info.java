@@ -7,7 +7,8 @@ module io.quorate.engine.backup {
     requires transitive io.quorate.engine.node;
     requires io.quorate.spi.toolkit;
     requires transitive io.quorate.spi.extension;
-    requires org.lz4.java;
+    // Added by engine/optional/compression.
+    requires static org.lz4.java;
 
     exports io.quorate.engine.backup.capture;
     exports io.quorate.engine.backup.catalog;

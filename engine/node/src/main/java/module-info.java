@@ -20,7 +20,8 @@ module io.quorate.engine.node {
     requires transitive io.quorate.api.net;
     requires io.quorate.api.proto;
     requires spring.security.crypto;
-    requires com.nimbusds.jose.jwt;
+    // Added by engine/optional/jwt.
+    requires static com.nimbusds.jose.jwt;
 
     exports io.quorate.engine.node;
     exports io.quorate.engine.node.admission;

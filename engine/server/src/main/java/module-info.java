@@ -20,9 +20,10 @@ module io.quorate.engine.server {
     requires io.quorate.api.proto;
     requires transitive io.quorate.spi.discovery;
     requires transitive io.quorate.spi.extension;
-    // For SelfSignedCertificates.
-    requires org.bouncycastle.pkix;
     requires io.helidon.http;
+    // Only for plugins, which share these modules with the server.
+    requires io.quorate.transport.common;
+    requires org.slf4j;
 
     exports io.quorate.engine.server;
     exports io.quorate.engine.server.config;

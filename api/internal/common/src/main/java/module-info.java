@@ -14,4 +14,8 @@ module io.quorate.api.common {
     exports io.quorate.api.common.memory;
     exports io.quorate.api.metrics;
     exports io.quorate.api.dns;
+    exports io.quorate.api.optional;
+
+    uses io.quorate.api.optional.CertificateGenerator;
+    uses io.quorate.api.optional.OptionalLibrary;
 }

@@ -7,11 +7,7 @@ module io.quorate.api.net {
     requires transitive io.grpc;
     requires transitive io.quorate.api.common;
     requires java.naming;
-    // Modules that call SelfSignedCertificates must require Bouncy Castle themselves; etcdctl and
-    // the gateway start faster without it.
-    requires static org.bouncycastle.pkix;
-    requires static org.bouncycastle.provider;
-    // Likewise, modules that use HttpClient must require HttpCore.
+    // Modules that use HttpClient must require HttpCore.
     requires static org.apache.httpcomponents.core5.httpcore5;
 
     exports io.quorate.api.http;

@@ -13,7 +13,6 @@ module io.quorate.etcd {
     requires io.quorate.api.common;
     requires io.quorate.cli;
     requires io.quorate.engine.server;
-    requires io.quorate.proxy;
     requires java.logging;
     requires jul.to.slf4j;
     requires org.slf4j;
@@ -25,6 +24,8 @@ module io.quorate.etcd {
     // The log manager instantiates our configuration class by name.
     exports io.quorate.etcd.logging to
             java.logging;
+
+    uses io.quorate.cli.ProxyProvider;
 
     provides ch.qos.logback.classic.spi.Configurator with
             io.quorate.etcd.logging.LogbackConfigurator;

@@ -12,10 +12,11 @@ module io.quorate.proxy {
     requires transitive io.quorate.cli;
     requires io.quorate.api.common;
     requires io.quorate.api.net;
-    // Required by SelfSignedCertificates.
-    requires org.bouncycastle.pkix;
     // For HttpClient.
     requires org.apache.httpcomponents.core5.httpcore5;
 
     exports io.quorate.proxy;
+
+    provides io.quorate.cli.ProxyProvider with
+            io.quorate.proxy.GrpcProxyProvider;
 }

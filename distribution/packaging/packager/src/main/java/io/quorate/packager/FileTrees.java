@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 
 /**
  * Utilities for directory trees. Listings are sorted, and symbolic links to directories are not
- * followed.
+ * followed. A missing tree is empty.
  */
 final class FileTrees {
     /**
@@ -85,6 +85,7 @@ final class FileTrees {
     }
 
     private static List<Path> walk(Path tree) throws IOException {
+        if (Files.notExists(tree)) return List.of();
         try (Stream<Path> entries = Files.walk(tree)) {
             return entries.sorted().toList();
         }

@@ -46,6 +46,10 @@ final class InstallationAssembler {
         copyShippedFiles(baseInstallation);
         removeModules(baseSbom);
         for (String plugin : recipe.plugins()) installPlugin(plugin);
+        // Only now, because the recipe's plugins can be Maven artifacts.
+        if (recipe.excludedModules().contains(ModuleRemover.RESOLVER_MODULE)) {
+            FileTrees.deleteRecursively(home.resolve("maven"));
+        }
         recipe.distributionConfig().writeTo(home);
         checkDefaultPluginsInstalled();
         applyBranding();

@@ -26,6 +26,10 @@ import java.util.function.Predicate;
 final class ModuleRemover {
     private static final String ARTIFACT_PREFIX = "quorate-";
     private static final String SERVER_MODULE = "distribution/etcd";
+    private static final List<String> ON_DEMAND_DIRECTORIES = List.of("auto-tls", "service-host", "tracing");
+
+    /** Not in {@code lib}: the directory {@code maven} has it and its libraries. */
+    static final String RESOLVER_MODULE = "distribution/maven-resolver";
 
     private ModuleRemover() {}
 
@@ -58,6 +62,7 @@ final class ModuleRemover {
         }
         Set<String> excludedRefs = new HashSet<>();
         for (String name : moduleNames) {
+            if (name.equals(RESOLVER_MODULE)) continue;
             if (!refsByModule.containsKey(name)) {
                 throw PackagingException.unknownName("module", name, refsByModule.keySet());
             }
@@ -72,15 +77,19 @@ final class ModuleRemover {
         removableRefs.removeAll(
                 sbom.transitiveClosure(sbom.dependenciesOf(sbom.product().ref()), canKeep));
         for (String ref : removableRefs) Files.delete(jarsByRef.get(ref));
+        for (String name : ON_DEMAND_DIRECTORIES) {
+            Path directory = libDirectory.resolve(name);
+            if (FileTrees.findJars(directory).isEmpty()) Files.deleteIfExists(directory);
+        }
         checkRequiredModules(libDirectory);
     }
 
     private static void checkRequiredModules(Path libDirectory) {
         ModuleFinder remainingModules =
-                ModuleFinder.of(
-                        libDirectory,
-                        libDirectory.resolve("service-host"),
-                        libDirectory.resolve("tracing"));
+                ModuleFinder.of(libDirectory);
+        for (String name : ON_DEMAND_DIRECTORIES) {
+            remainingModules = ModuleFinder.compose(remainingModules, ModuleFinder.of(libDirectory.resolve(name)));
+        }
         ModuleFinder allModules = ModuleFinder.compose(remainingModules, ModuleFinder.ofSystem());
         Set<String> unsatisfiedRequires = new TreeSet<>();
         for (ModuleReference module : remainingModules.findAll()) {

@@ -1,5 +1,6 @@
 package io.quorate.etcd;
 
+import io.quorate.api.optional.OptionalModules;
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER;
 import static io.quorate.engine.node.settings.MemberSettings.CONFIG_FILE;
@@ -39,7 +40,7 @@ import io.quorate.etcd.flags.CommandLine.Arguments;
 import io.quorate.etcd.flags.HelpText;
 import io.quorate.etcd.logging.Log;
 import io.quorate.plugins.PluginsCommand;
-import io.quorate.proxy.ProxyCommand;
+import io.quorate.cli.ProxyProvider;
 import io.quorate.spi.storage.StorageException;
 
 import java.io.IOException;
@@ -114,8 +115,7 @@ public final class Launcher {
                                 List.of(),
                                 Optional.empty());
                     }
-                    return new ProxyCommand(new Terminal(System.in, out, err), this::notifySystemd)
-                            .run(arguments);
+                    return runProxy(arguments);
                 }
                 case "plugins" -> {
                     return new PluginsCommand(home, new Terminal(System.in, out, err))
@@ -125,6 +125,16 @@ public final class Launcher {
             }
         }
         return runMember(arguments, Map.of());
+    }
+
+    private int runProxy(List<String> arguments) {
+        try {
+            return OptionalModules.load(ProxyProvider.class, ProxyProvider.MODULE, "grpc-proxy")
+                    .run(arguments, new Terminal(System.in, out, err), this::notifySystemd);
+        } catch (ConfigException e) {
+            err.println(e.getMessage());
+            return EXIT_FAILURE;
+        }
     }
 
     /**

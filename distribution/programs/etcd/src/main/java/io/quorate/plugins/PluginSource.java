@@ -1,5 +1,6 @@
 package io.quorate.plugins;
 
+import io.quorate.api.optional.OptionalModules;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.InvocationTargetException;
@@ -214,7 +215,7 @@ record PluginSource(
         Path librariesDirectory = home.orElse(Path.of("")).resolve("maven");
         if (!Files.isDirectory(librariesDirectory)) {
             throw new IOException(
-                    "cannot resolve Maven artifacts: " + librariesDirectory + " is missing");
+                    OptionalModules.missing("distribution/maven-resolver", "a Maven artifact").getMessage());
         }
         ClassLoader callerLoader = Thread.currentThread().getContextClassLoader();
         try (Stream<Path> jars = Files.list(librariesDirectory);

@@ -73,15 +73,8 @@ public final class Warmup {
 
     private Warmup() {}
 
-    /**
-     * Runs the commands and fails if any of them does. Given a directory, only writes a certificate
-     * and its key to it.
-     */
+    /** Runs the commands and fails if any of them does. */
     public static void main(String[] args) throws IOException, GeneralSecurityException {
-        if (args.length > 0) {
-            SelfSignedCertificates.loadOrGenerate(Path.of(args[0]), List.of("127.0.0.1"), 1);
-            return;
-        }
         // Exercise the code that Main runs before each command.
         Main.setUpProcess();
         Program.rawArguments(args);
@@ -105,7 +98,7 @@ public final class Warmup {
             }
             runCommand(environment, "--user", "name:password", "--keepalive-time=1m", "get", "key");
             runCommand(ExitException.INTERRUPTED, environment, "watch", "key");
-            runOverTls();
+            if (SelfSignedCertificates.canGenerate()) runOverTls();
             runCommand(environment, "help");
             runCommand(environment, "put", "--help");
             runCommand(environment, "version");
@@ -115,7 +108,7 @@ public final class Warmup {
     /** Runs some commands over TLS with a temporary self-signed certificate. */
     private static void runOverTls() throws IOException, GeneralSecurityException {
         Path directory = Files.createTempDirectory("etcdctl-warmup");
-        SelfSignedCertificates.CertificateFiles certificateFiles = createCertificate(directory);
+        SelfSignedCertificates.CertificateFiles certificateFiles = SelfSignedCertificates.loadOrGenerate(directory, List.of("127.0.0.1"), 1);
         TlsContexts contexts =
                 new TlsContexts(TlsConfig.forSelfSigned(certificateFiles), TlsPolicy.DEFAULT);
         try (ServerSocket listener = openListener()) {
@@ -135,28 +128,6 @@ public final class Warmup {
             Files.delete(certificateFiles.key());
             Files.delete(directory);
         }
-    }
-
-    /**
-     * Creates the certificate in a child JVM. That needs Bouncy Castle, but the training run must
-     * use etcdctl's module path, which omits it to start faster.
-     */
-    private static SelfSignedCertificates.CertificateFiles createCertificate(Path directory)
-            throws IOException {
-        Path firstJar = Path.of(System.getProperty("jdk.module.path").split(File.pathSeparator)[0]);
-        Process child =
-                new ProcessBuilder(
-                                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                                "--module-path=" + firstJar.getParent(),
-                                "--add-modules=org.bouncycastle.pkix",
-                                "--module=io.quorate.etcdctl/" + Warmup.class.getName(),
-                                directory.toString())
-                        .inheritIO()
-                        .start();
-        int exitCode = child.onExit().join().exitValue();
-        if (exitCode != 0) throw new IOException("certificate generation exited with " + exitCode);
-        return new SelfSignedCertificates.CertificateFiles(
-                directory.resolve("cert.pem"), directory.resolve("key.pem"));
     }
 
     private static Socket withTls(Socket plainSocket, TlsContexts contexts) throws IOException {

@@ -1,5 +1,7 @@
 package io.quorate.api.tls;
 
+import io.quorate.api.optional.OptionalModules;
+import io.quorate.api.optional.CertificateGenerator;
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
@@ -25,12 +27,18 @@ import java.util.Map;
 public final class SelfSignedCertificates {
     private static final System.Logger LOG = System.getLogger("io.quorate.api.tls");
 
+    private static final String MODULE = "engine/auto-tls";
     private static final Duration YEAR = Duration.ofDays(365);
 
     private SelfSignedCertificates() {}
 
     /** The paths of a certificate and its key. */
     public record CertificateFiles(Path certificate, Path key) {}
+
+    /** Returns whether this build can generate certificates. */
+    public static boolean canGenerate() {
+        return OptionalModules.find(CertificateGenerator.class, MODULE).isPresent();
+    }
 
     /**
      * Returns {@code cert.pem} and {@code key.pem} in a directory, generating them if necessary.
@@ -40,6 +48,7 @@ public final class SelfSignedCertificates {
      * @param hosts host names and IP addresses, IPv6 without brackets
      * @param years the validity of a new certificate
      * @throws IllegalArgumentException if {@code years} is less than 1
+     * @throws io.quorate.api.common.ConfigException if the generator is needed and absent
      * @throws IOException if the files cannot be written
      */
     public static CertificateFiles loadOrGenerate(Path directory, List<String> hosts, long years)
@@ -54,6 +63,7 @@ public final class SelfSignedCertificates {
                         absoluteDirectory.resolve("cert.pem"),
                         absoluteDirectory.resolve("key.pem"));
         if (hasContent(files.certificate()) && hasContent(files.key())) return files;
+        var generator = OptionalModules.load(CertificateGenerator.class, MODULE, "--auto-tls or --peer-auto-tls");
         DurableFiles.createDirectories(absoluteDirectory, permissionsAttribute("rwx------"));
         // The certificate is written last, and an old certificate must never be paired with the new
         // key.
@@ -66,7 +76,6 @@ public final class SelfSignedCertificates {
                 WARNING,
                 "automatically generate certificates",
                 Map.of("certificate-validity-bound-not-after", notAfter.toInstant().toString()));
-        var generator = new CertificateGenerator();
         byte[] certificate =
                 generator.createCertificate(hosts, notBefore.toInstant(), notAfter.toInstant());
         writeFile(

@@ -1,5 +1,8 @@
 package io.quorate.etcd.aot;
 
+import io.quorate.api.optional.OptionalModules;
+import io.quorate.cli.ProxyProvider;
+import io.quorate.api.tls.SelfSignedCertificates.CertificateFiles;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.connection.ClientTlsConfig;
 import io.quorate.api.tls.SelfSignedCertificates;
@@ -53,9 +56,7 @@ public final class AotWarmup {
         Path directory = Files.createTempDirectory("quorate-warmup");
         List<EtcdServer> servers = new ArrayList<>();
         try {
-            SelfSignedCertificates.CertificateFiles certificateFiles =
-                    SelfSignedCertificates.loadOrGenerate(
-                            directory.resolve("keys"), List.of("127.0.0.1"), 1);
+            Optional<CertificateFiles> certificateFiles = createCertificate(directory);
             List<Member> members = allocateMembers();
             for (Member member : members) {
                 servers.add(
@@ -74,10 +75,16 @@ public final class AotWarmup {
         }
     }
 
+    /** Returns empty in a build without the generator, which then trains without TLS. */
+    private static Optional<CertificateFiles> createCertificate(Path directory) throws Exception {
+        if (!SelfSignedCertificates.canGenerate()) return Optional.empty();
+        return Optional.of(SelfSignedCertificates.loadOrGenerate(directory, List.of("127.0.0.1"), 1));
+    }
+
     private static ServerConfig serverConfig(
             Member member,
             List<Member> members,
-            SelfSignedCertificates.CertificateFiles certificateFiles,
+            Optional<CertificateFiles> certificateFiles,
             Path directory)
             throws UsageException {
         String initialCluster =
@@ -91,13 +98,17 @@ public final class AotWarmup {
                         List.of(
                                 "--name=" + member.name,
                                 "--data-dir=" + directory.resolve(member.name),
-                                "--listen-client-urls=" + member.plainUrl + "," + member.secureUrl,
-                                "--cert-file=" + certificateFiles.certificate(),
-                                "--key-file=" + certificateFiles.key(),
                                 "--advertise-client-urls=" + member.plainUrl,
                                 "--listen-peer-urls=" + member.peerUrl,
                                 "--initial-advertise-peer-urls=" + member.peerUrl,
                                 "--initial-cluster=" + initialCluster));
+        String clientUrls = member.plainUrl;
+        if (certificateFiles.isPresent()) {
+            clientUrls += "," + member.secureUrl;
+            flags.add("--cert-file=" + certificateFiles.get().certificate());
+            flags.add("--key-file=" + certificateFiles.get().key());
+        }
+        flags.add("--listen-client-urls=" + clientUrls);
         if (hasXodus && member.equals(members.getLast())) {
             flags.addAll(List.of("--storage-log=xodus", "--storage-state=xodus"));
         }
@@ -107,13 +118,14 @@ public final class AotWarmup {
 
     /** Runs one TLS client and one plaintext client per member, concurrently. */
     private static void runWorkload(
-            List<Member> members, SelfSignedCertificates.CertificateFiles certificateFiles)
+            List<Member> members, Optional<CertificateFiles> certificateFiles)
             throws Exception {
         List<CompletableFuture<Void>> clientFutures = new ArrayList<>();
-        ClientTlsConfig tls = ClientTlsConfig.forCaFile(certificateFiles.certificate());
         for (Member member : members) {
             clientFutures.add(
                     startClient(ClientConfig.of(member.plainUrl), member.name + "/plain/"));
+            if (certificateFiles.isEmpty()) continue;
+            ClientTlsConfig tls = ClientTlsConfig.forCaFile(certificateFiles.get().certificate());
             clientFutures.add(
                     startClient(
                             ClientConfig.of(member.secureUrl).withTls(tls),
@@ -121,7 +133,8 @@ public final class AotWarmup {
         }
         clientFutures.forEach(CompletableFuture::join);
         WarmupWorkload.runHttp(members.getFirst().plainUrl);
-        io.quorate.proxy.ProxyWarmup.run(members.getFirst().plainUrl);
+        var proxy = OptionalModules.find(ProxyProvider.class, ProxyProvider.MODULE);
+        if (proxy.isPresent()) proxy.get().warmUp(members.getFirst().plainUrl);
     }
 
     private static CompletableFuture<Void> startClient(ClientConfig config, String prefix) {

@@ -1,5 +1,8 @@
 package io.quorate.engine.node.config;
 
+import java.util.Properties;
+import java.io.InputStream;
+import java.io.IOException;
 import io.quorate.api.proto.EtcdRelease;
 
 import java.lang.module.ModuleDescriptor;
@@ -16,11 +19,23 @@ public final class ServerVersion {
 
     private ServerVersion() {}
 
-    /** Returns the version of Quorate itself, or {@code unknown} on the class path. */
+    /** Returns the version of Quorate itself, or {@code unknown} outside a jar or module. */
     public static String release() {
         return Optional.ofNullable(ServerVersion.class.getModule().getDescriptor())
                 .flatMap(ModuleDescriptor::rawVersion)
-                .orElse("unknown");
+                .orElseGet(ServerVersion::mavenVersion);
+    }
+
+    /** Unlike the manifest, this file is kept when an application shades the server. */
+    private static String mavenVersion() {
+        String file = "/META-INF/maven/io.quorate/quorate-engine-node/pom.properties";
+        Properties properties = new Properties();
+        try (InputStream in = ServerVersion.class.getResourceAsStream(file)) {
+            if (in != null) properties.load(in);
+            return properties.getProperty("version", "unknown");
+        } catch (IOException e) {
+            return "unknown";
+        }
     }
 
     /**

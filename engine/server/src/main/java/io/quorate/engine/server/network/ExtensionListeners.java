@@ -1,5 +1,6 @@
 package io.quorate.engine.server.network;
 
+import io.quorate.api.optional.OptionalModules;
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
 import static io.quorate.engine.node.settings.ObservabilitySettings.LISTEN_METRICS_URLS;
 import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_URLS;
@@ -50,7 +51,7 @@ public final class ExtensionListeners implements AutoCloseable {
         if (config.get(SERVICE_PLUGIN).isEmpty()) return;
         rejectSharedSockets();
         ServiceHost loadedHost =
-                OptionalModules.load(ServiceHost.class, "service-host", "--service-plugin");
+                OptionalModules.load(ServiceHost.class, "engine/service-host", "--service-plugin");
         host = loadedHost;
         for (String name : config.get(SERVICE_PLUGIN).stream().sorted().toList()) {
             ServiceProvider provider = registry.service(name);

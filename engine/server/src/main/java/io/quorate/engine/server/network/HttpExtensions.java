@@ -1,5 +1,6 @@
 package io.quorate.engine.server.network;
 
+import io.quorate.api.optional.OptionalModules;
 import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.ENABLE_GRPC_GATEWAY;
 import static io.quorate.engine.node.settings.MemberSettings.ENABLE_V2;
@@ -84,10 +85,7 @@ public final class HttpExtensions {
             if (!isEnabled) {
                 byName.remove(name);
             } else if (!byName.containsKey(name)) {
-                throw new ConfigException(
-                        "--enable-%s is set, but this build does not include the %s module;"
-                                        .formatted(name, name)
-                                + " remove the flag, or use the full distribution");
+                throw OptionalModules.missing("engine/" + name, "--enable-" + name);
             }
         });
         return byName.values();

@@ -1,5 +1,6 @@
 package io.quorate.engine.server.network;
 
+import io.quorate.api.optional.OptionalModules;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.metrics.MetricRegistry;
@@ -26,7 +27,7 @@ public final class TracerFactory {
             TracingConfig config, long memoryBytes, MetricRegistry metrics) {
         TracerProvider provider =
                 OptionalModules.load(
-                        TracerProvider.class, "tracing", "--enable-distributed-tracing");
+                        TracerProvider.class, "engine/tracing", "--enable-distributed-tracing");
         Tracer tracer;
         try {
             tracer = provider.open(config, memoryBytes, metrics);

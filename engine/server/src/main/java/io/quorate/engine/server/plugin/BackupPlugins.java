@@ -1,5 +1,6 @@
 package io.quorate.engine.server.plugin;
 
+import io.quorate.api.optional.OptionalModules;
 import io.quorate.api.common.ConfigException;
 import io.quorate.spi.backup.BackupStore;
 import io.quorate.spi.backup.BackupStoreProvider;
@@ -35,6 +36,7 @@ public final class BackupPlugins {
      */
     public static BackupStore openStore(
             PluginRegistry registry, String url, Map<String, Map<String, String>> settings) {
+        OptionalModules.requireLibrary("net.jpountz.lz4.LZ4Factory", "engine/compression", "a backup URL");
         return BACKUP.open(
                 registry, registry.backupStores(), url, settings, BackupStoreProvider::open);
     }

@@ -55,18 +55,32 @@ final class PluginCatalog<P extends Plugin> {
         }
     }
 
-    /** Adds the plugins on the server's module path. */
+    /** Adds the plugins on the module path and the class path, including the application's. */
     void addBuiltIn() {
         ModuleLayer layer = PluginCatalog.class.getModule().getLayer();
+        ClassLoader classLoader = applicationLoader();
+        // Without a class path, as in bin/etcd, a search of all jars for service files is in vain.
+        boolean hasOnlyModules =
+                layer != null
+                        && classLoader == ClassLoader.getSystemClassLoader()
+                        && System.getProperty("java.class.path", "").isEmpty();
         ServiceLoader<P> loader =
-                layer == null
-                        ? ServiceLoader.load(service, PluginCatalog.class.getClassLoader())
-                        : ServiceLoader.load(layer, service);
+                hasOnlyModules ? ServiceLoader.load(layer, service) : ServiceLoader.load(service, classLoader);
         try {
             loader.forEach(this::add);
         } catch (ServiceConfigurationError | LinkageError e) {
-            throw unusable("the server's module path", e);
+            throw unusable("the server's module path or class path", e);
         }
+    }
+
+    /** Returns the context class loader if it descends from the server's, or else the server's. */
+    private static ClassLoader applicationLoader() {
+        ClassLoader server = PluginCatalog.class.getClassLoader();
+        ClassLoader context = Thread.currentThread().getContextClassLoader();
+        for (ClassLoader loader = context; loader != null; loader = loader.getParent()) {
+            if (loader == server) return context;
+        }
+        return server;
     }
 
     /** Adds the plugins of a directory, and returns their number. */
@@ -145,6 +159,6 @@ final class PluginCatalog<P extends Plugin> {
                         ? " No such plugin is installed"
                         : " Found: " + String.join(", ", byName.keySet());
         throw new ConfigException(
-                "unknown " + kindName + " plugin \"" + name + "\"" + suggestion + installedSummary);
+                "unknown " + kindName + " plugin \"" + name + "\"" + suggestion + installedSummary + PluginArtifacts.hint(kindName, name));
     }
 }

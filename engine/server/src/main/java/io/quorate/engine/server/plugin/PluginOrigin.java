@@ -51,6 +51,7 @@ public record PluginOrigin(String version, String location, String loader) {
         ModuleDescriptor descriptor = type.getModule().getDescriptor();
         return Optional.ofNullable(descriptor)
                 .flatMap(ModuleDescriptor::rawVersion)
+                .or(() -> Optional.ofNullable(type.getPackage().getImplementationVersion()))
                 .orElse("unknown");
     }
 
@@ -64,7 +65,7 @@ public record PluginOrigin(String version, String location, String loader) {
                     .orElse("unknown");
         }
         CodeSource source = type.getProtectionDomain().getCodeSource();
-        return source == null ? "unknown" : source.getLocation().getPath();
+        return source == null || source.getLocation() == null ? "unknown" : source.getLocation().getPath();
     }
 
     private static String path(URI location) {

@@ -262,7 +262,7 @@ public final class PluginRegistry {
                         + name
                         + "\""
                         + suggestion
-                        + installedSummary);
+                        + installedSummary + PluginArtifacts.hint("storage", name));
     }
 
     /**

@@ -76,7 +76,7 @@ record StoreKind(String name, String fileExample) {
         } catch (ConfigException e) {
             if (!scheme.equals("s3")) throw e;
             throw new ConfigException(
-                    "s3:// URLs need the plugin \"s3\", which is not installed; install it with etcd plugins install (see docs/operations/s3.md)",
+                    "s3:// URLs need the plugin \"s3\", which is not installed; install it with etcd plugins install (see docs/operations/s3.md), or add the dependency io.quorate:quorate-backends-backup-s3",
                     e);
         }
     }

@@ -1,5 +1,6 @@
 package io.quorate.engine.server.storage;
 
+import io.quorate.engine.server.plugin.PluginArtifacts;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.server.config.ServerConfig;
@@ -60,8 +61,8 @@ public final class StoragePluginCheck {
             return;
         }
         throw new ConfigException(
-                "%s was written with the plugin \"%s\", which is not installed; it is needed to read or convert the data. Install it, or set --plugins-dir"
-                        .formatted(directory, missing));
+                "%s was written with the plugin \"%s\", which is not installed; it is needed to read or convert the data. Install it, or set --plugins-dir%s"
+                        .formatted(directory, missing, PluginArtifacts.hint("storage", missing)));
     }
 
     /** Warns about the files that a conversion has kept, which the decorator does not cover. */

@@ -1,6 +1,7 @@
-package io.quorate.api.tls;
+package io.quorate.engine.autotls;
 
-import io.quorate.api.tls.x509.HostNameMatcher;
+import io.quorate.api.common.IpLiteral;
+import io.quorate.api.optional.CertificateGenerator;
 
 import org.bouncycastle.asn1.ASN1Encoding;
 import org.bouncycastle.asn1.DEROctetString;
@@ -38,21 +39,21 @@ import java.util.List;
  * is the only class that loads Bouncy Castle. The library is used only for encoding; the JDK
  * generates the key and signs the certificate.
  */
-final class CertificateGenerator {
+public final class BouncyCastleGenerator implements CertificateGenerator {
     private static final int CURVE_BITS = 521;
     private static final int SERIAL_BITS = 127;
     private static final int KEY_ID_BYTES = 20;
 
     private final KeyPair keyPair;
 
-    CertificateGenerator() throws GeneralSecurityException {
+    public BouncyCastleGenerator() throws GeneralSecurityException {
         KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
         generator.initialize(new ECGenParameterSpec("secp521r1"));
         keyPair = generator.generateKeyPair();
     }
 
-    /** Returns the private key as DER in the SEC 1 format (RFC 5915), which Go writes. */
-    byte[] encodePrivateKey() throws IOException {
+    @Override
+    public byte[] encodePrivateKey() throws IOException {
         BigInteger scalar = ((java.security.interfaces.ECPrivateKey) keyPair.getPrivate()).getS();
         var point =
                 SubjectPublicKeyInfo.getInstance(keyPair.getPublic().getEncoded())
@@ -61,8 +62,8 @@ final class CertificateGenerator {
                 .getEncoded(ASN1Encoding.DER);
     }
 
-    /** Returns a DER certificate for the given DNS names and IP addresses. */
-    byte[] createCertificate(List<String> hosts, Instant notBefore, Instant notAfter)
+    @Override
+    public byte[] createCertificate(List<String> hosts, Instant notBefore, Instant notAfter)
             throws IOException, GeneralSecurityException {
         var name = new X500Name("O=etcd");
         BigInteger serial = new BigInteger(SERIAL_BITS, new SecureRandom()).setBit(0);
@@ -98,13 +99,13 @@ final class CertificateGenerator {
     private static GeneralNames alternativeNames(List<String> hosts) {
         return new GeneralNames(
                 hosts.stream()
-                        .map(CertificateGenerator::alternativeName)
+                        .map(BouncyCastleGenerator::alternativeName)
                         .toArray(GeneralName[]::new));
     }
 
     private static GeneralName alternativeName(String host) {
-        if (!HostNameMatcher.isAddress(host)) return new GeneralName(GeneralName.dNSName, host);
-        byte[] address = HostNameMatcher.parseAddress(host).orElseThrow().getAddress();
-        return new GeneralName(GeneralName.iPAddress, new DEROctetString(address));
+        return IpLiteral.parse(IpLiteral.withoutZone(host.replaceAll("^\\[|]$", "")))
+                .map(ip -> new GeneralName(GeneralName.iPAddress, new DEROctetString(ip.getAddress())))
+                .orElseGet(() -> new GeneralName(GeneralName.dNSName, host));
     }
 }

@@ -1,0 +1,19 @@
+package io.quorate.proxy;
+
+import io.quorate.cli.ProxyProvider;
+import io.quorate.cli.terminal.Terminal;
+
+import java.util.List;
+
+/** Provides the proxy to {@code etcd}. */
+public final class GrpcProxyProvider implements ProxyProvider {
+    @Override
+    public int run(List<String> arguments, Terminal terminal, Runnable onReady) {
+        return new ProxyCommand(terminal, onReady).run(arguments);
+    }
+
+    @Override
+    public void warmUp(String endpoint) throws Exception {
+        ProxyWarmup.run(endpoint);
+    }
+}

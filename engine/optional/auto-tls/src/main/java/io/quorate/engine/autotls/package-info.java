@@ -1,0 +1,2 @@
+/** Generates self-signed certificates with Bouncy Castle. */
+package io.quorate.engine.autotls;
