@@ -124,6 +124,8 @@
     <guava.version>33.8.0-jre</guava.version>
 
     <maven.compiler.release>25</maven.compiler.release>
+    <!-- As in plain javac. The names of local variables add a tenth to the jars; for a debugger, append ",vars". -->
+    <maven.compiler.debuglevel>source,lines</maven.compiler.debuglevel>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- Reproducible builds: the fixed timestamp of jar entries. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>

@@ -14,6 +14,8 @@
 
   <properties>
     <publish.skip>false</publish.skip>
+    <!-- Line numbers of generated code would add a tenth to the jar. -->
+    <maven.compiler.debuglevel>source</maven.compiler.debuglevel>
   </properties>
 
   <dependencies>

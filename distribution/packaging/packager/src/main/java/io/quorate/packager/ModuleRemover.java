@@ -26,7 +26,8 @@ import java.util.function.Predicate;
 final class ModuleRemover {
     private static final String ARTIFACT_PREFIX = "quorate-";
     private static final String SERVER_MODULE = "distribution/etcd";
-    private static final List<String> ON_DEMAND_DIRECTORIES = List.of("auto-tls", "service-host", "tracing");
+    private static final List<String> ON_DEMAND_DIRECTORIES =
+            List.of("auto-tls", "service-host", "tracing");
 
     /** Not in {@code lib}: the directory {@code maven} has it and its libraries. */
     static final String RESOLVER_MODULE = "distribution/maven-resolver";
@@ -85,10 +86,11 @@ final class ModuleRemover {
     }
 
     private static void checkRequiredModules(Path libDirectory) {
-        ModuleFinder remainingModules =
-                ModuleFinder.of(libDirectory);
+        ModuleFinder remainingModules = ModuleFinder.of(libDirectory);
         for (String name : ON_DEMAND_DIRECTORIES) {
-            remainingModules = ModuleFinder.compose(remainingModules, ModuleFinder.of(libDirectory.resolve(name)));
+            remainingModules =
+                    ModuleFinder.compose(
+                            remainingModules, ModuleFinder.of(libDirectory.resolve(name)));
         }
         ModuleFinder allModules = ModuleFinder.compose(remainingModules, ModuleFinder.ofSystem());
         Set<String> unsatisfiedRequires = new TreeSet<>();

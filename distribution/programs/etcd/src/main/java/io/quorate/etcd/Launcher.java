@@ -1,6 +1,5 @@
 package io.quorate.etcd;
 
-import io.quorate.api.optional.OptionalModules;
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER;
 import static io.quorate.engine.node.settings.MemberSettings.CONFIG_FILE;
@@ -14,7 +13,9 @@ import static io.quorate.engine.node.settings.PolicySettings.ENABLE_CONSOLE;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.Redaction;
+import io.quorate.api.optional.OptionalModules;
 import io.quorate.api.tls.CipherWarmup;
+import io.quorate.cli.ProxyProvider;
 import io.quorate.cli.flag.UsageException;
 import io.quorate.cli.system.DistributionConfig;
 import io.quorate.cli.system.SystemdNotify;
@@ -40,7 +41,6 @@ import io.quorate.etcd.flags.CommandLine.Arguments;
 import io.quorate.etcd.flags.HelpText;
 import io.quorate.etcd.logging.Log;
 import io.quorate.plugins.PluginsCommand;
-import io.quorate.cli.ProxyProvider;
 import io.quorate.spi.storage.StorageException;
 
 import java.io.IOException;

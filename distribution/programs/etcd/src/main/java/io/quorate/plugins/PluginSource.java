@@ -1,6 +1,7 @@
 package io.quorate.plugins;
 
 import io.quorate.api.optional.OptionalModules;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.InvocationTargetException;
@@ -215,7 +216,8 @@ record PluginSource(
         Path librariesDirectory = home.orElse(Path.of("")).resolve("maven");
         if (!Files.isDirectory(librariesDirectory)) {
             throw new IOException(
-                    OptionalModules.missing("distribution/maven-resolver", "a Maven artifact").getMessage());
+                    OptionalModules.missing("distribution/maven-resolver", "a Maven artifact")
+                            .getMessage());
         }
         ClassLoader callerLoader = Thread.currentThread().getContextClassLoader();
         try (Stream<Path> jars = Files.list(librariesDirectory);

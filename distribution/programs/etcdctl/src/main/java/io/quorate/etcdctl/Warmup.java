@@ -43,7 +43,6 @@ import io.quorate.cli.terminal.ExitException;
 import io.quorate.cli.terminal.Terminal;
 
 import java.io.ByteArrayInputStream;
-import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -108,7 +107,8 @@ public final class Warmup {
     /** Runs some commands over TLS with a temporary self-signed certificate. */
     private static void runOverTls() throws IOException, GeneralSecurityException {
         Path directory = Files.createTempDirectory("etcdctl-warmup");
-        SelfSignedCertificates.CertificateFiles certificateFiles = SelfSignedCertificates.loadOrGenerate(directory, List.of("127.0.0.1"), 1);
+        SelfSignedCertificates.CertificateFiles certificateFiles =
+                SelfSignedCertificates.loadOrGenerate(directory, List.of("127.0.0.1"), 1);
         TlsContexts contexts =
                 new TlsContexts(TlsConfig.forSelfSigned(certificateFiles), TlsPolicy.DEFAULT);
         try (ServerSocket listener = openListener()) {

@@ -1,6 +1,7 @@
 package io.quorate.engine.auth;
 
 import io.quorate.api.optional.OptionalModules;
+
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
@@ -55,7 +56,8 @@ public sealed interface TokenConfig {
             JwtAlgorithm algorithm =
                     JwtAlgorithm.fromJwsName(method)
                             .orElseThrow(() -> new IllegalArgumentException(INVALID_OPTIONS));
-            OptionalModules.requireLibrary("com.nimbusds.jose.JWSObject", "engine/jwt", "--auth-token=jwt");
+            OptionalModules.requireLibrary(
+                    "com.nimbusds.jose.JWSObject", "engine/jwt", "--auth-token=jwt");
             return JwtKeys.of(algorithm, privateKey, publicKey);
         }
 

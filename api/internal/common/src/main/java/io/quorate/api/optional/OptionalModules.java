@@ -46,7 +46,9 @@ public final class OptionalModules {
         SELF.addUses(service);
         Optional<S> provider = ServiceLoader.load(service, service.getClassLoader()).findFirst();
         if (provider.isPresent() || !SELF.isNamed()) return provider;
-        return SELF.getLayer().configuration().findModule(SELF.getName())
+        return SELF.getLayer()
+                .configuration()
+                .findModule(SELF.getName())
                 .flatMap(self -> self.reference().location())
                 .filter(jar -> "file".equals(jar.getScheme()))
                 .map(jar -> Path.of(jar).resolveSibling(module.substring(module.indexOf('/') + 1)))
@@ -80,14 +82,18 @@ public final class OptionalModules {
     private static String remedy(String module) {
         String remedy = "use a distribution that includes it";
         if (module.startsWith("distribution/")) return remedy;
-        return "add the dependency io.quorate:quorate-" + module.replace('/', '-') + ", or " + remedy;
+        return "add the dependency io.quorate:quorate-"
+                + module.replace('/', '-')
+                + ", or "
+                + remedy;
     }
 
     private static ModuleLayer defineLayer(String module, Path directory) {
         try {
             // The second finder supplies the libraries in lib that the server itself does not need.
             Configuration configuration =
-                    SELF.getLayer().configuration()
+                    SELF.getLayer()
+                            .configuration()
                             .resolve(
                                     ModuleFinder.of(directory),
                                     ModuleFinder.of(directory.resolveSibling("")),

@@ -1,11 +1,11 @@
 package io.quorate.api.tls;
 
-import io.quorate.api.optional.OptionalModules;
-import io.quorate.api.optional.CertificateGenerator;
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.DurableFiles;
+import io.quorate.api.optional.CertificateGenerator;
+import io.quorate.api.optional.OptionalModules;
 import io.quorate.api.tls.pem.Pem;
 
 import java.io.IOException;
@@ -63,7 +63,9 @@ public final class SelfSignedCertificates {
                         absoluteDirectory.resolve("cert.pem"),
                         absoluteDirectory.resolve("key.pem"));
         if (hasContent(files.certificate()) && hasContent(files.key())) return files;
-        var generator = OptionalModules.load(CertificateGenerator.class, MODULE, "--auto-tls or --peer-auto-tls");
+        var generator =
+                OptionalModules.load(
+                        CertificateGenerator.class, MODULE, "--auto-tls or --peer-auto-tls");
         DurableFiles.createDirectories(absoluteDirectory, permissionsAttribute("rwx------"));
         // The certificate is written last, and an old certificate must never be paired with the new
         // key.

@@ -1,11 +1,11 @@
 package io.quorate.etcd.aot;
 
-import io.quorate.api.optional.OptionalModules;
-import io.quorate.cli.ProxyProvider;
-import io.quorate.api.tls.SelfSignedCertificates.CertificateFiles;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.connection.ClientTlsConfig;
+import io.quorate.api.optional.OptionalModules;
 import io.quorate.api.tls.SelfSignedCertificates;
+import io.quorate.api.tls.SelfSignedCertificates.CertificateFiles;
+import io.quorate.cli.ProxyProvider;
 import io.quorate.cli.flag.UsageException;
 import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.server.EtcdServer;
@@ -78,7 +78,8 @@ public final class AotWarmup {
     /** Returns empty in a build without the generator, which then trains without TLS. */
     private static Optional<CertificateFiles> createCertificate(Path directory) throws Exception {
         if (!SelfSignedCertificates.canGenerate()) return Optional.empty();
-        return Optional.of(SelfSignedCertificates.loadOrGenerate(directory, List.of("127.0.0.1"), 1));
+        return Optional.of(
+                SelfSignedCertificates.loadOrGenerate(directory, List.of("127.0.0.1"), 1));
     }
 
     private static ServerConfig serverConfig(
@@ -118,8 +119,7 @@ public final class AotWarmup {
 
     /** Runs one TLS client and one plaintext client per member, concurrently. */
     private static void runWorkload(
-            List<Member> members, Optional<CertificateFiles> certificateFiles)
-            throws Exception {
+            List<Member> members, Optional<CertificateFiles> certificateFiles) throws Exception {
         List<CompletableFuture<Void>> clientFutures = new ArrayList<>();
         for (Member member : members) {
             clientFutures.add(

@@ -1,13 +1,13 @@
 package io.quorate.engine.node.config;
 
-import java.util.Properties;
-import java.io.InputStream;
-import java.io.IOException;
 import io.quorate.api.proto.EtcdRelease;
 
+import java.io.IOException;
+import java.io.InputStream;
 import java.lang.module.ModuleDescriptor;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.Properties;
 
 /** The etcd version that this server implements, and helpers for version strings. */
 public final class ServerVersion {

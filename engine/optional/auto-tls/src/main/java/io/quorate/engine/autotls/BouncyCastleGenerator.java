@@ -105,7 +105,8 @@ public final class BouncyCastleGenerator implements CertificateGenerator {
 
     private static GeneralName alternativeName(String host) {
         return IpLiteral.parse(IpLiteral.withoutZone(host.replaceAll("^\\[|]$", "")))
-                .map(ip -> new GeneralName(GeneralName.iPAddress, new DEROctetString(ip.getAddress())))
+                .map(ip ->
+                        new GeneralName(GeneralName.iPAddress, new DEROctetString(ip.getAddress())))
                 .orElseGet(() -> new GeneralName(GeneralName.dNSName, host));
     }
 }

@@ -1,6 +1,5 @@
 package io.quorate.engine.server.network;
 
-import io.quorate.api.optional.OptionalModules;
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
 import static io.quorate.engine.node.settings.ObservabilitySettings.LISTEN_METRICS_URLS;
 import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_URLS;
@@ -10,6 +9,7 @@ import static io.quorate.engine.node.settings.PluginSettings.SERVICE_TIMEOUT;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
+import io.quorate.api.optional.OptionalModules;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginCalls;
 import io.quorate.engine.server.plugin.PluginRegistry;

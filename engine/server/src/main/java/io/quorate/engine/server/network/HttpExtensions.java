@@ -1,6 +1,5 @@
 package io.quorate.engine.server.network;
 
-import io.quorate.api.optional.OptionalModules;
 import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.ENABLE_GRPC_GATEWAY;
 import static io.quorate.engine.node.settings.MemberSettings.ENABLE_V2;
@@ -14,6 +13,7 @@ import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.server.filter.CorsFilter;
 import io.quorate.api.http.server.filter.FilteredHttpHandler;
 import io.quorate.api.http.server.filter.HostAllowlistFilter;
+import io.quorate.api.optional.OptionalModules;
 import io.quorate.engine.node.settings.MemberSettings;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginOrigin;

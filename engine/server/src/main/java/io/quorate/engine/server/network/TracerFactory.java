@@ -1,9 +1,9 @@
 package io.quorate.engine.server.network;
 
-import io.quorate.api.optional.OptionalModules;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.api.optional.OptionalModules;
 import io.quorate.engine.service.tracing.Tracer;
 import io.quorate.engine.service.tracing.TracerProvider;
 import io.quorate.engine.service.tracing.TracingConfig;

@@ -1,7 +1,7 @@
 package io.quorate.engine.server.plugin;
 
-import io.quorate.api.optional.OptionalModules;
 import io.quorate.api.common.ConfigException;
+import io.quorate.api.optional.OptionalModules;
 import io.quorate.spi.backup.BackupStore;
 import io.quorate.spi.backup.BackupStoreProvider;
 import io.quorate.spi.storage.BackupDecorator;
@@ -36,7 +36,8 @@ public final class BackupPlugins {
      */
     public static BackupStore openStore(
             PluginRegistry registry, String url, Map<String, Map<String, String>> settings) {
-        OptionalModules.requireLibrary("net.jpountz.lz4.LZ4Factory", "engine/compression", "a backup URL");
+        OptionalModules.requireLibrary(
+                "net.jpountz.lz4.LZ4Factory", "engine/compression", "a backup URL");
         return BACKUP.open(
                 registry, registry.backupStores(), url, settings, BackupStoreProvider::open);
     }

@@ -15,7 +15,9 @@ public final class PluginArtifacts {
                     case "storage", "storage decorator" ->
                             name.matches("file|memory|xodus|encryption") ? "backends-" + name : "";
                     case "transport" ->
-                            name.matches("tcp|http2|rafthttp|hazelcast") ? "transports-" + name : "";
+                            name.matches("tcp|http2|rafthttp|hazelcast")
+                                    ? "transports-" + name
+                                    : "";
                     case "discovery" -> name.matches("static|dns|token|url|auto") ? kind : "";
                     case "authentication" -> name.matches("ldap|oidc") ? "plugins-" + name : "";
                     case "admission" -> name.equals("schema") ? "distribution-plugin-schema" : "";

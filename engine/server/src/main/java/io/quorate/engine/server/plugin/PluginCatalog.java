@@ -65,7 +65,9 @@ final class PluginCatalog<P extends Plugin> {
                         && classLoader == ClassLoader.getSystemClassLoader()
                         && System.getProperty("java.class.path", "").isEmpty();
         ServiceLoader<P> loader =
-                hasOnlyModules ? ServiceLoader.load(layer, service) : ServiceLoader.load(service, classLoader);
+                hasOnlyModules
+                        ? ServiceLoader.load(layer, service)
+                        : ServiceLoader.load(service, classLoader);
         try {
             loader.forEach(this::add);
         } catch (ServiceConfigurationError | LinkageError e) {
@@ -159,6 +161,13 @@ final class PluginCatalog<P extends Plugin> {
                         ? " No such plugin is installed"
                         : " Found: " + String.join(", ", byName.keySet());
         throw new ConfigException(
-                "unknown " + kindName + " plugin \"" + name + "\"" + suggestion + installedSummary + PluginArtifacts.hint(kindName, name));
+                "unknown "
+                        + kindName
+                        + " plugin \""
+                        + name
+                        + "\""
+                        + suggestion
+                        + installedSummary
+                        + PluginArtifacts.hint(kindName, name));
     }
 }

@@ -65,7 +65,9 @@ public record PluginOrigin(String version, String location, String loader) {
                     .orElse("unknown");
         }
         CodeSource source = type.getProtectionDomain().getCodeSource();
-        return source == null || source.getLocation() == null ? "unknown" : source.getLocation().getPath();
+        return source == null || source.getLocation() == null
+                ? "unknown"
+                : source.getLocation().getPath();
     }
 
     private static String path(URI location) {

@@ -262,7 +262,8 @@ public final class PluginRegistry {
                         + name
                         + "\""
                         + suggestion
-                        + installedSummary + PluginArtifacts.hint("storage", name));
+                        + installedSummary
+                        + PluginArtifacts.hint("storage", name));
     }
 
     /**

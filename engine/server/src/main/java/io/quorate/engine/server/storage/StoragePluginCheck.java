@@ -1,9 +1,9 @@
 package io.quorate.engine.server.storage;
 
-import io.quorate.engine.server.plugin.PluginArtifacts;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.plugin.PluginArtifacts;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.plugin.StorageName;
 import io.quorate.spi.storage.StorageException;

@@ -45,7 +45,8 @@ class HttpExtensionsTest {
         assertEquals(List.of(), selectedNames(Map.of("v2", false)));
         var thrown = assertThrows(ConfigException.class, () -> selectedNames(Map.of("v2", true)));
         assertTrue(thrown.getMessage().startsWith("--enable-v2 needs"), thrown::getMessage);
-        assertTrue(thrown.getMessage().contains("io.quorate:quorate-engine-v2"), thrown::getMessage);
+        assertTrue(
+                thrown.getMessage().contains("io.quorate:quorate-engine-v2"), thrown::getMessage);
     }
 
     @Test
