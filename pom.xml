@@ -76,7 +76,7 @@
     <grpc.interop.version>1.79.0</grpc.interop.version>
     <protobuf.version>4.36.2</protobuf.version>
     <!-- Generated code does not run on an older runtime, so this is the lower bound in LibraryVersions. -->
-    <protoc.version>3.25.5</protoc.version>
+    <protoc.version>4.28.2</protoc.version>
     <common-protos.version>2.64.1</common-protos.version>
     <jersey.version>4.0.2</jersey.version>
     <jakarta.inject.version>2.0.1.MR</jakarta.inject.version>
@@ -121,7 +121,7 @@
     <jspecify.version>1.0.1</jspecify.version>
     <jacoco.version>0.8.16</jacoco.version>
     <surefire.version>3.6.1</surefire.version>
-    <guava.version>33.8.0-jre</guava.version>
+    <guava.version>33.8.0</guava.version>
 
     <maven.compiler.release>25</maven.compiler.release>
     <!-- As in plain javac. The names of local variables add a tenth to the jars; for a debugger, append ",vars". -->
@@ -210,7 +210,7 @@
       <dependency>
         <groupId>com.google.guava</groupId>
         <artifactId>guava</artifactId>
-        <version>${guava.version}</version>
+        <version>${guava.version}-jre</version>
         <exclusions>
           <exclusion>
             <groupId>com.google.errorprone</groupId>
@@ -226,7 +226,7 @@
           </exclusion>
         </exclusions>
       </dependency>
-      <!-- A module that declares gRPC also declares Guava, in place of its Android variant. -->
+      <!-- A module that declares gRPC also declares Guava, for its version and exclusions. -->
       <dependency>
         <groupId>io.grpc</groupId>
         <artifactId>grpc-api</artifactId>

@@ -86,6 +86,12 @@
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>
+    <!-- The service host adds it, with the Jakarta APIs. -->
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-spi-service</artifactId>
+      <optional>true</optional>
+    </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-engine-v2</artifactId>

@@ -34,6 +34,8 @@
     <dependency>
       <groupId>com.google.guava</groupId>
       <artifactId>guava</artifactId>
+      <!-- The smaller variant, which gRPC also selects. The distribution has the other, for plugins. -->
+      <version>${guava.version}-android</version>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>

@@ -98,6 +98,10 @@
       <artifactId>proto-google-common-protos</artifactId>
     </dependency>
     <dependency>
+      <groupId>com.google.guava</groupId>
+      <artifactId>guava</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-engine-server</artifactId>
       <scope>test</scope>

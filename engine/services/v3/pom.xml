@@ -47,21 +47,17 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-spi-service</artifactId>
-      <exclusions>
-        <exclusion>
-          <groupId>com.google.api.grpc</groupId>
-          <artifactId>proto-google-common-protos</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
       <artifactId>quorate-spi-extension</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-api-http-server</artifactId>
+    </dependency>
+    <!-- The service host adds it, with the Jakarta APIs. -->
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-spi-service</artifactId>
+      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>

@@ -7,6 +7,7 @@ module io.quorate.engine.server {
     requires transitive io.quorate.engine.service;
     requires transitive io.quorate.engine.node;
     requires io.quorate.spi.loader;
+    requires static io.quorate.spi.service;
     requires io.quorate.spi.toolkit;
     requires transitive io.quorate.engine.backup;
     requires transitive io.quorate.api.http.server;
@@ -42,7 +43,6 @@ module io.quorate.engine.server {
     uses io.quorate.spi.backup.BackupStoreProvider;
     uses io.quorate.spi.discovery.DiscoveryProvider;
     uses io.quorate.spi.storage.StorageDecoratorProvider;
-    uses io.quorate.spi.service.ServiceProvider;
     uses io.quorate.spi.storage.StorageProvider;
     uses io.quorate.spi.transport.TransportProvider;
     uses io.quorate.spi.witness.WitnessStoreProvider;

@@ -20,6 +20,8 @@ module io.quorate.etcd {
     requires io.quorate.engine.formats;
     requires java.net.http;
     requires jdk.management;
+    // Plugins see only the boot layer, and the service host is not in it.
+    requires io.quorate.spi.service;
 
     // The log manager instantiates our configuration class by name.
     exports io.quorate.etcd.logging to

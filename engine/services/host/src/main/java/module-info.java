@@ -21,6 +21,8 @@ module io.quorate.engine.service.host {
     uses io.grpc.LoadBalancerProvider;
     uses io.grpc.ManagedChannelProvider;
     uses io.grpc.NameResolverProvider;
+    // Resolves the service plugins on the module path, which the server then loads.
+    uses io.quorate.spi.service.ServiceProvider;
 
     provides io.quorate.engine.service.extension.ServiceHost with
             io.quorate.engine.service.host.HelidonServiceHost;

@@ -13,7 +13,7 @@ module io.quorate.engine.service {
     requires transitive io.quorate.api.net;
     requires io.quorate.engine.formats;
     requires transitive io.quorate.spi.extension;
-    requires transitive io.quorate.spi.service;
+    requires static io.quorate.spi.service;
     requires transitive io.quorate.api.http.server;
     requires io.helidon.http;
     requires java.management;

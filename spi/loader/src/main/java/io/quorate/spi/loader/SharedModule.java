@@ -77,6 +77,11 @@ record SharedModule(String name, List<String> members) {
     static List<SharedModule> visibleTo(List<PluginJar> jars) {
         List<SharedModule> modules = new ArrayList<>(FOR_ALL_PLUGINS);
         if (jars.stream().anyMatch(jar -> jar.declares("io.quorate.spi.service.ServiceProvider"))) {
+            if (ApiClassLoader.HOST.getResource("io/quorate/spi/service/Store.class") == null) {
+                String problem =
+                        " is a service plugin; add the dependency io.quorate:quorate-engine-service-host";
+                throw new PluginLoadException(jars.getFirst().path() + problem, null);
+            }
             modules.addAll(FOR_SERVICE_PLUGINS);
         }
         if (isS3PluginWithoutHttpCore(jars)) {

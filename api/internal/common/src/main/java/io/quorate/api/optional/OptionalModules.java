@@ -64,10 +64,16 @@ public final class OptionalModules {
      * @throws ConfigException if the library is absent
      */
     public static void requireLibrary(String className, String module, String feature) {
+        if (!hasClass(className)) throw missing(module, feature);
+    }
+
+    /** Returns whether a class is on the server's class path or in one of its resolved modules. */
+    public static boolean hasClass(String name) {
         try {
-            Class.forName(className, false, SELF.getClassLoader());
+            Class.forName(name, false, SELF.getClassLoader());
+            return true;
         } catch (ClassNotFoundException e) {
-            throw missing(module, feature);
+            return false;
         }
     }
 

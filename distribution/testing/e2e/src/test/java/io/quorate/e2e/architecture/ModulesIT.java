@@ -120,6 +120,13 @@ class ModulesIT {
         assertEquals("", output);
     }
 
+    @Test
+    void annotationJarsOfLibrariesAreNotShipped() {
+        for (String jar : ReleaseArtifacts.sh(Binaries.home(), "ls -R lib").lines().toList()) {
+            assertFalse(jar.matches("(jsr305|listenablefuture|.*annotations)-.*"), jar);
+        }
+    }
+
     /** The JVM would verify a signed jar at every start. */
     @Test
     void noJarOnTheModulePathIsSigned() throws IOException {

@@ -24,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -57,9 +58,18 @@ class CustomDistributionIT {
                                         "distribution/packaging/tarball/core.yml")));
         ReleaseArtifacts.sh(home, "ls conf/monitoring/alerts.yml conf/monitoring/dashboard.json");
         String listing =
-                ReleaseArtifacts.sh(home, "ls lib licenses; cat licenses/README.md sbom.cdx.json");
+                ReleaseArtifacts.sh(
+                        home, "ls -R lib licenses; cat licenses/README.md sbom.cdx.json");
         for (String excluded :
-                List.of("backends-xodus", "kotlin-stdlib", "transports-http2", "engine-v2")) {
+                List.of(
+                        "backends-xodus",
+                        "kotlin-stdlib",
+                        "transports-http2",
+                        "engine-v2",
+                        "bcprov",
+                        "grpc-proxy",
+                        "maven-resolver",
+                        "common-protos")) {
             assertFalse(listing.contains(excluded), excluded);
         }
         assertEquals(
@@ -75,6 +85,34 @@ class CustomDistributionIT {
                         "bin/etcdctl --dial-timeout=60s --command-timeout=60s --endpoints=$1 put a"
                                 + " b",
                         startMember(home).endpoint()));
+    }
+
+    @Test
+    void smallestDistributionRunsAndNamesAbsentModules() throws IOException {
+        Path home =
+                pack(
+                        """
+                        name: own
+                        without: [backends/memory, backends/xodus, transports/http2, transports/rafthttp,
+                          engine/auto-tls, engine/compression, engine/console, engine/jwt, engine/service-host,
+                          engine/tracing, engine/v2, distribution/etcdctl, distribution/grpc-proxy,
+                          distribution/maven-resolver, distribution/packager, distribution/tcp-gateway]
+                        """);
+        String bytes = ReleaseArtifacts.sh(home, "cat $(find . -name '*.jar') | wc -c").strip();
+        assertTrue(Long.parseLong(bytes) < 17_500_000, bytes);
+        startMember(home);
+        Map.of(
+                        "gateway start", "distribution/tcp-gateway",
+                        "grpc-proxy start", "distribution/grpc-proxy",
+                        "plugins install a:b:1", "distribution/maven-resolver",
+                        "--peer-auto-tls", "engine/auto-tls",
+                        "--auth-token=jwt,sign-method=HS256", "engine/jwt")
+                .forEach((arguments, module) -> {
+                    Exec.Result result = ReleaseArtifacts.trySh(home, "bin/etcd " + arguments);
+                    assertEquals(1, result.exitCode(), result::stderr);
+                    assertTrue(
+                            result.stderr().contains("needs the module " + module), result::stderr);
+                });
     }
 
     @Test

@@ -162,9 +162,8 @@ class ReleaseIT {
                 grep -rl -e SNAPSHOT -e '<parent>' --include='*.pom' . || true
                 unzip -q quorate-distribution-embedded/$2/*-$2.jar 'META-INF/*' -d "$1"
                 """;
-        // Only the embedded server names other modules: the optional ones that its jar contains.
         assertEquals(
-                "quorate-distribution-embedded\n",
+                "",
                 ReleaseArtifacts.sh(
                         release.file("maven/io/quorate"), script, directory, release.version()));
         ReleaseArtifacts.assertLicensesAreComplete(directory.resolve("META-INF"));

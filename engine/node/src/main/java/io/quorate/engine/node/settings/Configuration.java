@@ -41,7 +41,7 @@ public final class Configuration {
      * feature gates, which accumulate.
      *
      * @param value an object whose string form has the syntax of the flag, or a list of them
-     * @throws InvalidValueException if the syntax is invalid
+     * @throws io.quorate.api.common.InvalidValueException if the syntax is invalid
      */
     public Configuration with(Setting<?> setting, Object value) {
         String text =

@@ -57,6 +57,7 @@ final class PluginCatalog<P extends Plugin> {
 
     /** Adds the plugins on the module path and the class path, including the application's. */
     void addBuiltIn() {
+        PluginCatalog.class.getModule().addUses(service);
         ModuleLayer layer = PluginCatalog.class.getModule().getLayer();
         ClassLoader classLoader = applicationLoader();
         // Without a class path, as in bin/etcd, a search of all jars for service files is in vain.

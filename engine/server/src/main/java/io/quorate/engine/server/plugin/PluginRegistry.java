@@ -2,6 +2,7 @@ package io.quorate.engine.server.plugin;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.api.optional.OptionalModules;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.spi.admission.AdmissionProvider;
@@ -31,6 +32,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -59,12 +61,19 @@ public final class PluginRegistry {
                     StorageDecoratorProvider.class,
                     plugin -> new SpiVersion(plugin.spiMajor(), plugin.spiMinor()),
                     new SpiVersion(StorageProvider.SPI_MAJOR, StorageProvider.SPI_MINOR));
-    private final PluginCatalog<ServiceProvider> serviceCatalog =
-            new PluginCatalog<>(
-                    "service",
-                    ServiceProvider.class,
-                    plugin -> new SpiVersion(plugin.spiMajor(), plugin.spiMinor()),
-                    new SpiVersion(ServiceProvider.SPI_MAJOR, ServiceProvider.SPI_MINOR));
+
+    /** Empty in a build without the service SPI, which comes with the service host. */
+    private final Optional<PluginCatalog<ServiceProvider>> serviceCatalog =
+            OptionalModules.hasClass("io.quorate.spi.service.ServiceProvider")
+                    ? Optional.of(
+                            new PluginCatalog<>(
+                                    "service",
+                                    ServiceProvider.class,
+                                    plugin -> new SpiVersion(plugin.spiMajor(), plugin.spiMinor()),
+                                    new SpiVersion(
+                                            ServiceProvider.SPI_MAJOR, ServiceProvider.SPI_MINOR)))
+                    : Optional.empty();
+
     private final PluginCatalog<TransportProvider> transportCatalog =
             new PluginCatalog<>(
                     "transport",
@@ -109,17 +118,19 @@ public final class PluginRegistry {
                     plugin -> new SpiVersion(plugin.spiMajor(), plugin.spiMinor()),
                     new SpiVersion(WitnessStoreProvider.SPI_MAJOR, WitnessStoreProvider.SPI_MINOR));
     private final List<PluginCatalog<?>> catalogs =
-            List.of(
-                    storageCatalog,
-                    decoratorCatalog,
-                    transportCatalog,
-                    discoveryCatalog,
-                    auditCatalog,
-                    serviceCatalog,
-                    admissionCatalog,
-                    authenticationCatalog,
-                    backupCatalog,
-                    witnessCatalog);
+            Stream.<PluginCatalog<?>>of(
+                            storageCatalog,
+                            decoratorCatalog,
+                            transportCatalog,
+                            discoveryCatalog,
+                            auditCatalog,
+                            serviceCatalog.orElse(null),
+                            admissionCatalog,
+                            authenticationCatalog,
+                            backupCatalog,
+                            witnessCatalog)
+                    .filter(Objects::nonNull)
+                    .toList();
 
     private final PluginMetricRegistry metrics = new PluginMetricRegistry();
     private final List<PluginBundle> bundles = new ArrayList<>();
@@ -190,16 +201,8 @@ public final class PluginRegistry {
                                         storageCatalog.kindName() + " (" + plugin.partNames() + ")",
                                         plugin.provider()));
         Stream<PluginInfo> others =
-                Stream.of(
-                                decoratorCatalog,
-                                transportCatalog,
-                                discoveryCatalog,
-                                auditCatalog,
-                                serviceCatalog,
-                                admissionCatalog,
-                                authenticationCatalog,
-                                backupCatalog,
-                                witnessCatalog)
+                catalogs.stream()
+                        .filter(kind -> kind != storageCatalog)
                         .flatMap(kind ->
                                 kind.all().stream()
                                         .map(plugin -> PluginInfo.of(kind.kindName(), plugin)));
@@ -357,8 +360,9 @@ public final class PluginRegistry {
      *
      * @throws ConfigException if it is not installed; the message lists the installed ones
      */
+    @SuppressWarnings("exports") // Called only once the service host has been found.
     public ServiceProvider service(String name) {
-        return serviceCatalog.find(name);
+        return serviceCatalog.orElseThrow().find(name);
     }
 
     /** Returns the backup store plugins. */

@@ -16,6 +16,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
 import java.net.URI;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -80,6 +82,40 @@ class PluginRegistryTest {
         return assertThrows(ConfigException.class, () -> plugins.findStoragePlugin(name, part))
                 .getMessage()
                 .replaceAll(" \\([^)]*\\)", "");
+    }
+
+    @Test
+    void missingPluginOfQuorateNamesItsArtifact() {
+        PluginRegistry plugins = PluginRegistry.load(Optional.empty());
+        var error = assertThrows(ConfigException.class, () -> plugins.transport("hazelcast"));
+        assertTrue(
+                error.getMessage().endsWith("io.quorate:quorate-transports-hazelcast"),
+                error::toString);
+    }
+
+    @Test
+    void providerIsFoundOnlyInAContextLoaderBelowTheServers() throws IOException {
+        TestPluginBuilder.transport().install(directory, "acme");
+        Path services = Files.createDirectories(directory.resolve("META-INF/services"));
+        Files.writeString(
+                services.resolve("io.quorate.spi.transport.TransportProvider"),
+                "com.acme.Provider");
+        URL[] urls = {
+            directory.toUri().toURL(), directory.resolve("acme/acme.jar").toUri().toURL()
+        };
+        Thread thread = Thread.currentThread();
+        ClassLoader original = thread.getContextClassLoader();
+        try (var child = new URLClassLoader(urls, PluginRegistry.class.getClassLoader());
+                var unrelated = new URLClassLoader(urls, null)) {
+            for (ClassLoader loader : List.of(child, unrelated)) {
+                thread.setContextClassLoader(loader);
+                PluginRegistry plugins = PluginRegistry.load(Optional.empty());
+                assertEquals(loader == child, plugins.findTransport("acme").isPresent());
+                assertTrue(plugins.findTransport("tcp").isPresent());
+            }
+        } finally {
+            thread.setContextClassLoader(original);
+        }
     }
 
     @Test

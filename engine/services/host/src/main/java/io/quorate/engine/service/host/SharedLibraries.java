@@ -65,9 +65,11 @@ final class SharedLibraries {
     }
 
     private static <P> void register(Class<P> service, Consumer<P> registry) {
-        for (P provider : ServiceLoader.load(service)) {
+        for (var provider : ServiceLoader.load(service).stream().toList()) {
+            // In an application, gRPC finds these itself.
+            if (provider.type().getClassLoader() == service.getClassLoader()) continue;
             try {
-                registry.accept(provider);
+                registry.accept(provider.get());
             } catch (IllegalArgumentException e) {
                 LOG.log(System.Logger.Level.DEBUG, "gRPC provider is unavailable on this host", e);
             }

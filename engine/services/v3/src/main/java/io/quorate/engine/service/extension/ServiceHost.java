@@ -9,6 +9,7 @@ import java.util.function.Supplier;
  * Serves the service plugins of one member. The implementation is in a separate module layer, so
  * that a member without such plugins does not load it. This is not a public SPI. Not thread-safe.
  */
+@SuppressWarnings("exports") // The implementation adds the service SPI.
 public interface ServiceHost extends AutoCloseable {
     /**
      * Opens and validates a plugin's services. Called before storage is opened. The host owns the
