@@ -81,7 +81,7 @@ public final class ParsedSize {
                 in.skipField(tag);
             } else if (field.getType() == FieldDescriptor.Type.MESSAGE && depth < MAX_DEPTH) {
                 // A message has a slot for each field of its type, even if it is empty.
-                int slots = field.getMessageType().getFieldCount();
+                int slots = field.getMessageType().toProto().getFieldCount();
                 bytes += FIELD_BYTES + (long) Long.BYTES * Math.max(0, slots - COVERED_FIELDS);
                 if (field.getMessageType().equals(RequestOp.getDescriptor())) {
                     bytes += OPERATION_BYTES;

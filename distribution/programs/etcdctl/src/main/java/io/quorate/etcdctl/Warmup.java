@@ -43,6 +43,7 @@ import io.quorate.cli.terminal.ExitException;
 import io.quorate.cli.terminal.Terminal;
 
 import java.io.ByteArrayInputStream;
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -72,8 +73,16 @@ public final class Warmup {
 
     private Warmup() {}
 
-    /** Runs the commands and fails if any of them does. */
+    /**
+     * Runs the commands and fails if any of them does. Given a directory, only writes a certificate
+     * and its key to it, if this build can.
+     */
     public static void main(String[] args) throws IOException, GeneralSecurityException {
+        if (args.length > 0) {
+            if (!SelfSignedCertificates.canGenerate()) return;
+            SelfSignedCertificates.loadOrGenerate(Path.of(args[0]), List.of("127.0.0.1"), 1);
+            return;
+        }
         // Exercise the code that Main runs before each command.
         Main.setUpProcess();
         Program.rawArguments(args);
@@ -97,7 +106,7 @@ public final class Warmup {
             }
             runCommand(environment, "--user", "name:password", "--keepalive-time=1m", "get", "key");
             runCommand(ExitException.INTERRUPTED, environment, "watch", "key");
-            if (SelfSignedCertificates.canGenerate()) runOverTls();
+            runOverTls();
             runCommand(environment, "help");
             runCommand(environment, "put", "--help");
             runCommand(environment, "version");
@@ -107,8 +116,11 @@ public final class Warmup {
     /** Runs some commands over TLS with a temporary self-signed certificate. */
     private static void runOverTls() throws IOException, GeneralSecurityException {
         Path directory = Files.createTempDirectory("etcdctl-warmup");
-        SelfSignedCertificates.CertificateFiles certificateFiles =
-                SelfSignedCertificates.loadOrGenerate(directory, List.of("127.0.0.1"), 1);
+        SelfSignedCertificates.CertificateFiles certificateFiles = createCertificate(directory);
+        if (Files.notExists(certificateFiles.certificate())) {
+            Files.delete(directory);
+            return;
+        }
         TlsContexts contexts =
                 new TlsContexts(TlsConfig.forSelfSigned(certificateFiles), TlsPolicy.DEFAULT);
         try (ServerSocket listener = openListener()) {
@@ -128,6 +140,28 @@ public final class Warmup {
             Files.delete(certificateFiles.key());
             Files.delete(directory);
         }
+    }
+
+    /**
+     * Creates the certificate in a child JVM. Bouncy Castle needs more modules of the JDK, but the
+     * training run must use etcdctl's module graph.
+     */
+    private static SelfSignedCertificates.CertificateFiles createCertificate(Path directory)
+            throws IOException {
+        Path firstJar = Path.of(System.getProperty("jdk.module.path").split(File.pathSeparator)[0]);
+        Process child =
+                new ProcessBuilder(
+                                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                                "--module-path=" + firstJar.getParent(),
+                                "--add-modules=java.se",
+                                "--module=io.quorate.etcdctl/" + Warmup.class.getName(),
+                                directory.toString())
+                        .inheritIO()
+                        .start();
+        int exitCode = child.onExit().join().exitValue();
+        if (exitCode != 0) throw new IOException("certificate generation exited with " + exitCode);
+        return new SelfSignedCertificates.CertificateFiles(
+                directory.resolve("cert.pem"), directory.resolve("key.pem"));
     }
 
     private static Socket withTls(Socket plainSocket, TlsContexts contexts) throws IOException {
