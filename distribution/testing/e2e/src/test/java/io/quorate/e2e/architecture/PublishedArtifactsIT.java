@@ -30,10 +30,9 @@ class PublishedArtifactsIT {
             byte[] descriptor = Files.readAllBytes(classes.resolve("module-info.class"));
             for (var provides : ModuleDescriptor.read(ByteBuffer.wrap(descriptor)).provides()) {
                 Path file = classes.resolve("META-INF/services/" + provides.service());
-                assertEquals(
-                        Set.copyOf(provides.providers()),
-                        Set.copyOf(Files.readAllLines(file)),
-                        file::toString);
+                Set<String> listed = new TreeSet<>(Files.readAllLines(file));
+                listed.removeIf(line -> line.startsWith("#"));
+                assertEquals(Set.copyOf(provides.providers()), listed, file::toString);
                 count++;
             }
         }
@@ -43,8 +42,9 @@ class PublishedArtifactsIT {
     @Test
     void bomListsExactlyThePublishedArtifacts() throws IOException {
         Set<String> published = new TreeSet<>();
-        for (Path module : publishedModules())
+        for (Path module : publishedModules()) {
             published.addAll(find(module, "\n  <artifactId>(.+)<"));
+        }
         assertEquals(
                 published,
                 new TreeSet<>(
