@@ -58,6 +58,7 @@
     <module>distribution/programs/grpc-proxy</module>
     <module>distribution/programs/maven-resolver</module>
     <module>distribution/programs/tcp-gateway</module>
+    <module>distribution/server</module>
     <!-- For tests only, but Maven resolves test dependencies in the quick build too. -->
     <module>spi/tck</module>
     <module>distribution/testing/fuzz</module>
@@ -700,6 +701,11 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-engine-v3</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-server</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -22,7 +22,7 @@
     <!-- Optional dependencies do not reach applications. They are nested in the jar instead; see ServerLoader. -->
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-engine-server</artifactId>
+      <artifactId>quorate-server</artifactId>
       <optional>true</optional>
     </dependency>
     <dependency>

@@ -36,8 +36,8 @@
       <artifactId>quorate-api-common</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.snakeyaml</groupId>
-      <artifactId>snakeyaml-engine</artifactId>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-server</artifactId>
     </dependency>
     <dependency>
       <groupId>ch.qos.logback</groupId>

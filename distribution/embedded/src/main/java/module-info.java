@@ -13,7 +13,7 @@ module io.quorate.embedded {
     requires static io.quorate.backend.file;
     requires static io.quorate.backend.memory;
     requires static io.quorate.discovery;
-    requires static io.quorate.engine.server;
+    requires static io.quorate.server;
     requires static io.quorate.transport.tcp;
     // Only for EmbeddedExtension, whose users require JUnit themselves.
     requires static org.junit.jupiter.api;

@@ -40,7 +40,7 @@ read_configured_limit() {
     size=
     # A pipe can be read only once. The server refuses to start if it finds a limit that was missed here.
     if [ -f "$config_file" ] && [ "${QUORATE_AOT-}" != record ] && grep -iqs '^[^#]*memory-limit' "$config_file"; then
-      size=$(QUORATE_JAVA_OPTS= start -m io.quorate.etcd/io.quorate.etcd.config.MemoryLimitReader "$config_file" 2>/dev/null) || size=
+      size=$(QUORATE_JAVA_OPTS= start -m io.quorate.etcd/io.quorate.etcd.flags.MemoryLimitReader "$config_file" 2>/dev/null) || size=
     fi
   fi
   lower_limit "$size"

@@ -17,7 +17,7 @@ module io.quorate.etcd {
     requires java.logging;
     requires jul.to.slf4j;
     requires org.slf4j;
-    requires org.snakeyaml.engine;
+    requires io.quorate.server;
     requires io.quorate.engine.formats;
     requires java.net.http;
     requires jdk.management;

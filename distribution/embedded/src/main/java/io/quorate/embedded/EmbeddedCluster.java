@@ -1,6 +1,7 @@
 package io.quorate.embedded;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
@@ -25,12 +26,15 @@ public final class EmbeddedCluster implements AutoCloseable {
     private static final int MAX_START_ATTEMPTS = 5;
 
     private final DataRoot dataRoot;
-    private final List<EmbeddedMember> members;
+    private final DataRoot pluginsDir = DataRoot.temporary();
+
+    /** Filled before the cluster is published. */
+    private final List<EmbeddedMember> members = new ArrayList<>();
+
     private boolean closed;
 
-    private EmbeddedCluster(DataRoot dataRoot, List<EmbeddedMember> members) {
+    private EmbeddedCluster(DataRoot dataRoot) {
         this.dataRoot = dataRoot;
-        this.members = members;
     }
 
     /**
@@ -41,23 +45,37 @@ public final class EmbeddedCluster implements AutoCloseable {
      * @throws IllegalStateException if a member is not ready within one minute
      */
     public static EmbeddedCluster of(int size) {
+        return of(size, EmbeddedOptions.DEFAULT);
+    }
+
+    /**
+     * Like {@link #of(int)}, with flags and plugins.
+     *
+     * @throws IllegalArgumentException if a flag is invalid
+     */
+    public static EmbeddedCluster of(int size, EmbeddedOptions options) {
         if (size < 1) {
             throw new IllegalArgumentException("cluster size must be at least 1, got " + size);
         }
-        return bootstrap(size, "file", DataRoot.temporary());
+        return bootstrap(size, "file", DataRoot.temporary(), options);
     }
 
     /**
      * Starts a new cluster. Retries with other ports if another process takes a port between its
      * selection and the bind.
      */
-    static EmbeddedCluster bootstrap(int size, String storage, DataRoot dataRoot) {
+    static EmbeddedCluster bootstrap(
+            int size, String storage, DataRoot dataRoot, EmbeddedOptions options) {
         for (int attempt = 1; ; attempt++) {
-            var cluster =
-                    new EmbeddedCluster(
-                            dataRoot,
-                            EmbeddedMember.initialMembers(size, storage, dataRoot.path()));
+            var cluster = new EmbeddedCluster(dataRoot);
             try {
+                cluster.members.addAll(
+                        EmbeddedMember.initialMembers(
+                                size,
+                                storage,
+                                dataRoot.path(),
+                                options,
+                                cluster.pluginsDir.path()));
                 cluster.members.forEach(EmbeddedMember::start);
                 cluster.members.forEach(member -> member.awaitReady(TIMEOUT));
                 return cluster;
@@ -140,7 +158,8 @@ public final class EmbeddedCluster implements AutoCloseable {
     public synchronized void close() {
         if (closed) return;
         closed = true;
-        try (dataRoot) {
+        try (dataRoot;
+                pluginsDir) {
             members.forEach(EmbeddedMember::stop);
         }
     }

@@ -16,22 +16,21 @@ import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** A restartable member of an {@link EmbeddedCluster}. Guarded by the cluster's lock. */
 final class EmbeddedMember {
     private final String name;
     private final String endpoint;
-    private final Supplier<RunningMember> starter;
+    private final List<String> flags;
 
     /** Null while the member is stopped. */
     private @Nullable RunningMember server;
 
-    private EmbeddedMember(String name, String endpoint, Supplier<RunningMember> starter) {
+    private EmbeddedMember(String name, String endpoint, List<String> flags) {
         this.name = name;
         this.endpoint = endpoint;
-        this.starter = starter;
+        this.flags = flags;
     }
 
     /**
@@ -40,9 +39,13 @@ final class EmbeddedMember {
      * @param directory the data directory of a single member, or the parent of the data directories
      *     of several
      */
-    static List<EmbeddedMember> initialMembers(int size, String storage, Path directory) {
+    static List<EmbeddedMember> initialMembers(
+            int size, String storage, Path directory, EmbeddedOptions options, Path pluginsDir) {
+        List<String> userFlags = options.install(pluginsDir);
         Map<String, String> peerUrlsByName = new LinkedHashMap<>();
-        for (int i = 0; i < size; i++) peerUrlsByName.put("member-" + i, freeUrl());
+        for (int i = 0; i < size; i++) {
+            peerUrlsByName.put("member-" + i, freeUrl(options.scheme("peer-")));
+        }
         String initialCluster =
                 peerUrlsByName.keySet().stream()
                         .map(name -> name + "=" + peerUrlsByName.get(name))
@@ -51,27 +54,29 @@ final class EmbeddedMember {
         String token = UUID.randomUUID().toString();
         List<EmbeddedMember> members = new ArrayList<>();
         peerUrlsByName.forEach((name, peerUrl) -> {
-            String clientUrl = freeUrl();
+            String clientUrl = freeUrl(options.scheme(""));
             Path dataDir = size == 1 ? directory : directory.resolve(name);
-            members.add(
-                    new EmbeddedMember(
-                            name,
-                            clientUrl,
-                            () ->
-                                    ServerLoader.start(
-                                            name,
-                                            dataDir,
-                                            storage,
-                                            peerUrl,
-                                            clientUrl,
-                                            initialCluster,
-                                            token)));
+            List<String> flags =
+                    new ArrayList<>(
+                            List.of(
+                                    "--name=" + name,
+                                    "--data-dir=" + dataDir,
+                                    "--listen-peer-urls=" + peerUrl,
+                                    "--initial-advertise-peer-urls=" + peerUrl,
+                                    "--listen-client-urls=" + clientUrl,
+                                    "--advertise-client-urls=" + clientUrl,
+                                    "--initial-cluster=" + initialCluster,
+                                    "--initial-cluster-token=" + token,
+                                    "--storage-log=" + storage,
+                                    "--storage-state=" + storage));
+            flags.addAll(userFlags);
+            members.add(new EmbeddedMember(name, clientUrl, flags));
         });
         return List.copyOf(members);
     }
 
-    private static String freeUrl() {
-        return "http://" + PortAllocator.HOST + ":" + PortAllocator.nextFreePort();
+    private static String freeUrl(String scheme) {
+        return scheme + "://" + PortAllocator.HOST + ":" + PortAllocator.nextFreePort();
     }
 
     String endpoint() {
@@ -88,7 +93,7 @@ final class EmbeddedMember {
     }
 
     void start() {
-        if (server == null) server = starter.get();
+        if (server == null) server = ServerLoader.start(flags);
     }
 
     void awaitReady(Duration timeout) {

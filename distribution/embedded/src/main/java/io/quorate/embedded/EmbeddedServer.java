@@ -3,8 +3,7 @@ package io.quorate.embedded;
 import java.nio.file.Path;
 
 /**
- * A single-member server in this JVM, with etcd's default settings, listening on free ports of
- * 127.0.0.1.
+ * A single-member server in this JVM, listening on free ports of 127.0.0.1.
  *
  * <pre>{@code
  * try (var server = EmbeddedServer.inMemory()) {
@@ -28,7 +27,17 @@ public final class EmbeddedServer implements AutoCloseable {
      * @throws IllegalStateException if the server is not ready within one minute
      */
     public static EmbeddedServer inMemory() {
-        return new EmbeddedServer(EmbeddedCluster.bootstrap(1, "memory", DataRoot.temporary()));
+        return inMemory(EmbeddedOptions.DEFAULT);
+    }
+
+    /**
+     * Like {@link #inMemory()}, with flags and plugins.
+     *
+     * @throws IllegalArgumentException if a flag is invalid
+     */
+    public static EmbeddedServer inMemory(EmbeddedOptions options) {
+        return new EmbeddedServer(
+                EmbeddedCluster.bootstrap(1, "memory", DataRoot.temporary(), options));
     }
 
     /**
@@ -40,8 +49,17 @@ public final class EmbeddedServer implements AutoCloseable {
      * @throws RuntimeException if the directory is corrupt or not writable
      */
     public static EmbeddedServer onDisk(Path directory) {
+        return onDisk(directory, EmbeddedOptions.DEFAULT);
+    }
+
+    /**
+     * Like {@link #onDisk(Path)}, with flags and plugins.
+     *
+     * @throws IllegalArgumentException if a flag is invalid
+     */
+    public static EmbeddedServer onDisk(Path directory, EmbeddedOptions options) {
         return new EmbeddedServer(
-                EmbeddedCluster.bootstrap(1, "file", DataRoot.persistent(directory)));
+                EmbeddedCluster.bootstrap(1, "file", DataRoot.persistent(directory), options));
     }
 
     /**

@@ -116,7 +116,8 @@ class EmbeddedIT {
         }
         Set<Thread> threadsBefore = Thread.getAllStackTraces().keySet();
         DataRoot dataRoot = DataRoot.temporary();
-        EmbeddedCluster cluster = EmbeddedCluster.bootstrap(size, storage, dataRoot);
+        EmbeddedCluster cluster =
+                EmbeddedCluster.bootstrap(size, storage, dataRoot, EmbeddedOptions.DEFAULT);
         cluster.endpoints().forEach(EmbeddedIT::putAndWatch);
 
         cluster.close();

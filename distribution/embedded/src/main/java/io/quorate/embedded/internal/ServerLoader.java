@@ -37,15 +37,8 @@ public final class ServerLoader extends URLClassLoader {
                 .addExports(RunningMember.class.getPackageName(), getUnnamedModule());
     }
 
-    /** Starts a member. The parameters are those of the constructor of {@code ServerMember}. */
-    public static RunningMember start(
-            String name,
-            Path dataDir,
-            String storage,
-            String peerUrl,
-            String clientUrl,
-            String initialCluster,
-            String token) {
+    /** Starts a member with these command-line arguments. */
+    public static RunningMember start(List<String> flags) {
         ClassLoader loader = instance();
         Thread thread = Thread.currentThread();
         ClassLoader applicationLoader = thread.getContextClassLoader();
@@ -53,19 +46,10 @@ public final class ServerLoader extends URLClassLoader {
         thread.setContextClassLoader(loader);
         try {
             return (RunningMember)
-                    loader.loadClass(MEMBER_CLASS)
-                            .getConstructors()[0]
-                            .newInstance(
-                                    name,
-                                    dataDir,
-                                    storage,
-                                    peerUrl,
-                                    clientUrl,
-                                    initialCluster,
-                                    token);
+                    loader.loadClass(MEMBER_CLASS).getConstructors()[0].newInstance(flags);
         } catch (InvocationTargetException e) {
             if (e.getCause() instanceof RuntimeException cause) throw cause;
-            throw new IllegalStateException("cannot start " + name, e.getCause());
+            throw new IllegalStateException("cannot start a member", e.getCause());
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException("cannot load the embedded server", e);
         } finally {

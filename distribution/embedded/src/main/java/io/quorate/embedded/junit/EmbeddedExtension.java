@@ -1,6 +1,7 @@
 package io.quorate.embedded.junit;
 
 import io.quorate.embedded.EmbeddedCluster;
+import io.quorate.embedded.EmbeddedOptions;
 import io.quorate.embedded.EmbeddedServer;
 
 import org.junit.jupiter.api.extension.AfterAllCallback;
@@ -31,12 +32,25 @@ import java.util.function.Supplier;
 public final class EmbeddedExtension
         implements ParameterResolver, AfterEachCallback, AfterAllCallback {
     private static final Namespace NAMESPACE = Namespace.create(EmbeddedExtension.class);
-    private static final Map<Class<?>, Supplier<AutoCloseable>> FACTORIES =
-            Map.of(
-                    EmbeddedServer.class,
-                    EmbeddedServer::inMemory,
-                    EmbeddedCluster.class,
-                    () -> EmbeddedCluster.of(3));
+
+    private final Map<Class<?>, Supplier<AutoCloseable>> factories;
+
+    /** Creates an extension with the default options, for {@code @ExtendWith}. */
+    public EmbeddedExtension() {
+        this(EmbeddedOptions.DEFAULT);
+    }
+
+    /**
+     * Creates an extension with flags and plugins, for a static {@code @RegisterExtension} field.
+     */
+    public EmbeddedExtension(EmbeddedOptions options) {
+        this.factories =
+                Map.of(
+                        EmbeddedServer.class,
+                        () -> EmbeddedServer.inMemory(options),
+                        EmbeddedCluster.class,
+                        () -> EmbeddedCluster.of(3, options));
+    }
 
     /** JUnit 5.11 does not have this method and never calls it. */
     @Override
@@ -46,7 +60,7 @@ public final class EmbeddedExtension
 
     @Override
     public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
-        return FACTORIES.containsKey(parameter.getParameter().getType());
+        return factories.containsKey(parameter.getParameter().getType());
     }
 
     /** Returns the instance for the current scope. A store falls back to that of the test class. */
@@ -58,7 +72,7 @@ public final class EmbeddedExtension
         synchronized (context) {
             Object instance = store.get(type);
             if (instance == null) {
-                instance = Objects.requireNonNull(FACTORIES.get(type)).get();
+                instance = Objects.requireNonNull(factories.get(type)).get();
                 store.put(type, instance);
             }
             return instance;
@@ -76,8 +90,8 @@ public final class EmbeddedExtension
     }
 
     /** Closes the instances of exactly this scope, which JUnit itself does only since 5.13. */
-    private static void closeInstances(ExtensionContext context) throws Exception {
-        for (Class<?> type : FACTORIES.keySet()) {
+    private void closeInstances(ExtensionContext context) throws Exception {
+        for (Class<?> type : factories.keySet()) {
             if (context.getStore(NAMESPACE).remove(type) instanceof AutoCloseable instance) {
                 instance.close();
             }

@@ -2,7 +2,6 @@ package io.quorate.etcd;
 
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER;
-import static io.quorate.engine.node.settings.MemberSettings.CONFIG_FILE;
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
@@ -18,28 +17,22 @@ import io.quorate.cli.flag.UsageException;
 import io.quorate.cli.system.DistributionConfig;
 import io.quorate.cli.system.SystemdNotify;
 import io.quorate.cli.terminal.Terminal;
-import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.node.settings.Setting;
-import io.quorate.engine.server.ManagedServer;
-import io.quorate.engine.server.Server;
 import io.quorate.engine.server.StartException;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.process.SignalExit;
 import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.engine.server.storage.Ownership;
-import io.quorate.etcd.config.ConfigFile;
-import io.quorate.etcd.config.DistributionDefaults;
-import io.quorate.etcd.config.EnvironmentVariables;
-import io.quorate.etcd.config.EnvironmentVariables.ShadowedVariableException;
-import io.quorate.etcd.config.RecordedPlugins;
-import io.quorate.etcd.config.SelectedPlugins;
-import io.quorate.etcd.config.ServerConfigFactory;
-import io.quorate.etcd.flags.CommandLine;
-import io.quorate.etcd.flags.CommandLine.Arguments;
 import io.quorate.etcd.flags.HelpText;
 import io.quorate.etcd.logging.Log;
 import io.quorate.plugins.PluginsCommand;
 import io.quorate.proxy.ProxyCommand;
+import io.quorate.server.QuorateServer;
+import io.quorate.server.config.CommandLine;
+import io.quorate.server.config.CommandLine.Arguments;
+import io.quorate.server.config.ConfigLoader;
+import io.quorate.server.config.DistributionDefaults;
+import io.quorate.server.config.EnvironmentVariables.ShadowedVariableException;
 import io.quorate.spi.storage.StorageException;
 
 import java.io.IOException;
@@ -168,8 +161,8 @@ public final class Launcher {
     public Optional<ServerConfig> configure(List<String> arguments, Arguments parsedArguments) {
         try {
             ServerConfig config =
-                    buildConfig(
-                            parsedArguments, CommandLine.redact(arguments, Setting::redactForHttp));
+                    new ConfigLoader(environment, home, log, false)
+                            .load(arguments, parsedArguments);
             logArguments(arguments);
             DistributionDefaults.read(home).product().ifPresent(this::logProduct);
             return Optional.of(config);
@@ -183,43 +176,6 @@ public final class Launcher {
             }
         }
         return Optional.empty();
-    }
-
-    private ServerConfig buildConfig(Arguments parsedArguments, List<String> redactedCommandLine) {
-        if (parsedArguments.positional().isPresent()) {
-            throw new ConfigException(
-                    "\"" + parsedArguments.positional().get() + "\" is not a valid flag");
-        }
-        String configFile = parsedArguments.values().get(CONFIG_FILE);
-        if (configFile.isEmpty()) configFile = environment.getOrDefault("ETCD_CONFIG_FILE", "");
-        if (configFile.isEmpty()) {
-            Configuration values =
-                    applyDefaults(
-                            EnvironmentVariables.apply(environment, parsedArguments.values(), log));
-            return ServerConfigFactory.build(values, false, home, log, redactedCommandLine);
-        }
-        Configuration values =
-                applyDefaults(
-                        ConfigFile.read(Path.of(configFile), log)
-                                .withDefaults(parsedArguments.values().defaultOverrides()));
-        try {
-            return ServerConfigFactory.build(values, true, home, log, redactedCommandLine);
-        } finally {
-            log.info(
-                    "loaded server configuration, other configuration command line flags and"
-                            + " environment variables will be ignored if provided",
-                    "path",
-                    configFile);
-        }
-    }
-
-    private Configuration applyDefaults(Configuration values) {
-        DistributionConfig distribution = DistributionDefaults.read(home);
-        Configuration result =
-                DistributionDefaults.apply(
-                        distribution, RecordedPlugins.apply(distribution, values), log);
-        SelectedPlugins.rejectJoinedSettings(result);
-        return result;
     }
 
     private void logProduct(DistributionConfig.Product product) {
@@ -240,10 +196,10 @@ public final class Launcher {
         JavaMonitoring.logIgnoredOptions(environment, log);
         if (!checkOwnership(MemberLayout.of(config))) return EXIT_FAILURE;
         var hookAdded = new CompletableFuture<Void>();
-        Server server;
+        QuorateServer server;
         try {
             server =
-                    ManagedServer.start(
+                    QuorateServer.start(
                             config,
                             node -> {
                                 HeapSizer.trim(node);
@@ -333,7 +289,7 @@ public final class Launcher {
      * Shutdown hook: stops the server gracefully, then terminates the process with the signal that
      * it received.
      */
-    private void stopOnSignal(Server server) {
+    private void stopOnSignal(QuorateServer server) {
         if (server.terminated().isDone()) return;
         log.info("received signal; shutting down");
         server.close();

@@ -11,8 +11,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.cli.system.DistributionConfig;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.storage.MemberDescriptor;
-import io.quorate.etcd.flags.CommandLine;
 import io.quorate.etcd.logging.CapturedLog;
+import io.quorate.server.config.CommandLine;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;

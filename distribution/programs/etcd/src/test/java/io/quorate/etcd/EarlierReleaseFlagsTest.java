@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.cli.flag.UsageException;
 import io.quorate.engine.node.maintenance.CorruptCheck;
 import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.etcd.flags.CommandLine;
 import io.quorate.etcd.logging.CapturedLog;
+import io.quorate.server.config.CommandLine;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

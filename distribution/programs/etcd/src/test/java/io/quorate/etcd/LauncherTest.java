@@ -33,8 +33,8 @@ import io.quorate.engine.node.settings.MemberSettings;
 import io.quorate.engine.node.settings.Setting;
 import io.quorate.engine.node.settings.SettingCatalog;
 import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.etcd.flags.CommandLine;
 import io.quorate.etcd.logging.CapturedLog;
+import io.quorate.server.config.CommandLine;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongConsumer;
 
 /** This member's view of the cluster, and changes to its leadership and membership. Thread-safe. */
 public final class Cluster {
@@ -43,6 +44,14 @@ public final class Cluster {
     /** Returns the ID of the leader, or 0 if none is known. */
     public long leader() {
         return node.raftState.leader();
+    }
+
+    /**
+     * Sets the listener that receives {@link #leader} now and whenever it may have changed, and 0
+     * when the member stops. It runs on the Raft thread, and must neither block nor throw.
+     */
+    public void onLeaderChange(LongConsumer listener) {
+        node.raftState.onLeaderChange(listener);
     }
 
     /**

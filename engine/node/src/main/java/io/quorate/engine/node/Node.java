@@ -347,6 +347,7 @@ public final class Node implements AutoCloseable {
     }
 
     private void failPendingRequests() {
+        components.raftState.onStopped();
         components.submitter.close();
         components.authentication.close();
         components.publisher.stop();

@@ -4,13 +4,12 @@ import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.connection.ClientTlsConfig;
 import io.quorate.api.tls.SelfSignedCertificates;
 import io.quorate.cli.flag.UsageException;
-import io.quorate.engine.node.settings.Configuration;
-import io.quorate.engine.server.EtcdServer;
 import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.etcd.config.ServerConfigFactory;
-import io.quorate.etcd.flags.CommandLine;
 import io.quorate.etcd.logging.JulConfig;
 import io.quorate.etcd.logging.Log;
+import io.quorate.server.QuorateServer;
+import io.quorate.server.config.CommandLine;
+import io.quorate.server.config.ConfigLoader;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -21,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
@@ -51,7 +51,7 @@ public final class AotWarmup {
     public static void main(String[] args) throws Exception {
         JulConfig.install();
         Path directory = Files.createTempDirectory("quorate-warmup");
-        List<EtcdServer> servers = new ArrayList<>();
+        List<QuorateServer> servers = new ArrayList<>();
         try {
             SelfSignedCertificates.CertificateFiles certificateFiles =
                     SelfSignedCertificates.loadOrGenerate(
@@ -59,8 +59,9 @@ public final class AotWarmup {
             List<Member> members = allocateMembers();
             for (Member member : members) {
                 servers.add(
-                        EtcdServer.start(
-                                serverConfig(member, members, certificateFiles, directory)));
+                        QuorateServer.start(
+                                serverConfig(member, members, certificateFiles, directory),
+                                _ -> {}));
             }
             servers.forEach(server -> server.ready().join());
             runWorkload(members, certificateFiles);
@@ -69,7 +70,7 @@ public final class AotWarmup {
             // yields a useful cache.
             Log.process().warn("AOT training run ended early", "error", e);
         } finally {
-            servers.forEach(EtcdServer::close);
+            servers.forEach(QuorateServer::close);
             deleteTree(directory);
         }
     }
@@ -101,8 +102,8 @@ public final class AotWarmup {
         if (hasXodus && member.equals(members.getLast())) {
             flags.addAll(List.of("--storage-log=xodus", "--storage-state=xodus"));
         }
-        Configuration values = CommandLine.parse(flags).values();
-        return ServerConfigFactory.build(values, false, Optional.empty(), Log.process());
+        return new ConfigLoader(Map.of(), Optional.empty(), Log.process(), false)
+                .load(flags, CommandLine.parse(flags));
     }
 
     /** Runs one TLS client and one plaintext client per member, concurrently. */

@@ -1,2 +1,2 @@
-/** The command line of {@code etcd} and its help text, both derived from the declared settings. */
+/** The output of {@code --help}, and the memory limit for the start script. */
 package io.quorate.etcd.flags;

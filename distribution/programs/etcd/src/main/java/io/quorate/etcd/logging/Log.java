@@ -4,6 +4,13 @@ import static ch.qos.logback.classic.Level.ERROR;
 import static ch.qos.logback.classic.Level.OFF;
 import static ch.qos.logback.classic.Level.WARN;
 
+import static io.quorate.engine.node.settings.ObservabilitySettings.ENABLE_LOG_ROTATION;
+import static io.quorate.engine.node.settings.ObservabilitySettings.LOGGER;
+import static io.quorate.engine.node.settings.ObservabilitySettings.LOG_FORMAT;
+import static io.quorate.engine.node.settings.ObservabilitySettings.LOG_LEVEL;
+import static io.quorate.engine.node.settings.ObservabilitySettings.LOG_OUTPUTS;
+import static io.quorate.engine.node.settings.ObservabilitySettings.LOG_ROTATION_CONFIG_JSON;
+
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.ILoggingEvent;
@@ -14,6 +21,8 @@ import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.FileErrors;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.RotatingFile;
+import io.quorate.engine.node.settings.Configuration;
+import io.quorate.server.config.ConfigLog;
 
 import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
@@ -38,7 +47,7 @@ import java.util.Set;
  * 100th. Each line is a single write, so lines from processes that share a pipe do not interleave.
  * Thread-safe.
  */
-public final class Log {
+public final class Log implements ConfigLog {
     /** The parent of all Quorate loggers. */
     static final String SERVER_LOGGER = "io.quorate";
 
@@ -93,6 +102,21 @@ public final class Log {
         return GlobalLogHolder.LOG;
     }
 
+    @Override
+    public void configure(Configuration values) {
+        values.validate(LOGGER);
+        var settings =
+                new Settings(
+                        Level.valueOf(values.get(LOG_LEVEL)), Format.parse(values.get(LOG_FORMAT)));
+        values.validate(ENABLE_LOG_ROTATION);
+        configure(
+                settings,
+                values.get(LOG_OUTPUTS),
+                values.get(ENABLE_LOG_ROTATION)
+                        ? Optional.of(values.get(LOG_ROTATION_CONFIG_JSON))
+                        : Optional.empty());
+    }
+
     /**
      * Reconfigures the log for all subsequent messages.
      *
@@ -137,10 +161,12 @@ public final class Log {
         return context.getLogger(name);
     }
 
+    @Override
     public void info(String message, Object... fields) {
         log(logger(SERVER_LOGGER).atInfo(), message, fields);
     }
 
+    @Override
     public void warn(String message, Object... fields) {
         log(logger(SERVER_LOGGER).atWarn(), message, fields);
     }

@@ -31,6 +31,8 @@ import io.quorate.api.common.ConfigException;
 import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.node.settings.SecuritySettings;
 import io.quorate.etcd.logging.CapturedLog;
+import io.quorate.server.config.ConfigFile;
+import io.quorate.server.config.ServerConfigFactory;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

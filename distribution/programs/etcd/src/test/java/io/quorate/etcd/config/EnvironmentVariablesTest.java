@@ -14,9 +14,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.api.common.ConfigException;
 import io.quorate.cli.flag.UsageException;
 import io.quorate.engine.node.settings.Configuration;
-import io.quorate.etcd.config.EnvironmentVariables.ShadowedVariableException;
-import io.quorate.etcd.flags.CommandLine;
 import io.quorate.etcd.logging.CapturedLog;
+import io.quorate.server.config.CommandLine;
+import io.quorate.server.config.EnvironmentVariables;
+import io.quorate.server.config.EnvironmentVariables.ShadowedVariableException;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -9,10 +9,11 @@ import io.quorate.cli.flag.UsageException;
 import io.quorate.engine.node.settings.Setting;
 import io.quorate.engine.node.settings.SettingCatalog;
 import io.quorate.engine.node.settings.SettingType;
-import io.quorate.etcd.flags.CommandLine;
 import io.quorate.etcd.logging.CapturedLog;
 import io.quorate.fuzz.FuzzInputs;
 import io.quorate.fuzz.FuzzTarget;
+import io.quorate.server.config.CommandLine;
+import io.quorate.server.config.ConfigFile;
 
 import org.junit.jupiter.api.Test;
 

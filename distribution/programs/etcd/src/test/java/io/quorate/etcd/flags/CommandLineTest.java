@@ -11,7 +11,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.cli.flag.UsageException;
 import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.node.settings.SettingCatalog;
-import io.quorate.etcd.flags.CommandLine.Arguments;
+import io.quorate.server.config.CommandLine;
+import io.quorate.server.config.CommandLine.Arguments;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

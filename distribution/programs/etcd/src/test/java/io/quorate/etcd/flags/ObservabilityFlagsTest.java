@@ -6,8 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.cli.flag.UsageException;
 import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.etcd.config.ServerConfigFactory;
 import io.quorate.etcd.logging.CapturedLog;
+import io.quorate.server.config.CommandLine;
+import io.quorate.server.config.ServerConfigFactory;
 
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

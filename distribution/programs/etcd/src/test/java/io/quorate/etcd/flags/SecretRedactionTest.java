@@ -7,8 +7,9 @@ import io.quorate.cli.flag.UsageException;
 import io.quorate.engine.node.settings.Setting;
 import io.quorate.engine.node.settings.SettingCatalog;
 import io.quorate.etcd.Launcher;
-import io.quorate.etcd.config.EnvironmentVariables;
 import io.quorate.etcd.logging.CapturedLog;
+import io.quorate.server.config.CommandLine;
+import io.quorate.server.config.EnvironmentVariables;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;

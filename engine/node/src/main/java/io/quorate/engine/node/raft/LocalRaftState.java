@@ -9,6 +9,7 @@ import io.quorate.spi.storage.LogPosition;
 
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /**
@@ -28,6 +29,11 @@ public final class LocalRaftState {
     private volatile View view;
     private volatile LogPosition applied;
     private volatile OptionalLong leaderChangedAt = OptionalLong.empty();
+
+    // Guarded by this.
+    private LongConsumer leaderListener = _ -> {};
+    private boolean stopped;
+
     private volatile long leaderContactAt;
     private volatile EntryId lastEntry = new EntryId(0, 0);
     private volatile boolean suspended;
@@ -135,6 +141,23 @@ public final class LocalRaftState {
         metrics.hasLeader.set(leader == 0 ? 0 : 1);
         metrics.isLeader.set(isLeader ? 1 : 0);
         view = new View(leader, isLeader, view.term, view.commit, view.conf);
+        reportLeader();
+    }
+
+    /** See {@code Cluster.onLeaderChange}. */
+    public synchronized void onLeaderChange(LongConsumer listener) {
+        leaderListener = listener;
+        reportLeader();
+    }
+
+    /** Reports no leader to the listener from now on. */
+    public synchronized void onStopped() {
+        stopped = true;
+        reportLeader();
+    }
+
+    private synchronized void reportLeader() {
+        leaderListener.accept(stopped ? 0 : view.leader);
     }
 
     void setHardState(HardState hardState) {

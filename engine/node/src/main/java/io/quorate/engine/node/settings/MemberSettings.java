@@ -77,7 +77,7 @@ public final class MemberSettings {
                     .help(
                             "URLs on which to listen for client traffic, both gRPC and HTTP.",
                             "Use http or https with an IP address or localhost, or unix://PATH or"
-                                    + " unixs://PATH. Requires --advertise-client-urls.");
+                                    + " unixs://PATH. Requires --advertise-client-urls. Empty for no client port.");
 
     public static final Setting<List<MemberUrl>> LISTEN_CLIENT_HTTP_URLS =
             MEMBER.listenUrls("listen-client-http-urls", "")

@@ -76,6 +76,7 @@ public final class AutomationConfig {
         }
         ServerConfig result = config.with(INITIAL_ADVERTISE_PEER_URLS, url);
         if (isSetByOperator(config, ADVERTISE_CLIENT_URLS)) return result;
+        if (config.get(LISTEN_CLIENT_URLS).isEmpty()) return result;
         MemberUrl listen = config.get(LISTEN_CLIENT_URLS).getFirst();
         return result.with(
                 ADVERTISE_CLIENT_URLS,

@@ -1,4 +1,4 @@
-package io.quorate.etcd.config;
+package io.quorate.server.config;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;

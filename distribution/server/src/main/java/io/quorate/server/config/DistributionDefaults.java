@@ -1,4 +1,4 @@
-package io.quorate.etcd.config;
+package io.quorate.server.config;
 
 import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_URLS;
 import static io.quorate.engine.node.settings.PluginSettings.SERVICE_PLUGIN;
@@ -13,8 +13,6 @@ import io.quorate.engine.node.settings.Setting;
 import io.quorate.engine.node.settings.SettingCatalog;
 import io.quorate.engine.node.settings.SettingType;
 import io.quorate.engine.server.config.DiscoverySelection;
-import io.quorate.etcd.flags.CommandLine;
-import io.quorate.etcd.logging.Log;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -68,7 +66,7 @@ public final class DistributionDefaults {
      * the configuration file.
      */
     public static Configuration apply(
-            DistributionConfig distribution, Configuration values, Log log) {
+            DistributionConfig distribution, Configuration values, ConfigLog log) {
         if (distribution.defaults().isEmpty()) return values;
         Set<Setting<?>> overriddenFlags = new HashSet<>(values.explicitSettings());
         overriddenFlags.addAll(values.defaultOverrides().keySet());
@@ -109,7 +107,7 @@ public final class DistributionDefaults {
                 && !explicit.of(plugin).containsKey(key);
     }
 
-    private static Configuration applyDefault(Default entry, Configuration values, Log log) {
+    private static Configuration applyDefault(Default entry, Configuration values, ConfigLog log) {
         Setting<?> flag = SettingCatalog.get(entry.flag());
 
         log.info(

@@ -1,4 +1,4 @@
-package io.quorate.etcd.flags;
+package io.quorate.server.config;
 
 import io.quorate.api.common.Redaction;
 import io.quorate.cli.flag.GoFlags;
@@ -40,9 +40,13 @@ public final class CommandLine {
      *     message and the usage, and exits with status 2
      */
     public static Arguments parse(List<String> arguments) throws UsageException {
+        return parse(Configuration.DEFAULT, arguments);
+    }
+
+    /** Parses arguments that override other values. */
+    static Arguments parse(Configuration values, List<String> arguments) throws UsageException {
         GoFlags<Setting<?>> goFlags =
                 GoFlags.parse(arguments, SettingCatalog::find, CommandLine::hintForUnknownFlag);
-        Configuration values = Configuration.DEFAULT;
         for (var assignment : goFlags.assignments()) {
             values = values.with(assignment.flag(), assignment.text());
         }

@@ -1,4 +1,4 @@
-package io.quorate.etcd.config;
+package io.quorate.server.config;
 
 import static io.quorate.engine.node.settings.MemberSettings.DATA_DIR;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;

@@ -1,4 +1,4 @@
-package io.quorate.etcd.config;
+package io.quorate.server.config;
 
 import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
 import static io.quorate.engine.node.settings.ClusteringSettings.AUTO_COMPACTION_MODE;
@@ -23,12 +23,6 @@ import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static io.quorate.engine.node.settings.MemberSettings.SNAPSHOT_COUNT;
 import static io.quorate.engine.node.settings.MemberSettings.WAL_DIR;
 import static io.quorate.engine.node.settings.ObservabilitySettings.ENABLE_DISTRIBUTED_TRACING;
-import static io.quorate.engine.node.settings.ObservabilitySettings.ENABLE_LOG_ROTATION;
-import static io.quorate.engine.node.settings.ObservabilitySettings.LOGGER;
-import static io.quorate.engine.node.settings.ObservabilitySettings.LOG_FORMAT;
-import static io.quorate.engine.node.settings.ObservabilitySettings.LOG_LEVEL;
-import static io.quorate.engine.node.settings.ObservabilitySettings.LOG_OUTPUTS;
-import static io.quorate.engine.node.settings.ObservabilitySettings.LOG_ROTATION_CONFIG_JSON;
 import static io.quorate.engine.node.settings.PluginSettings.ADMISSION_SETTING;
 import static io.quorate.engine.node.settings.PluginSettings.ADMISSION_TIMEOUT;
 import static io.quorate.engine.node.settings.PluginSettings.AUTHENTICATION_SESSION_TTL;
@@ -65,7 +59,6 @@ import io.quorate.engine.node.settings.SettingType;
 import io.quorate.engine.server.config.DiscoverySelection;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.config.ServerConfig.Launch;
-import io.quorate.etcd.logging.Log;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -81,10 +74,10 @@ import java.util.Optional;
  */
 public final class ServerConfigFactory {
     private final boolean fromFile;
-    private final Log log;
+    private final ConfigLog log;
     private Configuration values;
 
-    private ServerConfigFactory(Configuration values, boolean fromFile, Log log) {
+    ServerConfigFactory(Configuration values, boolean fromFile, ConfigLog log) {
         this.values = values;
         this.fromFile = fromFile;
         this.log = log;
@@ -101,26 +94,18 @@ public final class ServerConfigFactory {
      *     operator
      */
     public static ServerConfig build(
-            Configuration values, boolean fromFile, Optional<Path> home, Log log) {
-        return build(values, fromFile, home, log, List.of("etcd"));
+            Configuration values, boolean fromFile, Optional<Path> home, ConfigLog log) {
+        return new ServerConfigFactory(values, fromFile, log).build(home, List.of("etcd"), false);
     }
 
     /**
-     * Builds the configuration, with the command line to publish at {@code /debug/vars}.
+     * Builds the configuration.
      *
-     * @param commandLine the arguments, with secrets redacted
+     * @param commandLine the arguments to publish at {@code /debug/vars}, with secrets redacted
+     * @param embedded whether the member shares its JVM with an application
      */
-    public static ServerConfig build(
-            Configuration values,
-            boolean fromFile,
-            Optional<Path> home,
-            Log log,
-            List<String> commandLine) {
-        return new ServerConfigFactory(values, fromFile, log).build(home, commandLine);
-    }
-
-    private ServerConfig build(Optional<Path> home, List<String> commandLine) {
-        configureLogging();
+    ServerConfig build(Optional<Path> home, List<String> commandLine, boolean embedded) {
+        log.configure(values);
         values =
                 LegacySettings.translateExperimental(
                         values,
@@ -165,7 +150,13 @@ public final class ServerConfigFactory {
         values.validate(
                 SERVICE_SETTING, LISTEN_EXTENSION_URLS, SERVICE_TIMEOUT, DISCOVERY_SERVICE_PATH);
         checkSecurity();
-        var launch = new Launch(commandLine, changedFlags, productName, memoryLimitBytes());
+        var launch =
+                new Launch(
+                        commandLine,
+                        changedFlags,
+                        productName,
+                        embedded ? 0 : memoryLimitBytes(),
+                        embedded);
         checkPolicies();
         values.validateAll();
         return new ServerConfig(values, launch);
@@ -176,21 +167,6 @@ public final class ServerConfigFactory {
         return new ServerConfig(values, Launch.EMBEDDED);
     }
 
-    private void configureLogging() {
-        values.validate(LOGGER);
-        var settings =
-                new Log.Settings(
-                        Log.Level.valueOf(values.get(LOG_LEVEL)),
-                        Log.Format.parse(values.get(LOG_FORMAT)));
-        values.validate(ENABLE_LOG_ROTATION);
-        log.configure(
-                settings,
-                values.get(LOG_OUTPUTS),
-                values.get(ENABLE_LOG_ROTATION)
-                        ? Optional.of(values.get(LOG_ROTATION_CONFIG_JSON))
-                        : Optional.empty());
-    }
-
     private void checkAddresses() {
         values.validate(
                 LISTEN_PEER_URLS,
@@ -198,7 +174,10 @@ public final class ServerConfigFactory {
                 LISTEN_CLIENT_HTTP_URLS,
                 INITIAL_ADVERTISE_PEER_URLS,
                 ADVERTISE_CLIENT_URLS);
-        if (values.get(LISTEN_CLIENT_HTTP_URLS).isEmpty()) {
+        if (values.get(LISTEN_CLIENT_URLS).isEmpty()) {
+            if (!values.isSet(ADVERTISE_CLIENT_URLS))
+                values = values.with(ADVERTISE_CLIENT_URLS, "");
+        } else if (values.get(LISTEN_CLIENT_HTTP_URLS).isEmpty()) {
             log.warn(
                     "Running http and grpc server on single port. This is not recommended for"
                             + " production.");
@@ -316,6 +295,7 @@ public final class ServerConfigFactory {
             Setting<List<MemberUrl>> advertised, Setting<List<MemberUrl>> listen) {
         return MemberUrl.toStrings(values.get(advertised))
                         .equals(List.of(advertised.defaultValue()))
+                && !values.get(listen).isEmpty()
                 && values.get(listen).getFirst().host().equals("0.0.0.0");
     }
 

@@ -1,4 +1,4 @@
-package io.quorate.etcd.config;
+package io.quorate.server.config;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.InvalidValueException;
@@ -7,7 +7,6 @@ import io.quorate.cli.flag.FlagVariables;
 import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.node.settings.Setting;
 import io.quorate.engine.node.settings.SettingCatalog;
-import io.quorate.etcd.logging.Log;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +26,7 @@ public final class EnvironmentVariables {
      * @throws ShadowedVariableException if both a variable and its flag are set
      */
     public static Configuration apply(
-            Map<String, String> environment, Configuration values, Log log) {
+            Map<String, String> environment, Configuration values, ConfigLog log) {
         String version = environment.getOrDefault(VERSION_VARIABLE, "");
         if (!version.isEmpty()) {
             log.warn(

@@ -1,4 +1,4 @@
-package io.quorate.etcd.config;
+package io.quorate.server.config;
 
 import static io.quorate.engine.node.settings.ClusteringSettings.DISCOVERY_FALLBACK;
 import static io.quorate.engine.node.settings.ClusteringSettings.V2_DEPRECATION;
@@ -14,7 +14,6 @@ import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.node.settings.Setting;
 import io.quorate.engine.node.settings.SettingCatalog;
 import io.quorate.engine.node.settings.SettingType;
-import io.quorate.etcd.logging.Log;
 import io.quorate.spi.plugin.ClosestMatch;
 
 import org.snakeyaml.engine.v2.api.LoadSettings;
@@ -65,14 +64,14 @@ public final class ConfigFile {
     private static final int MAX_DEPTH = 100;
 
     private final Path path;
-    private final Log log;
+    private final ConfigLog log;
     private final Map<String, Integer> lineByKey = new HashMap<>();
     // By identity. Each mapping is resolved once, however many aliases refer to it.
     private final Map<Node, List<NodeTuple>> mergedEntries = new IdentityHashMap<>();
     private final Set<Node> startedMerges = Collections.newSetFromMap(new IdentityHashMap<>());
     private Configuration values = Configuration.DEFAULT;
 
-    private ConfigFile(Path path, Log log) {
+    private ConfigFile(Path path, ConfigLog log) {
         this.path = path;
         this.log = log;
     }
@@ -83,7 +82,7 @@ public final class ConfigFile {
      * @throws ConfigException if the file is unreadable or invalid; the message names the line and
      *     the key
      */
-    public static Configuration read(Path path, Log log) {
+    public static Configuration read(Path path, ConfigLog log) {
         ConfigFile configFile = new ConfigFile(path, log);
         Optional<Node> root = configFile.parseYaml();
         if (root.isPresent() && !isNull(root.get())) {

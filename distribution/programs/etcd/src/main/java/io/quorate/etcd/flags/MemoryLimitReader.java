@@ -1,8 +1,9 @@
-package io.quorate.etcd.config;
+package io.quorate.etcd.flags;
 
 import static io.quorate.engine.node.settings.PolicySettings.MEMORY_LIMIT;
 
 import io.quorate.etcd.logging.Log;
+import io.quorate.server.config.ConfigFile;
 
 import java.nio.file.Path;
 

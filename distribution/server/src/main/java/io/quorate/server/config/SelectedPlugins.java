@@ -1,4 +1,4 @@
-package io.quorate.etcd.config;
+package io.quorate.server.config;
 
 import static io.quorate.engine.node.settings.BackupSettings.BACKUP_URL;
 import static io.quorate.engine.node.settings.PluginSettings.ADMISSION_PLUGIN;

@@ -1,0 +1,255 @@
+package io.quorate.server;
+
+import io.quorate.api.client.Client;
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.common.ConfigException;
+import io.quorate.engine.node.Node;
+import io.quorate.engine.server.LibraryVersions;
+import io.quorate.engine.server.ManagedServer;
+import io.quorate.engine.server.Server;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.server.config.ConfigLoader;
+import io.quorate.spi.storage.StorageException;
+
+import org.jspecify.annotations.Nullable;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.function.Consumer;
+
+/**
+ * A cluster member in this JVM, like that of etcd's {@code embed} package. Thread-safe.
+ *
+ * {@snippet :
+ * try (var server = QuorateServer.builder().set("data-dir", "data").start();
+ *         Client client = server.client()) {
+ *     server.ready().join();
+ *     client.kv().put("greeting", "hello");
+ * }
+ * }
+ *
+ * <p>{@link java.util.ServiceLoader} finds its storage, transport and other providers among the
+ * application's dependencies. A running member keeps the JVM alive. It installs no shutdown hook,
+ * so the application should {@link #close} it before it exits. Acknowledged writes are durable
+ * either way.
+ *
+ * <p>Listeners and the dependent stages of futures never run on a thread that the member needs, so
+ * they may block, throw or close the member.
+ */
+public final class QuorateServer implements AutoCloseable {
+    private final CompletableFuture<Void> ready;
+
+    private final CompletableFuture<Void> terminated = new CompletableFuture<>();
+    private final LeadershipEvents events;
+    private final Server server;
+
+    /** The node that was last ready. Automatic membership can replace it. */
+    private volatile @Nullable Node node;
+
+    private volatile boolean stopping;
+
+    private QuorateServer(
+            ServerConfig config, Consumer<Node> beforeServing, LeadershipEvents events) {
+        this.events = events;
+        this.server = ManagedServer.start(config, beforeServing.andThen(this::observe));
+        this.ready = server.ready();
+        Thread.ofPlatform()
+                .daemon(false)
+                .name("quorate-member")
+                .start(() -> awaitTermination(config.launch().embedded()));
+    }
+
+    /** Returns a builder with etcd's defaults. */
+    public static Builder builder() {
+        return new Builder();
+    }
+
+    /**
+     * Starts the member of {@code bin/etcd}, which also has environment variables and an
+     * installation to load its configuration from. Internal, like the types of its parameters.
+     *
+     * @hidden
+     */
+    @SuppressWarnings("exports")
+    public static QuorateServer start(ServerConfig config, Consumer<Node> beforeServing) {
+        return new QuorateServer(config, beforeServing, new LeadershipEvents(List.of()));
+    }
+
+    private void observe(Node readyNode) {
+        node = readyNode;
+        long memberId = readyNode.cluster().memberId();
+        readyNode
+                .cluster()
+                .onLeaderChange(leaderId -> events.publish(new Leadership(memberId, leaderId)));
+    }
+
+    private void awaitTermination(boolean embedded) {
+        Throwable failure = server.terminated().handle((_, thrown) -> thrown).join();
+        stopping = true;
+        try (events) {
+            // bin/etcd halts instead.
+            if (embedded) server.close();
+        } catch (RuntimeException | Error e) {
+            if (failure == null) failure = e;
+        }
+        if (failure == null) terminated.complete(null);
+        else terminated.completeExceptionally(failure);
+    }
+
+    /**
+     * Returns a new future that completes when the member first serves requests, which requires a
+     * quorum. It fails if the member stops before that.
+     */
+    public CompletableFuture<Void> ready() {
+        return isolate(ready);
+    }
+
+    /**
+     * Returns a new future that completes when the member has stopped and released its ports and
+     * its data directory. It completes normally after {@link #close} or the member's removal from
+     * the cluster. After a fatal error, such as a disk failure, it fails with that error.
+     */
+    public CompletableFuture<Void> terminated() {
+        return isolate(terminated);
+    }
+
+    /**
+     * Returns a copy whose stages delay neither the completing thread nor those of other copies.
+     */
+    private static CompletableFuture<Void> isolate(CompletableFuture<Void> future) {
+        return future.isDone()
+                ? future.copy()
+                : future.whenCompleteAsync(
+                        (_, _) -> {},
+                        Thread.ofPlatform().daemon(false).name("quorate-callback")::start);
+    }
+
+    /**
+     * Returns whether the member is {@link #ready}, knows a leader and is not stopping. Never
+     * blocks.
+     */
+    public boolean isServing() {
+        return ready.state() == Future.State.SUCCESS && leadership().leaderId() != 0 && !stopping;
+    }
+
+    /** Returns the member's current view of the leader. Never blocks. */
+    public Leadership leadership() {
+        return events.latest();
+    }
+
+    /** Creates a client without credentials; see {@link #client(ClientConfig)}. */
+    public Client client() {
+        return client(ClientConfig.inProcess());
+    }
+
+    /**
+     * Creates a client that calls this member without a socket, like etcd's {@code v3client}. Share
+     * it among threads, and close it when done. Its requests wait until the member is ready, and
+     * pass the same authorization, admission, audit and limits as any other.
+     *
+     * @param config credentials and timeouts, added to {@link ClientConfig#inProcess}
+     */
+    public Client client(ClientConfig config) {
+        return Client.connect(config, server.channel());
+    }
+
+    /**
+     * Stops the member gracefully, and waits until it has {@link #terminated}. Requests in flight
+     * get a grace period, and a leader transfers its leadership. Idempotent. Does not throw the
+     * error of a member that has failed.
+     */
+    @Override
+    public void close() {
+        stopping = true;
+        server.close();
+        terminated.exceptionally(_ -> null).join();
+    }
+
+    /**
+     * Like {@link #close}, for the shutdown of a whole cluster, in which a leadership transfer
+     * would wait for a member that is stopping too.
+     */
+    public void closeWithoutLeadershipTransfer() {
+        Node current = node;
+        if (current != null) current.skipLeadershipTransfer();
+        close();
+    }
+
+    /**
+     * Collects the flags of a member, which are those of {@code bin/etcd}. The last value of a flag
+     * wins, except that plugin settings and feature gates accumulate. {@code ETCD_*} environment
+     * variables are not read. Not thread-safe.
+     */
+    public static final class Builder {
+        private final List<String> arguments = new ArrayList<>();
+        private final List<Consumer<Leadership>> listeners = new ArrayList<>();
+
+        private Builder() {}
+
+        /**
+         * Sets a flag. An empty {@code listen-client-urls} opens no client port.
+         *
+         * @param flag the name without leading dashes, such as {@code data-dir}
+         * @param value an object whose {@code toString} has the flag's syntax, such as a path
+         */
+        public Builder set(String flag, Object value) {
+            return flags("--" + flag + "=" + Objects.requireNonNull(value, flag));
+        }
+
+        /** Adds command-line arguments, such as {@code --name=a}. */
+        public Builder flags(String... commandLine) {
+            arguments.addAll(List.of(commandLine));
+            return this;
+        }
+
+        /**
+         * Selects an etcd configuration file in YAML. Unlike in {@code bin/etcd}, flags override
+         * it.
+         */
+        public Builder configFile(Path file) {
+            return set("config-file", file);
+        }
+
+        /**
+         * Adds a listener for the leader at the time that the member becomes ready, and for each
+         * later change, including the loss of the leader when the member stops. One thread calls
+         * all listeners in order. If they fall 64 changes behind, the oldest are skipped. Their
+         * exceptions are logged.
+         */
+        public Builder onLeaderChange(Consumer<Leadership> listener) {
+            listeners.add(Objects.requireNonNull(listener, "listener"));
+            return this;
+        }
+
+        /**
+         * Validates the flags, opens the data directory and binds the ports. Does not wait until
+         * the member is {@link QuorateServer#ready}, but a first start waits for token or DNS
+         * discovery. A failed start leaves nothing open. May be called again, to restart a member
+         * that has terminated.
+         *
+         * @throws IllegalArgumentException if a flag or the configuration file is invalid
+         * @throws IllegalStateException if a provider is missing, a library has an unsupported
+         *     version, or a port, a certificate or the data cannot be used
+         */
+        public QuorateServer start() {
+            try {
+                LibraryVersions.check();
+                return new QuorateServer(loadConfig(), _ -> {}, new LeadershipEvents(listeners));
+            } catch (ConfigException | StorageException e) {
+                throw new IllegalStateException(e.getMessage(), e);
+            }
+        }
+
+        private ServerConfig loadConfig() {
+            try {
+                return ConfigLoader.loadEmbedded(arguments);
+            } catch (ConfigException e) {
+                throw new IllegalArgumentException(e.getMessage(), e);
+            }
+        }
+    }
+}

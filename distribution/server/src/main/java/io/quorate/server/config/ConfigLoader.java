@@ -1,0 +1,128 @@
+package io.quorate.server.config;
+
+import static io.quorate.engine.node.settings.MemberSettings.CONFIG_FILE;
+import static io.quorate.engine.node.settings.PluginSettings.STORAGE_LOG;
+import static io.quorate.engine.node.settings.PluginSettings.STORAGE_STATE;
+import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
+
+import io.quorate.api.common.ConfigException;
+import io.quorate.api.common.Redaction;
+import io.quorate.cli.flag.UsageException;
+import io.quorate.cli.system.DistributionConfig;
+import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.node.settings.Setting;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.plugin.PluginRegistry;
+import io.quorate.server.config.CommandLine.Arguments;
+import io.quorate.spi.storage.StorageProvider.Part;
+
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Combines the sources of a member's configuration, and validates the result.
+ *
+ * @param home the installation directory, if there is one
+ * @param embedded whether the member shares its JVM with an application
+ */
+public record ConfigLoader(
+        Map<String, String> environment, Optional<Path> home, ConfigLog log, boolean embedded) {
+
+    /**
+     * Loads the configuration of a member in an application, which has neither environment
+     * variables nor an installation.
+     *
+     * @throws ConfigException if it is invalid
+     */
+    public static ServerConfig loadEmbedded(List<String> arguments) {
+        Arguments parsed = parse(Configuration.DEFAULT, arguments);
+        if (parsed.helpRequested()) {
+            throw new ConfigException("--help is not a setting; see docs/reference/flags.md");
+        }
+        return new ConfigLoader(Map.of(), Optional.empty(), new ApplicationLog(), true)
+                .load(arguments, parsed.withDefaults(soleProviders()));
+    }
+
+    private static Arguments parse(Configuration base, List<String> arguments) {
+        try {
+            return CommandLine.parse(base, arguments);
+        } catch (UsageException e) {
+            throw new ConfigException(Redaction.maskUrlCredentials(e.getMessage()));
+        }
+    }
+
+    /**
+     * Makes the only durable backend and the only transport among the dependencies the defaults.
+     */
+    private static Map<Setting<?>, String> soleProviders() {
+        PluginRegistry plugins = PluginRegistry.load(Optional.empty());
+        Map<Setting<?>, String> defaults = new HashMap<>();
+        Map.of(
+                        STORAGE_LOG, durableBackends(plugins, Part.LOG),
+                        STORAGE_STATE, durableBackends(plugins, Part.STATE),
+                        TRANSPORT,
+                                plugins.list().stream()
+                                        .filter(plugin -> plugin.kind().equals("transport"))
+                                        .map(PluginRegistry.PluginInfo::name)
+                                        .toList())
+                .forEach((flag, names) -> {
+                    if (names.size() == 1) defaults.put(flag, names.getFirst());
+                });
+        return defaults;
+    }
+
+    private static List<String> durableBackends(PluginRegistry plugins, Part part) {
+        return plugins.storagePlugins().stream()
+                .filter(plugin -> plugin.provider().parts().contains(part))
+                .filter(plugin -> plugin.provider().capabilities().durable())
+                .map(PluginRegistry.StoragePlugin::name)
+                .toList();
+    }
+
+    /**
+     * Loads the configuration. As in etcd, a configuration file replaces the flags and variables,
+     * except that an application's flags override it.
+     *
+     * @param parsed the result of parsing the arguments
+     * @throws ConfigException if it is invalid
+     */
+    public ServerConfig load(List<String> arguments, Arguments parsed) {
+        if (parsed.positional().isPresent()) {
+            throw new ConfigException("\"" + parsed.positional().get() + "\" is not a valid flag");
+        }
+        String file = parsed.values().get(CONFIG_FILE);
+        if (file.isEmpty()) file = environment.getOrDefault("ETCD_CONFIG_FILE", "");
+        if (file.isEmpty()) {
+            return build(
+                    EnvironmentVariables.apply(environment, parsed.values(), log),
+                    false,
+                    arguments);
+        }
+        Configuration values =
+                ConfigFile.read(Path.of(file), log)
+                        .withDefaults(parsed.values().defaultOverrides());
+        if (embedded) return build(parse(values, arguments).values(), true, arguments);
+        try {
+            return build(values, true, arguments);
+        } finally {
+            log.info(
+                    "loaded server configuration, other configuration command line flags and"
+                            + " environment variables will be ignored if provided",
+                    "path",
+                    file);
+        }
+    }
+
+    private ServerConfig build(Configuration explicit, boolean fromFile, List<String> arguments) {
+        DistributionConfig distribution = DistributionDefaults.read(home);
+        Configuration values =
+                DistributionDefaults.apply(
+                        distribution, RecordedPlugins.apply(distribution, explicit), log);
+        SelectedPlugins.rejectJoinedSettings(values);
+        return new ServerConfigFactory(values, fromFile, log)
+                .build(home, CommandLine.redact(arguments, Setting::redactForHttp), embedded);
+    }
+}
