@@ -23,6 +23,7 @@
     <module>api/internal/net</module>
     <module>api/json</module>
     <module>api/proto</module>
+    <module>spi/discovery</module>
     <module>spi/extension</module>
     <module>spi/loader</module>
     <module>spi/plugin</module>
@@ -33,6 +34,9 @@
     <module>engine/backup</module>
     <module>engine/etcd-formats</module>
     <module>engine/node</module>
+    <module>engine/optional/auto-tls</module>
+    <module>engine/optional/compression</module>
+    <module>engine/optional/jwt</module>
     <module>engine/raft</module>
     <module>engine/server</module>
     <module>engine/services/console</module>
@@ -72,6 +76,9 @@
     <grpc.protoc.version>1.83.1</grpc.protoc.version>
     <grpc.interop.version>1.79.0</grpc.interop.version>
     <protobuf.version>4.36.2</protobuf.version>
+    <!-- Generated code does not run on an older runtime, so this is the lower bound in LibraryVersions. -->
+    <protoc.version>4.28.2</protoc.version>
+    <common-protos.version>2.64.1</common-protos.version>
     <jersey.version>4.0.2</jersey.version>
     <jakarta.inject.version>2.0.1.MR</jakarta.inject.version>
     <jakarta.rest.version>4.0.0</jakarta.rest.version>
@@ -115,9 +122,11 @@
     <jspecify.version>1.0.1</jspecify.version>
     <jacoco.version>0.8.16</jacoco.version>
     <surefire.version>3.6.1</surefire.version>
-    <guava.version>33.8.0-jre</guava.version>
+    <guava.version>33.8.0</guava.version>
 
     <maven.compiler.release>25</maven.compiler.release>
+    <!-- As in plain javac. The names of local variables add a tenth to the jars; for a debugger, append ",vars". -->
+    <maven.compiler.debuglevel>source,lines</maven.compiler.debuglevel>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- Reproducible builds: the fixed timestamp of jar entries. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
@@ -198,10 +207,102 @@
         <type>pom</type>
         <scope>import</scope>
       </dependency>
+      <!-- Annotations are not needed at run time. The published POMs repeat these exclusions. -->
       <dependency>
         <groupId>com.google.guava</groupId>
         <artifactId>guava</artifactId>
-        <version>${guava.version}</version>
+        <version>${guava.version}-jre</version>
+        <exclusions>
+          <exclusion>
+            <groupId>com.google.errorprone</groupId>
+            <artifactId>error_prone_annotations</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>com.google.j2objc</groupId>
+            <artifactId>j2objc-annotations</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>com.google.guava</groupId>
+            <artifactId>listenablefuture</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <!-- A module that declares gRPC also declares Guava, for its version and exclusions. -->
+      <dependency>
+        <groupId>io.grpc</groupId>
+        <artifactId>grpc-api</artifactId>
+        <version>${grpc.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>com.google.code.findbugs</groupId>
+            <artifactId>jsr305</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>com.google.errorprone</groupId>
+            <artifactId>error_prone_annotations</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>com.google.guava</groupId>
+            <artifactId>guava</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>io.grpc</groupId>
+        <artifactId>grpc-stub</artifactId>
+        <version>${grpc.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>com.google.code.findbugs</groupId>
+            <artifactId>jsr305</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>com.google.errorprone</groupId>
+            <artifactId>error_prone_annotations</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>animal-sniffer-annotations</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>com.google.guava</groupId>
+            <artifactId>guava</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>io.grpc</groupId>
+        <artifactId>grpc-protobuf</artifactId>
+        <version>${grpc.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>com.google.code.findbugs</groupId>
+            <artifactId>jsr305</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>com.google.errorprone</groupId>
+            <artifactId>error_prone_annotations</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>com.google.guava</groupId>
+            <artifactId>guava</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>com.google.api.grpc</groupId>
+            <artifactId>proto-google-common-protos</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>com.google.api.grpc</groupId>
+        <artifactId>proto-google-common-protos</artifactId>
+        <version>${common-protos.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>org.mvnpm</groupId>
@@ -645,7 +746,17 @@
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
+        <artifactId>quorate-engine-auto-tls</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
         <artifactId>quorate-engine-backup</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-engine-compression</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -661,6 +772,11 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-engine-history-checker</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-engine-jwt</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -706,6 +822,11 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-server</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-spi-discovery</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -799,9 +920,9 @@
             <compilerArgs>
               <!--
                 gRPC, protobuf and Guava publish no module descriptors, so they are deliberately required as automatic
-                modules (ADR 3).
+                modules (ADR 3). The classes of several libraries refer to annotations whose jars are excluded.
               -->
-              <arg>-Xlint:all,-processing,-requires-automatic,-requires-transitive-automatic,-missing-explicit-ctor${lint.off}</arg>
+              <arg>-Xlint:all,-classfile,-processing,-requires-automatic,-requires-transitive-automatic,-missing-explicit-ctor${lint.off}</arg>
               <arg>-Werror</arg>
             </compilerArgs>
           </configuration>
@@ -845,6 +966,14 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-jar-plugin</artifactId>
           <version>3.5.1</version>
+          <configuration>
+            <archive>
+              <manifest>
+                <!-- The version of a plugin on a class path. -->
+                <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
+              </manifest>
+            </archive>
+          </configuration>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>

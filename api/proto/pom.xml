@@ -14,6 +14,8 @@
 
   <properties>
     <publish.skip>false</publish.skip>
+    <!-- Line numbers of generated code would add a tenth to the jar. -->
+    <maven.compiler.debuglevel>source</maven.compiler.debuglevel>
   </properties>
 
   <dependencies>
@@ -30,6 +32,12 @@
       <artifactId>grpc-protobuf</artifactId>
     </dependency>
     <dependency>
+      <groupId>com.google.guava</groupId>
+      <artifactId>guava</artifactId>
+      <!-- The smaller variant, which gRPC also selects. The distribution has the other, for plugins. -->
+      <version>${guava.version}-android</version>
+    </dependency>
+    <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
@@ -42,7 +50,7 @@
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
         <configuration>
-          <protocVersion>${protobuf.version}</protocVersion>
+          <protocVersion>${protoc.version}</protocVersion>
           <binaryMavenPlugins>
             <binaryMavenPlugin>
               <groupId>io.grpc</groupId>

@@ -7,6 +7,7 @@ module io.quorate.engine.server {
     requires transitive io.quorate.engine.service;
     requires transitive io.quorate.engine.node;
     requires io.quorate.spi.loader;
+    requires static io.quorate.spi.service;
     requires io.quorate.spi.toolkit;
     requires transitive io.quorate.engine.backup;
     requires transitive io.quorate.api.http.server;
@@ -18,10 +19,12 @@ module io.quorate.engine.server {
     requires transitive io.quorate.api.common;
     requires io.quorate.engine.formats;
     requires io.quorate.api.proto;
+    requires transitive io.quorate.spi.discovery;
     requires transitive io.quorate.spi.extension;
-    // For SelfSignedCertificates.
-    requires org.bouncycastle.pkix;
     requires io.helidon.http;
+    // Only for plugins, which share these modules with the server.
+    requires io.quorate.transport.common;
+    requires org.slf4j;
 
     exports io.quorate.engine.server;
     exports io.quorate.engine.server.config;
@@ -40,7 +43,6 @@ module io.quorate.engine.server {
     uses io.quorate.spi.backup.BackupStoreProvider;
     uses io.quorate.spi.discovery.DiscoveryProvider;
     uses io.quorate.spi.storage.StorageDecoratorProvider;
-    uses io.quorate.spi.service.ServiceProvider;
     uses io.quorate.spi.storage.StorageProvider;
     uses io.quorate.spi.transport.TransportProvider;
     uses io.quorate.spi.witness.WitnessStoreProvider;

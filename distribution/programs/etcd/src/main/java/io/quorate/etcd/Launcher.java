@@ -12,7 +12,9 @@ import static io.quorate.engine.node.settings.PolicySettings.ENABLE_CONSOLE;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.Redaction;
+import io.quorate.api.optional.OptionalModules;
 import io.quorate.api.tls.CipherWarmup;
+import io.quorate.cli.ProxyProvider;
 import io.quorate.cli.flag.UsageException;
 import io.quorate.cli.system.DistributionConfig;
 import io.quorate.cli.system.SystemdNotify;
@@ -26,7 +28,6 @@ import io.quorate.engine.server.storage.Ownership;
 import io.quorate.etcd.flags.HelpText;
 import io.quorate.etcd.logging.Log;
 import io.quorate.plugins.PluginsCommand;
-import io.quorate.proxy.ProxyCommand;
 import io.quorate.server.QuorateServer;
 import io.quorate.server.config.CommandLine;
 import io.quorate.server.config.CommandLine.Arguments;
@@ -107,8 +108,7 @@ public final class Launcher {
                                 List.of(),
                                 Optional.empty());
                     }
-                    return new ProxyCommand(new Terminal(System.in, out, err), this::notifySystemd)
-                            .run(arguments);
+                    return runProxy(arguments);
                 }
                 case "plugins" -> {
                     return new PluginsCommand(home, new Terminal(System.in, out, err))
@@ -118,6 +118,16 @@ public final class Launcher {
             }
         }
         return runMember(arguments, Map.of());
+    }
+
+    private int runProxy(List<String> arguments) {
+        try {
+            return OptionalModules.load(ProxyProvider.class, ProxyProvider.MODULE, "grpc-proxy")
+                    .run(arguments, new Terminal(System.in, out, err), this::notifySystemd);
+        } catch (ConfigException e) {
+            err.println(e.getMessage());
+            return EXIT_FAILURE;
+        }
     }
 
     /**

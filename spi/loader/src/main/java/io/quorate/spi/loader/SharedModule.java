@@ -18,6 +18,7 @@ record SharedModule(String name, List<String> members) {
                     of("io.quorate.spi.storage"),
                     of("io.quorate.spi.toolkit"),
                     of("io.quorate.spi.transport"),
+                    of("io.quorate.spi.discovery"),
                     of("io.quorate.spi.service"),
                     of(
                             "io.quorate.spi.extension",
@@ -25,7 +26,6 @@ record SharedModule(String name, List<String> members) {
                             "io.quorate.spi.audit",
                             "io.quorate.spi.authentication",
                             "io.quorate.spi.backup",
-                            "io.quorate.spi.discovery",
                             "io.quorate.spi.witness"),
                     of(
                             "io.quorate.transport.common",
@@ -77,6 +77,11 @@ record SharedModule(String name, List<String> members) {
     static List<SharedModule> visibleTo(List<PluginJar> jars) {
         List<SharedModule> modules = new ArrayList<>(FOR_ALL_PLUGINS);
         if (jars.stream().anyMatch(jar -> jar.declares("io.quorate.spi.service.ServiceProvider"))) {
+            if (ApiClassLoader.HOST.getResource("io/quorate/spi/service/Store.class") == null) {
+                String problem =
+                        " is a service plugin; add the dependency io.quorate:quorate-engine-service-host";
+                throw new PluginLoadException(jars.getFirst().path() + problem, null);
+            }
             modules.addAll(FOR_SERVICE_PLUGINS);
         }
         if (isS3PluginWithoutHttpCore(jars)) {

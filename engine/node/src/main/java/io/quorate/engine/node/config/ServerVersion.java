@@ -2,9 +2,12 @@ package io.quorate.engine.node.config;
 
 import io.quorate.api.proto.EtcdRelease;
 
+import java.io.IOException;
+import java.io.InputStream;
 import java.lang.module.ModuleDescriptor;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.Properties;
 
 /** The etcd version that this server implements, and helpers for version strings. */
 public final class ServerVersion {
@@ -16,11 +19,23 @@ public final class ServerVersion {
 
     private ServerVersion() {}
 
-    /** Returns the version of Quorate itself, or {@code unknown} on the class path. */
+    /** Returns the version of Quorate itself, or {@code unknown} outside a jar or module. */
     public static String release() {
         return Optional.ofNullable(ServerVersion.class.getModule().getDescriptor())
                 .flatMap(ModuleDescriptor::rawVersion)
-                .orElse("unknown");
+                .orElseGet(ServerVersion::mavenVersion);
+    }
+
+    /** Unlike the manifest, this file is kept when an application shades the server. */
+    private static String mavenVersion() {
+        String file = "/META-INF/maven/io.quorate/quorate-engine-node/pom.properties";
+        Properties properties = new Properties();
+        try (InputStream in = ServerVersion.class.getResourceAsStream(file)) {
+            if (in != null) properties.load(in);
+            return properties.getProperty("version", "unknown");
+        } catch (IOException e) {
+            return "unknown";
+        }
     }
 
     /**

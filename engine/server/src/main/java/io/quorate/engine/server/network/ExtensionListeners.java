@@ -9,6 +9,7 @@ import static io.quorate.engine.node.settings.PluginSettings.SERVICE_TIMEOUT;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
+import io.quorate.api.optional.OptionalModules;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginCalls;
 import io.quorate.engine.server.plugin.PluginRegistry;
@@ -50,7 +51,7 @@ public final class ExtensionListeners implements AutoCloseable {
         if (config.get(SERVICE_PLUGIN).isEmpty()) return;
         rejectSharedSockets();
         ServiceHost loadedHost =
-                OptionalModules.load(ServiceHost.class, "service-host", "--service-plugin");
+                OptionalModules.load(ServiceHost.class, "engine/service-host", "--service-plugin");
         host = loadedHost;
         for (String name : config.get(SERVICE_PLUGIN).stream().sorted().toList()) {
             ServiceProvider provider = registry.service(name);

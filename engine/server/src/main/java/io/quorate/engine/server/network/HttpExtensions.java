@@ -13,6 +13,7 @@ import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.server.filter.CorsFilter;
 import io.quorate.api.http.server.filter.FilteredHttpHandler;
 import io.quorate.api.http.server.filter.HostAllowlistFilter;
+import io.quorate.api.optional.OptionalModules;
 import io.quorate.engine.node.settings.MemberSettings;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginOrigin;
@@ -84,10 +85,7 @@ public final class HttpExtensions {
             if (!isEnabled) {
                 byName.remove(name);
             } else if (!byName.containsKey(name)) {
-                throw new ConfigException(
-                        "--enable-%s is set, but this build does not include the %s module;"
-                                        .formatted(name, name)
-                                + " remove the flag, or use the full distribution");
+                throw OptionalModules.missing("engine/" + name, "--enable-" + name);
             }
         });
         return byName.values();
