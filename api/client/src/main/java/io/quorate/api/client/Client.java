@@ -15,6 +15,8 @@ import io.quorate.api.client.connection.ConnectionException;
 import io.quorate.api.client.connection.ConnectionPool;
 import io.quorate.api.http.grpc.client.GrpcClientConnection;
 import io.quorate.api.http.grpc.client.GrpcClientSettings;
+import io.quorate.api.http.grpc.server.InProcessChannel;
+import io.quorate.api.http.grpc.server.InProcessServer;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.AuthenticateRequest;
 import io.quorate.api.proto.AuthenticateResponse;
@@ -30,7 +32,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -67,7 +73,24 @@ public final class Client implements AutoCloseable {
      */
     private static final Duration MIN_KEEP_ALIVE_INTERVAL = Duration.ofSeconds(10);
 
+    /** How often a waiting request checks whether the member in this process is ready. */
+    private static final long READY_POLL_MILLIS = 20;
+
+    private static final int CALLBACK_THREADS = 16;
+
+    /**
+     * Run the application's code beside a member. On virtual threads, a busy callback would occupy
+     * a carrier that the member needs.
+     */
+    private static final ThreadFactory CALLBACK_FACTORY =
+            Thread.ofPlatform().daemon().name("quorate-client-callback").factory();
+
     private final ClientConfig config;
+
+    // Both are null unless the member is in this process.
+    private final @Nullable InProcessChannel channel;
+    private final @Nullable ThreadPoolExecutor callbacks;
+
     private final Executor executor;
     private final ScheduledThreadPoolExecutor timer;
     private final ConnectionPool connections;
@@ -76,7 +99,9 @@ public final class Client implements AutoCloseable {
     private volatile List<String> endpoints;
     private volatile Consumer<ConnectionException> failureListener = failure -> {};
 
-    private Client(ClientConfig config) {
+    private Client(ClientConfig config, @Nullable InProcessChannel channel) {
+        this.channel = channel;
+        this.callbacks = channel == null ? null : newCallbackPool();
         this.config = config;
         this.endpoints = config.endpoints();
         this.executor = task -> config.threadFactory().newThread(task).start();
@@ -102,16 +127,43 @@ public final class Client implements AutoCloseable {
                                 config.keepAliveTimeout(),
                                 config.keepAliveWithoutCalls());
         this.connections =
-                new ConnectionPool(config, settings, executor, timer, config.threadFactory());
+                new ConnectionPool(
+                        config, settings, executor, timer, config.threadFactory(), channel);
         this.leaseRenewer = new LeaseRenewer(this);
     }
 
+    /** The queue has at most one task for each call. Calls can also end after {@link #close}. */
+    private static ThreadPoolExecutor newCallbackPool() {
+        var tasks = new LinkedBlockingQueue<Runnable>();
+        var pool =
+                new ThreadPoolExecutor(
+                        CALLBACK_THREADS, CALLBACK_THREADS, 10, TimeUnit.SECONDS, tasks);
+        pool.setThreadFactory(CALLBACK_FACTORY);
+        pool.setRejectedExecutionHandler((task, _) -> Thread.startVirtualThread(task));
+        pool.allowCoreThreadTimeOut(true);
+        return pool;
+    }
+
     /**
-     * Creates a client. The connection is established by the first request, so this method neither
-     * blocks nor fails.
+     * Creates a client. The connection is established by the first request, so this method does not
+     * block.
+     *
+     * @throws IllegalArgumentException if the configuration has no endpoints
      */
     public static Client connect(ClientConfig config) {
-        return new Client(config);
+        if (config.endpoints().isEmpty()) throw new IllegalArgumentException("no endpoints");
+        return new Client(config, null);
+    }
+
+    /**
+     * Creates a client for a member in this process, without a socket. Does not block. Requests
+     * wait until the member is ready, and fail with UNAVAILABLE once it has stopped.
+     *
+     * @param config normally derived from {@link ClientConfig#inProcess}; its endpoints and TLS
+     *     settings are ignored
+     */
+    public static Client connect(ClientConfig config, InProcessChannel channel) {
+        return new Client(config, requireNonNull(channel));
     }
 
     /** Returns the configuration that this client was created with. */
@@ -125,8 +177,10 @@ public final class Client implements AutoCloseable {
      *
      * @throws IllegalArgumentException if the list is empty or an endpoint is malformed; the
      *     current endpoints then stay in use
+     * @throws IllegalStateException if this is an in-process client
      */
     public void setEndpoints(List<String> newEndpoints) {
+        if (channel != null) throw new IllegalStateException("the client is in-process");
         if (newEndpoints.isEmpty()) throw new IllegalArgumentException("no endpoints");
         connections.replaceEndpoints(newEndpoints);
         endpoints = List.copyOf(newEndpoints);
@@ -210,42 +264,42 @@ public final class Client implements AutoCloseable {
      */
     public <ReqT, RespT> RespT call(
             MethodDescriptor<ReqT, RespT> method, ReqT request, RetryPolicy retryPolicy) {
-        return await(callAsync(method, request, retryPolicy));
+        return call(method, request, retryPolicy, defaultOptions());
     }
 
     /**
      * Starts a unary RPC with the deadline {@link ClientConfig#callTimeout}.
      *
      * @return a future for the response. Cancelling it cancels the RPC. Dependent stages run on the
-     *     connection's reader thread and must not block
+     *     connection's reader thread and must not block. In-process, they run on a pool of this
+     *     client
      */
     public <ReqT, RespT> CompletableFuture<RespT> callAsync(
             MethodDescriptor<ReqT, RespT> method, ReqT request, RetryPolicy retryPolicy) {
-        Deadline deadline =
-                config.callTimeout().isZero()
-                        ? null
-                        : Deadline.after(config.callTimeout().toNanos(), TimeUnit.NANOSECONDS);
-        return callAsync(method, request, retryPolicy, deadline);
+        return callAsync(method, request, retryPolicy, new Metadata(), defaultOptions());
+    }
+
+    private CallOptions defaultOptions() {
+        long nanos = config.callTimeout().toNanos();
+        return nanos == 0
+                ? CallOptions.DEFAULT
+                : CallOptions.DEFAULT.withDeadlineAfter(nanos, TimeUnit.NANOSECONDS);
     }
 
     /**
      * Makes a unary RPC without a deadline, for methods that wait for other clients, such as Lock.
      */
     <ReqT, RespT> RespT callWithoutDeadline(MethodDescriptor<ReqT, RespT> method, ReqT request) {
-        return await(callAsync(method, request, RetryPolicy.NON_IDEMPOTENT, null));
+        return call(method, request, RetryPolicy.NON_IDEMPOTENT, CallOptions.DEFAULT);
     }
 
-    private <ReqT, RespT> CompletableFuture<RespT> callAsync(
+    private <ReqT, RespT> RespT call(
             MethodDescriptor<ReqT, RespT> method,
             ReqT request,
-            RetryPolicy retryPolicy,
-            @Nullable Deadline deadline) {
-        return callAsync(
-                method,
-                request,
-                retryPolicy,
-                new Metadata(),
-                CallOptions.DEFAULT.withDeadline(deadline));
+            RetryPolicy policy,
+            CallOptions options) {
+        var call = new RetryingUnaryCall<>(this, method, request, policy, new Metadata(), options);
+        return await(call.startBlocking());
     }
 
     /**
@@ -264,8 +318,7 @@ public final class Client implements AutoCloseable {
             CallOptions options) {
         RetryingUnaryCall<ReqT, RespT> call =
                 new RetryingUnaryCall<>(this, method, request, retryPolicy, metadata, options);
-        call.attempt();
-        return call.result();
+        return call.start(callbacks == null ? Runnable::run : callbacks);
     }
 
     /**
@@ -352,11 +405,21 @@ public final class Client implements AutoCloseable {
         return executor;
     }
 
+    /** Returns the factory for a long-lived thread that calls listeners of the application. */
+    ThreadFactory listenerThreads() {
+        return channel == null ? config.threadFactory() : CALLBACK_FACTORY;
+    }
+
+    /** Returns the server in this process, if there is one and it is ready. */
+    Optional<InProcessServer> inProcessServer() {
+        return channel == null ? Optional.empty() : channel.server().get();
+    }
+
     /** Obtains a connection, trying each endpoint once. */
     CompletableFuture<GrpcClientConnection> connectAsync(@Nullable Deadline deadline) {
         CompletableFuture<GrpcClientConnection> result = new CompletableFuture<>();
         connectAsync(connections.size(), result);
-        if (deadline != null) {
+        if (deadline != null && !result.isDone()) {
             var timeout =
                     timer.schedule(
                             () ->
@@ -374,6 +437,16 @@ public final class Client implements AutoCloseable {
 
     private void connectAsync(
             int remainingAttempts, CompletableFuture<GrpcClientConnection> result) {
+        if (channel != null && inProcessServer().isEmpty() && !connections.isClosed()) {
+            try {
+                Runnable retry = () -> connectAsync(remainingAttempts, result);
+                if (result.isDone()) return;
+                var _ = timer.schedule(retry, READY_POLL_MILLIS, TimeUnit.MILLISECONDS);
+                return;
+            } catch (RejectedExecutionException e) {
+                // The client has just been closed, which the pool reports.
+            }
+        }
         connections
                 .nextConnection()
                 .whenComplete((connection, failure) -> {
@@ -498,5 +571,12 @@ public final class Client implements AutoCloseable {
         leaseRenewer.close();
         connections.close();
         timer.shutdown();
+        if (callbacks == null) return;
+        // There is no socket to wait for, so the delayed tasks need not keep the timer's thread.
+        for (Runnable task : List.copyOf(timer.getQueue()).stream().sorted().toList()) {
+            task.run();
+            timer.remove(task);
+        }
+        callbacks.shutdown();
     }
 }

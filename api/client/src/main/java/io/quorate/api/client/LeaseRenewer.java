@@ -59,7 +59,7 @@ final class LeaseRenewer implements AutoCloseable {
             readerRunning = true;
         }
         if (startReader) {
-            client.executor().execute(this::readLoop);
+            client.listenerThreads().newThread(this::readLoop).start();
         } else {
             registration.sendKeepAlive();
         }
@@ -80,7 +80,7 @@ final class LeaseRenewer implements AutoCloseable {
                 // Tokens expire, and a member that has joined from a snapshot lacks earlier ones.
                 if (client.isTokenRejected(e.getStatus())) {
                     client.invalidateToken();
-                } else if (isFatal(e.getStatus())) {
+                } else if (isFatal(e.getStatus()) || client.connections().hasMemberStopped()) {
                     failAll(e);
                 }
             } catch (RuntimeException | Error e) {

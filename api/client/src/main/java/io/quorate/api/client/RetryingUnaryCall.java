@@ -8,11 +8,15 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.quorate.api.http.grpc.client.GrpcClientConnection;
 import io.quorate.api.http.grpc.client.NotProcessedException;
+import io.quorate.api.http.grpc.server.InProcessServer;
 
 import org.jspecify.annotations.Nullable;
 
+import java.io.IOException;
+import java.io.InputStream;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -42,6 +46,9 @@ final class RetryingUnaryCall<ReqT, RespT> {
     private static final Status CLIENT_CLOSED =
             Status.CANCELLED.withDescription("the client was closed");
 
+    private static final Status DEADLINE_EXCEEDED =
+            Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
+
     /** The response of a member that is out of space to a request that had no effect. */
     private static final String REFUSED = "there is no connection available";
 
@@ -58,9 +65,13 @@ final class RetryingUnaryCall<ReqT, RespT> {
     private final CompletableFuture<RespT> result = new CompletableFuture<>();
     private int failedAttempts;
     private boolean tokenRenewed;
+    private Executor completionExecutor = Runnable::run;
+
+    /** The thread that waits for the result; null for an asynchronous call. */
+    private @Nullable Thread caller;
 
     /**
-     * Creates an RPC, which {@link #attempt} starts.
+     * Creates an RPC, which has not started.
      *
      * @param extraMetadata metadata to send in addition to the client's own
      * @param options the deadline applies to all attempts together
@@ -82,17 +93,29 @@ final class RetryingUnaryCall<ReqT, RespT> {
         var _ = result.whenComplete((response, failure) -> this.request = null);
     }
 
-    CompletableFuture<RespT> result() {
+    /** Starts the RPC, and returns a future that completes on the given executor. */
+    CompletableFuture<RespT> start(Executor executor) {
+        completionExecutor = executor;
+        attempt();
         return result;
     }
 
-    void attempt() {
+    /** Starts the RPC for a thread that only waits for it, and may therefore run the handler. */
+    CompletableFuture<RespT> startBlocking() {
+        caller = Thread.currentThread();
+        return start(Runnable::run);
+    }
+
+    private void attempt() {
         CompletableFuture<GrpcClientConnection> connectionFuture;
         try {
             connectionFuture = client.connectAsync(deadline);
         } catch (RejectedExecutionException e) {
             fail(CLIENT_CLOSED, new Metadata());
             return;
+        }
+        if (!connectionFuture.isDone()) {
+            var _ = result.whenComplete((_, _) -> connectionFuture.cancel(false));
         }
         continueWith(connectionFuture, this::authenticateAndSend);
     }
@@ -134,15 +157,16 @@ final class RetryingUnaryCall<ReqT, RespT> {
         if (message == null || result.isDone()) {
             return;
         }
-        ClientCall<ReqT, RespT> call = connection.newCall(method, options);
         metadata.merge(extraMetadata);
+        if (tryOnThisThread(connection, message, metadata)) return;
+        ClientCall<ReqT, RespT> call = connection.newCall(method, options);
         startAttempt(
                 call,
                 metadata,
                 message,
                 (response, status, trailers) -> {
                     if (response.isPresent()) {
-                        result.complete(response.get());
+                        completionExecutor.execute(() -> result.complete(response.get()));
                     } else {
                         runOrFail(() -> onAttemptFailure(connection, status, trailers));
                     }
@@ -152,6 +176,32 @@ final class RetryingUnaryCall<ReqT, RespT> {
                 call.cancel("cancelled by the caller", null);
             }
         });
+    }
+
+    /** Makes an attempt without a thread handoff, if a member in this process allows that. */
+    private boolean tryOnThisThread(
+            GrpcClientConnection connection, ReqT message, Metadata headers) {
+        InProcessServer server = client.inProcessServer().orElse(null);
+        if (server == null || !Thread.currentThread().equals(caller)) return false;
+        int maxBytes = client.config().maxSendBytes();
+        var status = server.tryCall(method, message, headers, maxBytes, this::readResponse);
+        if (status.isEmpty()) return false;
+        if (!result.isDone()) onAttemptFailure(connection, status.get(), new Metadata());
+        return true;
+    }
+
+    private void readResponse(InputStream serialized) throws IOException {
+        int size = serialized.available();
+        int limit = client.config().maxReceiveBytes();
+        if (Thread.currentThread().isInterrupted()) {
+            throw Status.CANCELLED.withDescription("interrupted").asRuntimeException();
+        }
+        if (deadline != null && deadline.isExpired()) throw DEADLINE_EXCEEDED.asRuntimeException();
+        if (size > limit) {
+            String text = "grpc: received message larger than max (" + size + " vs. " + limit + ")";
+            throw Status.RESOURCE_EXHAUSTED.withDescription(text).asRuntimeException();
+        }
+        result.complete(method.parseResponse(serialized));
     }
 
     private void onAttemptFailure(
@@ -190,7 +240,9 @@ final class RetryingUnaryCall<ReqT, RespT> {
     /** Retries immediately while untried endpoints remain, and otherwise after a backoff. */
     private void retryOrFail(Status status, Metadata trailers) {
         failedAttempts++;
-        if (failedAttempts > client.config().retries() || result.isDone()) {
+        if (failedAttempts > client.config().retries()
+                || result.isDone()
+                || client.connections().hasMemberStopped()) {
             fail(status, trailers);
             return;
         }
@@ -201,10 +253,7 @@ final class RetryingUnaryCall<ReqT, RespT> {
                     (long) (meanNanos * (0.9 + 0.2 * ThreadLocalRandom.current().nextDouble()));
         }
         if (deadline != null && deadline.timeRemaining(TimeUnit.NANOSECONDS) <= delayNanos) {
-            Status deadlineExceeded =
-                    Status.DEADLINE_EXCEEDED
-                            .withDescription("context deadline exceeded")
-                            .withCause(status.asRuntimeException());
+            Status deadlineExceeded = DEADLINE_EXCEEDED.withCause(status.asRuntimeException());
             delayNanos = Math.max(0, deadline.timeRemaining(TimeUnit.NANOSECONDS));
             schedule(() -> fail(deadlineExceeded, trailers), delayNanos);
             return;
@@ -225,7 +274,8 @@ final class RetryingUnaryCall<ReqT, RespT> {
     }
 
     private void fail(Status status, Metadata trailers) {
-        result.completeExceptionally(status.asRuntimeException(trailers));
+        var failure = status.asRuntimeException(trailers);
+        completionExecutor.execute(() -> result.completeExceptionally(failure));
     }
 
     /** Starts a single attempt of a unary RPC. */

@@ -185,7 +185,7 @@ public final class Watch implements AutoCloseable {
         boolean noLeader =
                 client.config().requireLeader()
                         && NO_LEADER.equals(failure.getStatus().getDescription());
-        if (!retryable || noLeader) {
+        if (!retryable || noLeader || client.connections().isClosed()) {
             ended = true;
             close();
             throw failure;

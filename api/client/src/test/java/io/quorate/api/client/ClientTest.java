@@ -11,6 +11,7 @@ import io.grpc.CallOptions;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.FakeCluster.Transport;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.PutRequest;
@@ -20,6 +21,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -52,7 +55,7 @@ final class ClientTest {
     }
 
     private Client newClient(ClientConfig config) {
-        Client client = Client.connect(config);
+        Client client = cluster.connect(config);
         resources.add(client);
         return client;
     }
@@ -70,8 +73,10 @@ final class ClientTest {
         return assertThrows(StatusRuntimeException.class, call::run).getStatus().getCode();
     }
 
-    @Test
-    void getReturnsValueAfterPut() throws IOException {
+    @ParameterizedTest
+    @EnumSource
+    void getReturnsValueAfterPut(Transport transport) throws IOException {
+        cluster.transport = transport;
         Client client = newClient(cluster.startMember().endpoint());
         assertEquals(2, client.kv().put("a", "1").getHeader().getRevision());
         assertEquals("1", client.kv().get("a").orElseThrow().getValue().toStringUtf8());
@@ -146,8 +151,10 @@ final class ClientTest {
         assertEquals(1, healthyMember.rangeCount.get());
     }
 
-    @Test
-    void nonRetryableErrorFailsImmediately() throws IOException {
+    @ParameterizedTest
+    @EnumSource
+    void nonRetryableErrorFailsImmediately(Transport transport) throws IOException {
+        cluster.transport = transport;
         var member = cluster.startMember();
         member.rangeFault = Optional.of(Status.OUT_OF_RANGE.withDescription("compacted"));
         Client client = newClient(member.endpoint());
@@ -207,8 +214,10 @@ final class ClientTest {
         }
     }
 
-    @Test
-    void interruptCancelsTheCall() throws Exception {
+    @ParameterizedTest
+    @EnumSource
+    void interruptCancelsTheCall(Transport transport) throws Exception {
+        cluster.transport = transport;
         var member = cluster.startMember();
         CountDownLatch putReceived = new CountDownLatch(1);
         member.putFault = Optional.of(out -> putReceived.countDown());
@@ -225,8 +234,10 @@ final class ClientTest {
         assertEquals(Status.Code.CANCELLED, statusCode.get());
     }
 
-    @Test
-    void closeCancelsRequestsInFlight() throws Exception {
+    @ParameterizedTest
+    @EnumSource
+    void closeCancelsRequestsInFlight(Transport transport) throws Exception {
+        cluster.transport = transport;
         var member = cluster.startMember();
         CountDownLatch putReceived = new CountDownLatch(1);
         member.putFault = Optional.of(out -> putReceived.countDown());
@@ -242,13 +253,15 @@ final class ClientTest {
         assertEquals(Status.Code.CANCELLED, failureCodeOf(() -> client.kv().get("a")));
         Duration timeout = Duration.ofSeconds(30);
         Client clientWithTimeout =
-                Client.connect(ClientConfig.of(member.endpoint()).withTimeouts(timeout, timeout));
+                cluster.connect(ClientConfig.of(member.endpoint()).withTimeouts(timeout, timeout));
         clientWithTimeout.close();
         assertEquals(Status.Code.CANCELLED, failureCodeOf(() -> clientWithTimeout.kv().get("a")));
     }
 
-    @Test
-    void concurrentRequestsShareOneClient() throws Exception {
+    @ParameterizedTest
+    @EnumSource
+    void concurrentRequestsShareOneClient(Transport transport) throws Exception {
+        cluster.transport = transport;
         var firstMember = cluster.startMember();
         var secondMember = cluster.startMember();
         Client client = newClient(firstMember.endpoint(), secondMember.endpoint());
@@ -270,8 +283,10 @@ final class ClientTest {
         }
     }
 
-    @Test
-    void tokenIsCachedAndRenewedWhenRejected() throws IOException {
+    @ParameterizedTest
+    @EnumSource
+    void tokenIsCachedAndRenewedWhenRejected(Transport transport) throws IOException {
+        cluster.transport = transport;
         cluster.requiredToken.set(Optional.of("none yet"));
         ClientConfig config =
                 configFor(cluster.startMember().endpoint()).withCredentials("root", "secret");
@@ -285,8 +300,10 @@ final class ClientTest {
         assertEquals(4, cluster.revision());
     }
 
-    @Test
-    void requestThatRacesWithAuthChangesIsRetried() throws IOException {
+    @ParameterizedTest
+    @EnumSource
+    void requestThatRacesWithAuthChangesIsRetried(Transport transport) throws IOException {
+        cluster.transport = transport;
         var member = cluster.startMember();
         Status stale =
                 Status.INVALID_ARGUMENT.withDescription(
@@ -306,8 +323,10 @@ final class ClientTest {
         assertEquals(3, rejections.get());
     }
 
-    @Test
-    void requestWithOutdatedForwardedTokenIsNotRetried() throws IOException {
+    @ParameterizedTest
+    @EnumSource
+    void requestWithOutdatedForwardedTokenIsNotRetried(Transport transport) throws IOException {
+        cluster.transport = transport;
         var member = cluster.startMember();
         Status stale =
                 Status.INVALID_ARGUMENT.withDescription(
@@ -332,8 +351,10 @@ final class ClientTest {
         assertEquals(1, rejections.get());
     }
 
-    @Test
-    void fixedTokenIsSentAndNeverRenewed() throws IOException {
+    @ParameterizedTest
+    @EnumSource
+    void fixedTokenIsSentAndNeverRenewed(Transport transport) throws IOException {
+        cluster.transport = transport;
         cluster.requiredToken.set(Optional.of("secret"));
         ClientConfig config = configFor(cluster.startMember().endpoint()).withAuthToken("secret");
         Client client = newClient(config);
@@ -345,8 +366,10 @@ final class ClientTest {
         assertThrows(IllegalArgumentException.class, () -> config.withCredentials("root", "pw"));
     }
 
-    @Test
-    void wrongPasswordFailsWithServerStatus() throws IOException {
+    @ParameterizedTest
+    @EnumSource
+    void wrongPasswordFailsWithServerStatus(Transport transport) throws IOException {
+        cluster.transport = transport;
         cluster.requiredToken.set(Optional.of("none yet"));
         Client client =
                 newClient(
@@ -355,8 +378,10 @@ final class ClientTest {
         assertEquals(Status.Code.INVALID_ARGUMENT, failureCodeOf(() -> client.kv().get("a")));
     }
 
-    @Test
-    void credentialsAreIgnoredWhenAuthIsDisabled() throws IOException {
+    @ParameterizedTest
+    @EnumSource
+    void credentialsAreIgnoredWhenAuthIsDisabled(Transport transport) throws IOException {
+        cluster.transport = transport;
         Client client =
                 newClient(
                         configFor(cluster.startMember().endpoint())
@@ -365,8 +390,10 @@ final class ClientTest {
         assertEquals(2, cluster.revision());
     }
 
-    @Test
-    void requireLeaderIsSentAsMetadata() throws IOException {
+    @ParameterizedTest
+    @EnumSource
+    void requireLeaderIsSentAsMetadata(Transport transport) throws IOException {
+        cluster.transport = transport;
         Client client =
                 newClient(configFor(cluster.startMember().endpoint()).withRequireLeader(true));
         client.kv().get("a");
@@ -397,13 +424,22 @@ final class ClientTest {
     }
 
     @Test
+    void socketClientNeedsAnEndpoint() {
+        assertThrows(IllegalArgumentException.class, () -> ClientConfig.of(" "));
+        assertThrows(
+                IllegalArgumentException.class, () -> Client.connect(ClientConfig.inProcess()));
+    }
+
+    @Test
     void configToStringOmitsPassword() {
         var config = ClientConfig.of("h:1").withCredentials("root", "secret");
         assertFalse(config.toString().contains("secret"));
     }
 
-    @Test
-    void oversizedRequestFailsWithoutBeingSent() throws IOException {
+    @ParameterizedTest
+    @EnumSource
+    void oversizedRequestFailsWithoutBeingSent(Transport transport) throws IOException {
+        cluster.transport = transport;
         ClientConfig config =
                 configFor(cluster.startMember().endpoint())
                         .withMaxMessageBytes(100, Integer.MAX_VALUE);

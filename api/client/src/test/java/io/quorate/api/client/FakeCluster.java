@@ -2,18 +2,26 @@ package io.quorate.api.client;
 
 import com.google.protobuf.ByteString;
 
+import io.grpc.BindableService;
 import io.grpc.Context;
 import io.grpc.Contexts;
+import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.grpc.Server;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.http.grpc.server.GrpcServer;
+import io.quorate.api.http.grpc.server.GrpcServerSettings;
+import io.quorate.api.http.grpc.server.InProcessChannel;
+import io.quorate.api.http.grpc.server.InProcessServer;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.AuthenticateRequest;
 import io.quorate.api.proto.AuthenticateResponse;
@@ -45,9 +53,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * A minimal fake cluster on grpc-java's server. The members share one history and support fault
@@ -74,7 +84,24 @@ public final class FakeCluster implements AutoCloseable {
     final List<Metadata> receivedMetadata = new ArrayList<>();
     private final List<Server> servers = new ArrayList<>();
 
-    /** A member that listens on its own port. */
+    private final Map<String, InProcessChannel> channelsByEndpoint = new HashMap<>();
+    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+
+    /** How {@link #connect} reaches a member. */
+    Transport transport = Transport.SOCKET;
+
+    enum Transport {
+        SOCKET,
+        IN_PROCESS
+    }
+
+    Client connect(ClientConfig config) {
+        return transport == Transport.SOCKET
+                ? Client.connect(config)
+                : Client.connect(config, channelsByEndpoint.get(config.endpoints().getFirst()));
+    }
+
+    /** A member that listens on its own port, and also serves in-process clients. */
     public final class FakeMember {
         final AtomicInteger putCount = new AtomicInteger();
         final AtomicInteger rangeCount = new AtomicInteger();
@@ -86,16 +113,32 @@ public final class FakeCluster implements AutoCloseable {
         private final Server server;
 
         public FakeMember(NettyServerBuilder builder) throws IOException {
+            List<ServerServiceDefinition> services =
+                    Stream.<BindableService>of(
+                                    new KvService(this),
+                                    new WatchService(),
+                                    new LeaseService(),
+                                    new AuthService())
+                            .map(service ->
+                                    ServerInterceptors.intercept(service, new AuthInterceptor()))
+                            .toList();
             server =
                     builder.executor(Executors.newVirtualThreadPerTaskExecutor())
-                            .addService(new KvService(this))
-                            .addService(new WatchService())
-                            .addService(new LeaseService())
-                            .addService(new AuthService())
-                            .intercept(new AuthInterceptor())
+                            .addServices(services)
                             .build()
                             .start();
             servers.add(server);
+            var grpc =
+                    new GrpcServer(
+                            services,
+                            GrpcServerSettings.DEFAULTS,
+                            Thread::startVirtualThread,
+                            timer,
+                            Deadline.getSystemTicker());
+            var local =
+                    new InProcessServer(grpc, (_, request, _) -> request instanceof RangeRequest);
+            channelsByEndpoint.put(
+                    endpoint(), new InProcessChannel(() -> Optional.of(local), () -> false));
         }
 
         public int port() {
@@ -398,5 +441,6 @@ public final class FakeCluster implements AutoCloseable {
     @Override
     public void close() {
         servers.forEach(Server::shutdownNow);
+        timer.shutdownNow();
     }
 }

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.FakeCluster.Transport;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.proto.LeaseKeepAliveResponse;
 
@@ -16,6 +17,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 import java.io.IOException;
 import java.util.ArrayList;
@@ -55,7 +58,7 @@ final class LeaseKeepAliveTest {
     }
 
     private Client newClient(String... endpoints) {
-        return closeLater(Client.connect(configFor(endpoints)));
+        return closeLater(cluster.connect(configFor(endpoints)));
     }
 
     @Test
@@ -111,8 +114,10 @@ final class LeaseKeepAliveTest {
         keepAlives.forEach(LeaseKeepAlive::close);
     }
 
-    @Test
-    void lostLeaseFailsWithoutAffectingOthers() throws Exception {
+    @ParameterizedTest
+    @EnumSource
+    void lostLeaseFailsWithoutAffectingOthers(Transport transport) throws Exception {
+        cluster.transport = transport;
         cluster.ttlSeconds = 600;
         createLease(7);
         Client client = newClient(cluster.startMember().endpoint());
@@ -131,8 +136,10 @@ final class LeaseKeepAliveTest {
         }
     }
 
-    @Test
-    void closedKeepAliveCompletesNormallyAndCanRestart() throws Exception {
+    @ParameterizedTest
+    @EnumSource
+    void closedKeepAliveCompletesNormallyAndCanRestart(Transport transport) throws Exception {
+        cluster.transport = transport;
         cluster.ttlSeconds = 600;
         createLease(7);
         Client client = newClient(cluster.startMember().endpoint());
@@ -146,13 +153,15 @@ final class LeaseKeepAliveTest {
         }
     }
 
-    @Test
-    void keepAliveLogsInAgainWhenItsTokenIsRejected() throws Exception {
+    @ParameterizedTest
+    @EnumSource
+    void keepAliveLogsInAgainWhenItsTokenIsRejected(Transport transport) throws Exception {
+        cluster.transport = transport;
         createLease(7);
         cluster.requiredToken.set(Optional.of("none yet"));
         var config =
                 ClientConfig.of(cluster.startMember().endpoint()).withCredentials("root", "secret");
-        try (Client client = Client.connect(config)) {
+        try (Client client = cluster.connect(config)) {
             client.kv().put("a", "1");
             cluster.requiredToken.set(Optional.of("another"));
             var renewed = new CompletableFuture<LeaseKeepAliveResponse>();
@@ -181,8 +190,10 @@ final class LeaseKeepAliveTest {
         }
     }
 
-    @Test
-    void keepAliveOnceReturnsTtlOrNotFound() throws IOException {
+    @ParameterizedTest
+    @EnumSource
+    void keepAliveOnceReturnsTtlOrNotFound(Transport transport) throws IOException {
+        cluster.transport = transport;
         createLease(7);
         Client client = newClient(cluster.startMember().endpoint());
         assertEquals(2, client.leases().keepAliveOnce(7).getTTL());

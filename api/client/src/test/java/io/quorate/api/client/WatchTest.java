@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.FakeCluster.Transport;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.proto.WatchCreateRequest;
 import io.quorate.api.proto.WatchGrpc;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
@@ -47,11 +49,13 @@ final class WatchTest {
 
     private Client newClient(String... endpoints) {
         return closeLater(
-                Client.connect(ClientConfig.of(endpoints).withRetries(100, Duration.ofMillis(2))));
+                cluster.connect(ClientConfig.of(endpoints).withRetries(100, Duration.ofMillis(2))));
     }
 
-    @Test
-    void observesChangesAfterCreation() throws IOException {
+    @ParameterizedTest
+    @EnumSource
+    void observesChangesAfterCreation(Transport transport) throws IOException {
+        cluster.transport = transport;
         Client client = newClient(cluster.startMember().endpoint());
         client.kv().put("a", "0");
         try (Watch watch = client.watch("a")) {
@@ -163,8 +167,10 @@ final class WatchTest {
         }
     }
 
-    @Test
-    void compactedRevisionCancelsWatchWithCompactRevision() throws IOException {
+    @ParameterizedTest
+    @EnumSource
+    void compactedRevisionCancelsWatchWithCompactRevision(Transport transport) throws IOException {
+        cluster.transport = transport;
         for (int i = 0; i < 9; i++) {
             cluster.put("x", "a");
         }
@@ -194,8 +200,10 @@ final class WatchTest {
         }
     }
 
-    @Test
-    void closeUnblocksWaitingReader() throws Exception {
+    @ParameterizedTest
+    @EnumSource
+    void closeUnblocksWaitingReader(Transport transport) throws Exception {
+        cluster.transport = transport;
         Client client = newClient(cluster.startMember().endpoint());
         Watch watch = client.watch("a");
         CompletableFuture<Optional<WatchResponse>> pendingRead =

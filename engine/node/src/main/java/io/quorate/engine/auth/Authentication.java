@@ -192,6 +192,12 @@ public final class Authentication {
         return awaitApplied(requiredIndex.getAsLong()).thenApply(ignored -> resolve(token));
     }
 
+    /** Returns whether {@link #resolveCaller} may wait for a plugin or for the log. */
+    public boolean mayWaitFor(String token) {
+        return (plugins != null && !tokenProvider.hasOwnFormat(token))
+                || tokenProvider.requiredIndex(token).orElse(0) > appliedIndex;
+    }
+
     /**
      * Returns the time until the session of a token ends.
      *

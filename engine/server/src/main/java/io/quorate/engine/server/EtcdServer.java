@@ -6,6 +6,7 @@ import io.quorate.api.common.CloseStack;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.memory.MemoryBudget;
+import io.quorate.api.http.grpc.server.InProcessChannel;
 import io.quorate.api.http.server.HttpListener;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.server.config.ServerConfig;
@@ -117,6 +118,11 @@ public final class EtcdServer implements Server {
     /** Returns whether the member has been removed from the cluster, after which it closes. */
     boolean isRemoved() {
         return lifecycle.isRemoved();
+    }
+
+    @Override
+    public InProcessChannel channel() {
+        return clientListeners.channel();
     }
 
     /** Returns the URLs on which clients are served, with ephemeral ports resolved. */

@@ -10,6 +10,7 @@ import io.helidon.webserver.http.HttpService;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
+import io.quorate.api.http.grpc.server.InProcessChannel;
 import io.quorate.engine.node.Cluster;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.automation.Activity;
@@ -206,6 +207,13 @@ public final class ManagedServer implements Server {
         return failure instanceof LostEntriesException
                 || (failure instanceof StorageException.CorruptionException
                         && !(failure.getCause() instanceof UnsupportedEntryException));
+    }
+
+    @Override
+    public InProcessChannel channel() {
+        return new InProcessChannel(
+                () -> Optional.ofNullable(current).flatMap(s -> s.channel().server().get()),
+                () -> closing.get() || terminated.isDone());
     }
 
     @Override

@@ -1,5 +1,7 @@
 package io.quorate.engine.server;
 
+import io.quorate.api.http.grpc.server.InProcessChannel;
+
 import java.util.concurrent.CompletableFuture;
 
 /** A process's member, as its launcher sees it. Thread-safe. */
@@ -15,6 +17,12 @@ public sealed interface Server extends AutoCloseable permits EtcdServer, Managed
      * otherwise exceptionally with the cause.
      */
     CompletableFuture<Void> terminated();
+
+    /**
+     * Returns the channel for clients in this process. Their calls wait until a member is ready,
+     * and fail once this server is closing or has failed.
+     */
+    InProcessChannel channel();
 
     /** Shuts down gracefully. Subsequent calls return immediately. */
     @Override

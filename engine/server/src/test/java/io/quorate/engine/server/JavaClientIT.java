@@ -1,6 +1,12 @@
 package io.quorate.engine.server;
 
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
+import static io.quorate.engine.node.settings.PluginSettings.ADMISSION_PLUGIN;
+import static io.quorate.engine.node.settings.PluginSettings.PLUGINS_DIR;
+import static io.quorate.engine.node.settings.PolicySettings.AUDIT_LOG;
+import static io.quorate.engine.node.settings.PolicySettings.LIMITS;
+import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
+import static io.quorate.engine.node.settings.SecuritySettings.ROOT_PASSWORD_FILE;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -8,7 +14,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
 
+import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Client;
 import io.quorate.api.client.Keys;
 import io.quorate.api.client.RetryPolicy;
@@ -16,6 +24,7 @@ import io.quorate.api.client.Watch;
 import io.quorate.api.client.WatchCanceledException;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.common.MemberUrl;
+import io.quorate.api.http.grpc.server.InProcessChannel;
 import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.PutRequest;
@@ -23,42 +32,247 @@ import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RequestOp;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.WatchCreateRequest;
+import io.quorate.api.proto.lock.LockGrpc;
+import io.quorate.api.proto.lock.LockRequest;
+import io.quorate.api.proto.mvcc.Event;
+import io.quorate.engine.server.config.ServerConfig;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
 
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 
-/** Tests Quorate's Java client against a real member, including restarts. */
+/** Tests Quorate's Java client against a real member, through a socket and in-process. */
 @Timeout(120)
-@Tag("ci")
+@ParameterizedClass(name = "inProcess={0}")
+@ValueSource(booleans = {false, true})
 final class JavaClientIT {
     @TempDir Path directory;
+    @Parameter boolean inProcess;
+
+    private volatile EtcdServer current;
+
+    private ServerConfig config() {
+        return TestConfigs.singleMember(directory.resolve("data"), "file");
+    }
+
+    private EtcdServer start(ServerConfig config) throws Exception {
+        current = EtcdServer.start(config);
+        current.ready().get(60, TimeUnit.SECONDS);
+        return current;
+    }
 
     private EtcdServer start(List<MemberUrl> clientUrls) throws Exception {
-        EtcdServer server =
-                EtcdServer.start(
-                        TestConfigs.singleMember(directory.resolve("data"), "file")
-                                .with(LISTEN_CLIENT_URLS, clientUrls));
-        server.ready().get(60, TimeUnit.SECONDS);
-        return server;
+        return start(config().with(LISTEN_CLIENT_URLS, clientUrls));
     }
 
     private EtcdServer start() throws Exception {
         return start(MemberUrl.parseList("http://127.0.0.1:" + FreePorts.next()));
     }
 
-    private static Client connect(EtcdServer server) {
+    private Client connect(EtcdServer server) {
+        return connect(server, config -> config);
+    }
+
+    private Client connect(EtcdServer server, UnaryOperator<ClientConfig> change) {
+        var config =
+                change.apply(ClientConfig.inProcess().withRetries(10_000, Duration.ofMillis(20)));
+        if (!inProcess) {
+            return Client.connect(config.withEndpoints(MemberUrl.toStrings(server.clientUrls())));
+        }
+        // Follows the member through its replacements, as the channel of a ManagedServer does.
         return Client.connect(
-                ClientConfig.of(server.clientUrls().getFirst().toString())
-                        .withRetries(10_000, Duration.ofMillis(20)));
+                config, new InProcessChannel(() -> current.channel().server().get(), () -> false));
+    }
+
+    static RangeRequest serializable(String key) {
+        return RangeRequest.newBuilder().setKey(Keys.of(key)).setSerializable(true).build();
+    }
+
+    static void assertFails(String expected, Executable call) {
+        String message = assertThrows(StatusRuntimeException.class, call).getMessage();
+        assertTrue(message.contains(expected), message);
+    }
+
+    @Test
+    void supportsLocksElectionsAndMaintenance() throws Exception {
+        ByteString name = Keys.of("job");
+        var waiters =
+                WatchCreateRequest.newBuilder().setKey(name).setRangeEnd(Keys.prefixEnd(name));
+        try (EtcdServer server = start();
+                Client client = connect(server)) {
+            long first = client.leases().grant(600).getID();
+            long second = client.leases().grant(600).getID();
+            ByteString held = client.locks().lock(name, first).getKey();
+            var request = LockRequest.newBuilder().setName(name).setLease(second).build();
+            try (Watch watch = client.watch(waiters.build())) {
+                var waiting =
+                        client.callAsync(
+                                LockGrpc.getLockMethod(), request, RetryPolicy.NON_IDEMPOTENT);
+                assertEquals(
+                        Event.EventType.PUT, watch.next().orElseThrow().getEvents(0).getType());
+                assertTrue(waiting.cancel(false));
+                assertEquals(
+                        Event.EventType.DELETE, watch.next().orElseThrow().getEvents(0).getType());
+            }
+            try (Client impatient =
+                    connect(
+                            server,
+                            c -> c.withTimeouts(c.connectTimeout(), Duration.ofMillis(100)))) {
+                assertFails(
+                        "DEADLINE_EXCEEDED",
+                        () ->
+                                impatient.call(
+                                        LockGrpc.getLockMethod(),
+                                        request,
+                                        RetryPolicy.NON_IDEMPOTENT));
+            }
+            client.locks().unlock(held);
+
+            ByteString election = Keys.of("election");
+            var leader = client.elections().campaign(election, first, Keys.of("a")).getLeader();
+            try (var leaders = client.elections().observe(election)) {
+                assertEquals(Keys.of("a"), leaders.next().orElseThrow().getKv().getValue());
+                client.elections().resign(leader);
+                client.elections().campaign(election, second, Keys.of("b"));
+                assertEquals(Keys.of("b"), leaders.next().orElseThrow().getKv().getValue());
+            }
+
+            client.kv().put("large", "x".repeat(1_200_000));
+            client.maintenance().defragment();
+            assertEquals(
+                    1_200_000,
+                    client.kv().range(serializable("large")).getKvs(0).getValue().size());
+            assertEquals(
+                    server.node().cluster().memberId(), client.maintenance().status().getLeader());
+            assertTrue(
+                    client.maintenance().saveSnapshot(directory.resolve("snapshot")) > 1_200_000);
+        }
+    }
+
+    @Test
+    void requestsAreAuthorizedAdmittedAuditedAndCounted() throws Exception {
+        TestPluginBuilder.admission().install(directory.resolve("plugins"), "acme");
+        Path audit = directory.resolve("audit.log");
+        var config =
+                config().with(
+                                ROOT_PASSWORD_FILE,
+                                Files.writeString(directory.resolve("root"), "secret"))
+                        .with(BCRYPT_COST, 4)
+                        .with(AUDIT_LOG, audit)
+                        .with(PLUGINS_DIR, directory.resolve("plugins"))
+                        .with(ADMISSION_PLUGIN, "acme");
+        try (EtcdServer server = start(config);
+                Client anonymous = connect(server);
+                Client forger = connect(server, c -> c.withAuthToken("forged.1"));
+                Client root = connect(server, c -> c.withCredentials("root", "secret"))) {
+            assertFails("user name is empty", () -> anonymous.kv().put("k", "v"));
+            assertFails("user name is empty", () -> anonymous.kv().range(serializable("k")));
+            assertFails("invalid auth token", () -> forger.kv().put("k", "v"));
+            assertFails("invalid auth token", () -> forger.kv().range(serializable("denied")));
+            assertFails("frozen", () -> root.kv().put("k", "v"));
+            assertEquals(0, root.kv().range(serializable("k")).getCount());
+            try (var in =
+                    URI.create(server.clientUrls().getFirst() + "/metrics").toURL().openStream()) {
+                String counter = "grpc_server_started_total.*\"Range\".* 3";
+                assertTrue(
+                        new String(in.readAllBytes(), StandardCharsets.UTF_8)
+                                .lines()
+                                .anyMatch(line -> line.matches(counter)));
+            }
+        }
+        List<String> records = Files.readAllLines(audit);
+        for (String expected :
+                List.of(".*Range.*denied.*UNAUTHENTICATED.*", ".*root.*Put.*frozen.*")) {
+            assertEquals(
+                    1,
+                    records.stream().filter(line -> line.matches(expected)).count(),
+                    records::toString);
+        }
+    }
+
+    @Test
+    void rateLimitsApply() throws Exception {
+        try (EtcdServer server = start(config().with(LIMITS, "all bytes=100"));
+                Client client = connect(server)) {
+            assertFails(
+                    "too many requests",
+                    () -> {
+                        for (int i = 0; i < 10; i++)
+                            client.kv().range(serializable("k".repeat(900)));
+                    });
+        }
+    }
+
+    @Test
+    void sizeNestingAndMemoryLimitsApply() throws Exception {
+        try (EtcdServer server = start();
+                Client client = connect(server, c -> c.withMaxMessageBytes(8 << 20, 8 << 20));
+                Client small = connect(server, c -> c.withMaxMessageBytes(100, 100))) {
+            long revision = client.kv().put("k", "x".repeat(200)).getHeader().getRevision();
+            assertFails("request is too large", () -> client.kv().put("k", "x".repeat(1_700_000)));
+            assertFails(
+                    "received message larger",
+                    () -> client.kv().range(serializable("k".repeat(3 << 20))));
+            assertFails(
+                    "send message larger", () -> small.kv().range(serializable("k".repeat(200))));
+            assertFails("received message larger", () -> small.kv().range(serializable("k")));
+
+            var put = PutRequest.newBuilder().setKey(Keys.of("k"));
+            var op = RequestOp.newBuilder().setRequestPut(put);
+            var groups = UnknownFieldSet.getDefaultInstance();
+            for (int depth = 0; depth < 101; depth++) {
+                op = RequestOp.newBuilder().setRequestTxn(TxnRequest.newBuilder().addSuccess(op));
+                groups =
+                        UnknownFieldSet.newBuilder()
+                                .addField(
+                                        99,
+                                        UnknownFieldSet.Field.newBuilder().addGroup(groups).build())
+                                .build();
+            }
+            TxnRequest txn = op.getRequestTxn();
+            var range = serializable("k").toBuilder().setUnknownFields(groups).build();
+            put.setUnknownFields(groups);
+            assertFails("INTERNAL", () -> client.kv().txn(txn));
+            assertFails("INTERNAL", () -> client.kv().put(put.build()));
+            assertFails("INTERNAL", () -> client.kv().range(range));
+
+            var pool = server.node().api().memory().connections();
+            pool.forceAcquire(2 * pool.capacityBytes());
+            assertFails("too many requests", () -> client.kv().put("k", "v"));
+            assertFails("too many requests", () -> client.kv().range(serializable("k")));
+            pool.release(2 * pool.capacityBytes());
+            assertEquals(revision, client.kv().range(serializable("k")).getHeader().getRevision());
+        }
+    }
+
+    @Test
+    void unreadWatchDelaysNoWriteAndLosesNoEvent() throws Exception {
+        try (EtcdServer server = start();
+                Client client = connect(server);
+                Watch watch = client.watch("k")) {
+            for (int i = 0; i < 50; i++) client.kv().put("k", "x".repeat(100_000));
+            for (long version = 0; version < 50; ) {
+                for (Event event : watch.next().orElseThrow().getEventsList()) {
+                    assertEquals(++version, event.getKv().getVersion());
+                }
+            }
+        }
     }
 
     @Test

@@ -102,6 +102,14 @@ public final class TestPluginBuilder {
                         """);
     }
 
+    /** Returns an admission plugin that rejects every write. */
+    public static TestPluginBuilder admission() {
+        return new TestPluginBuilder("io.quorate.spi.admission", "AdmissionProvider")
+                .withMethod(
+                        "public AdmissionController open(io.quorate.spi.plugin.Settings settings)",
+                        "return request -> Verdict.reject(\"frozen\");");
+    }
+
     /** Adds a method, or replaces its body. */
     public TestPluginBuilder withMethod(String signature, String body) {
         bodiesBySignature.put(signature, body);

@@ -89,7 +89,8 @@ final class CollectorClient implements GrpcSender {
                                 MAX_RESPONSE_BYTES, MAX_REQUEST_BYTES),
                         executor,
                         timer,
-                        threads);
+                        threads,
+                        /* channel= */ null);
     }
 
     /** Converts a gRPC target, in which Go takes an empty or unspecified host for loopback. */

@@ -8,12 +8,12 @@ import java.util.concurrent.ThreadFactory;
 import java.util.function.Consumer;
 
 /**
- * The configuration of a {@code Client}. Immutable: start with {@link #of} and use the {@code with}
- * methods.
+ * The configuration of a {@code Client}. Immutable: start with {@link #of} or {@link #inProcess}
+ * and use the {@code with} methods.
  *
  * @param endpoints at least one of {@code http://host:port}, {@code https://host:port} or {@code
  *     host:port}. Requests are distributed round-robin, and an unreachable endpoint is skipped
- *     temporarily
+ *     temporarily. Empty for an in-process client
  * @param tls applies to {@code https} endpoints and to endpoints without a scheme. If empty, {@code
  *     https} uses the default trust roots
  * @param credentials the user name and password, which are exchanged for an auth token before the
@@ -102,9 +102,6 @@ public record ClientConfig(
         if (authToken.isPresent() && credentials.isPresent()) {
             throw new IllegalArgumentException("credentials and authToken are mutually exclusive");
         }
-        if (endpoints.isEmpty()) {
-            throw new IllegalArgumentException("no endpoints");
-        }
         for (String endpoint : endpoints) {
             ClientEndpoint.parse(endpoint, tls.isPresent());
         }
@@ -130,8 +127,13 @@ public record ClientConfig(
      * @throws IllegalArgumentException if there is no endpoint, or one is malformed
      */
     public static ClientConfig of(String... endpoints) {
+        return inProcess().withEndpoints(List.of(endpoints));
+    }
+
+    /** Returns the defaults of {@link #of} without endpoints, for a member in this process. */
+    public static ClientConfig inProcess() {
         return new ClientConfig(
-                List.of(endpoints),
+                List.of(),
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
@@ -148,8 +150,11 @@ public record ClientConfig(
                 Thread.ofVirtual().name("quorate-client-", 0).factory());
     }
 
-    /** Returns a copy with the given endpoints. */
+    /** Returns a copy with the given endpoints, of which there must be at least one. */
     public ClientConfig withEndpoints(List<String> newEndpoints) {
+        if (newEndpoints.stream().allMatch(String::isBlank)) {
+            throw new IllegalArgumentException("no endpoints");
+        }
         return copyWith(builder -> builder.endpoints = newEndpoints);
     }
 

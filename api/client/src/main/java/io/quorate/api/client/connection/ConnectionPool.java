@@ -1,8 +1,10 @@
 package io.quorate.api.client.connection;
 
+import io.grpc.Deadline;
 import io.grpc.Status;
 import io.quorate.api.http.grpc.client.GrpcClientConnection;
 import io.quorate.api.http.grpc.client.GrpcClientSettings;
+import io.quorate.api.http.grpc.server.InProcessChannel;
 
 import org.jspecify.annotations.Nullable;
 
@@ -63,6 +65,7 @@ public final class ConnectionPool implements AutoCloseable {
     private final Executor executor;
     private final ScheduledExecutorService timer;
     private final ThreadFactory readerThreadFactory;
+    private final @Nullable InProcessChannel channel;
     private List<EndpointState> endpointStates;
     private int nextIndex;
 
@@ -71,18 +74,26 @@ public final class ConnectionPool implements AutoCloseable {
 
     private boolean closed;
 
+    /**
+     * Creates a pool.
+     *
+     * @param channel replaces the endpoints; null to use sockets
+     */
     public ConnectionPool(
             ClientConfig config,
             GrpcClientSettings settings,
             Executor executor,
             ScheduledExecutorService timer,
-            ThreadFactory readerThreadFactory) {
+            ThreadFactory readerThreadFactory,
+            @Nullable InProcessChannel channel) {
+        this.channel = channel;
         this.config = config;
         this.settings = settings;
         this.executor = executor;
         this.timer = timer;
         this.readerThreadFactory = readerThreadFactory;
-        this.endpointStates = parseEndpoints(config.endpoints());
+        this.endpointStates =
+                parseEndpoints(channel == null ? config.endpoints() : List.of("in-process"));
     }
 
     private List<EndpointState> parseEndpoints(List<String> endpoints) {
@@ -91,6 +102,20 @@ public final class ConnectionPool implements AutoCloseable {
             result.add(new EndpointState(ClientEndpoint.parse(endpoint, config.tls().isPresent())));
         }
         return result;
+    }
+
+    /** Returns whether the member in this process has stopped, and will not be replaced. */
+    public boolean hasMemberStopped() {
+        return channel != null && channel.closed().getAsBoolean();
+    }
+
+    /** Returns whether there will never be another connection. */
+    public synchronized boolean isClosed() {
+        return closed || hasMemberStopped();
+    }
+
+    private static IOException memberStopped() {
+        return new IOException("the member has stopped");
     }
 
     /** Returns the number of endpoints. */
@@ -109,6 +134,7 @@ public final class ConnectionPool implements AutoCloseable {
             if (closed) {
                 return CompletableFuture.failedFuture(new IOException("the client is closed"));
             }
+            if (hasMemberStopped()) return CompletableFuture.failedFuture(memberStopped());
             state = selectEndpoint();
             if (state.connection != null && state.connection.isUsable()) {
                 return CompletableFuture.completedFuture(state.connection);
@@ -144,14 +170,16 @@ public final class ConnectionPool implements AutoCloseable {
     private void connect(EndpointState state, CompletableFuture<GrpcClientConnection> result) {
         try {
             GrpcClientConnection connection =
-                    SocketConnection.open(
-                            state.endpoint,
-                            config.tls(),
-                            config.connectTimeout(),
-                            settings,
-                            executor,
-                            timer,
-                            readerThreadFactory);
+                    channel != null
+                            ? connectInProcess(channel)
+                            : SocketConnection.open(
+                                    state.endpoint,
+                                    config.tls(),
+                                    config.connectTimeout(),
+                                    settings,
+                                    executor,
+                                    timer,
+                                    readerThreadFactory);
             boolean obsolete;
             synchronized (this) {
                 connections.removeIf(old -> !old.isUsable() && old.activeCallCount() == 0);
@@ -162,6 +190,8 @@ public final class ConnectionPool implements AutoCloseable {
                 state.failure = null;
                 obsolete = closed || !endpointStates.contains(state);
             }
+            // Before the waiting calls start, because they would keep the connection open.
+            if (obsolete && isClosed()) connection.disconnected("the client is closed");
             result.complete(connection);
             if (obsolete) {
                 connection.shutdown();
@@ -169,6 +199,15 @@ public final class ConnectionPool implements AutoCloseable {
         } catch (IOException | RuntimeException | Error e) {
             onConnectFailed(state, result, e);
         }
+    }
+
+    private GrpcClientConnection connectInProcess(InProcessChannel target) throws IOException {
+        var server = target.server().get().orElseThrow(ConnectionPool::memberStopped);
+        var ticker = Deadline.getSystemTicker();
+        var listener = new GrpcClientConnection.Listener() {};
+        return server.connect(sink ->
+                new GrpcClientConnection(
+                        sink, settings, "localhost", false, executor, timer, ticker, listener));
     }
 
     private void onConnectFailed(

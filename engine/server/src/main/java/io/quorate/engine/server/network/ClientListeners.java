@@ -20,6 +20,8 @@ import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
+import io.quorate.api.http.grpc.server.InProcessChannel;
+import io.quorate.api.http.grpc.server.InProcessServer;
 import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.server.FileDescriptors;
 import io.quorate.api.http.server.HttpListener;
@@ -38,6 +40,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.function.BooleanSupplier;
 
 /**
  * The client and metrics listeners of a member. gRPC and HTTP share a port unless {@code
@@ -74,6 +77,7 @@ public final class ClientListeners implements AutoCloseable {
     private final ClientServices services;
     private final ExtensionListeners extensionListeners;
     private final ServerLifecycle lifecycle;
+    private final InProcessServer inProcess;
 
     // Guarded by this. Filled by start() and released by close().
     private final List<HttpListener> clientListeners = new ArrayList<>();
@@ -104,6 +108,19 @@ public final class ClientListeners implements AutoCloseable {
         this.services = services;
         this.extensionListeners = extensionListeners;
         this.lifecycle = lifecycle;
+        var endpoint = new GrpcEndpoint(services.grpcServices(), connectionSettings());
+        endpoints.add(endpoint);
+        this.inProcess = new InProcessServer(endpoint.server(), services::isDirect);
+        // The application outlives a failed member, so its calls must end.
+        var _ = lifecycle.terminated().whenComplete((_, _) -> endpoint.close());
+    }
+
+    /** Returns the channel for clients in this process. Does not block. */
+    public InProcessChannel channel() {
+        BooleanSupplier closed = () -> lifecycle.isClosing() || lifecycle.terminated().isDone();
+        return new InProcessChannel(
+                () -> Optional.of(inProcess).filter(_ -> hasServed() && !closed.getAsBoolean()),
+                closed);
     }
 
     /**
@@ -272,11 +289,10 @@ public final class ClientListeners implements AutoCloseable {
             var _ = endpoint.stop(gracePeriod.plus(FINAL_RESPONSE_TIME));
         }
         services.enter(ShutdownPhase.DRAINING);
-        HttpListener.awaitDrained(listeners, HttpListener.DRAIN_IDLE_TIME, gracePeriod);
+        awaitDrained(listeners, HttpListener.DRAIN_IDLE_TIME, gracePeriod);
         extensionListeners.awaitDrained();
         services.enter(ShutdownPhase.GRACE_PERIOD_OVER);
-        if (hasServed()
-                && !HttpListener.awaitDrained(listeners, Duration.ZERO, FINAL_RESPONSE_TIME)) {
+        if (hasServed() && !awaitDrained(listeners, Duration.ZERO, FINAL_RESPONSE_TIME)) {
             LOG.log(
                     WARNING,
                     "aborting requests that did not complete within the grace period",
@@ -287,6 +303,12 @@ public final class ClientListeners implements AutoCloseable {
         extensionListeners.close();
         metricsListeners.forEach(HttpListener::close);
         clientListeners.clear();
+    }
+
+    private boolean awaitDrained(List<HttpListener> listeners, Duration idle, Duration timeout) {
+        long startNanos = System.nanoTime();
+        return HttpListener.awaitDrained(listeners, idle, timeout)
+                && inProcess.awaitDrained(timeout.minusNanos(System.nanoTime() - startNanos));
     }
 
     /** Returns the request timeout, as in etcd, or zero if waiting calls cannot succeed. */

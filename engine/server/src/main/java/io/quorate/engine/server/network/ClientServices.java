@@ -13,6 +13,9 @@ import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
 import static io.quorate.engine.node.settings.SecuritySettings.CORS;
 import static io.quorate.engine.node.settings.SecuritySettings.HOST_WHITELIST;
 
+import io.grpc.Attributes;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.helidon.webserver.http.HttpRouting;
@@ -25,6 +28,8 @@ import io.quorate.api.http.server.filter.FilteredHttpHandler;
 import io.quorate.api.http.server.filter.HostAllowlistFilter;
 import io.quorate.api.http.server.filter.OriginPolicy;
 import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.RangeRequest;
 import io.quorate.engine.node.NodeApi;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.service.discovery.DiscoveryHttpService;
@@ -32,6 +37,7 @@ import io.quorate.engine.service.discovery.TokenLimits;
 import io.quorate.engine.service.extension.ExtensionHost;
 import io.quorate.engine.service.extension.ServiceHostEnv;
 import io.quorate.engine.service.http.HttpRoutes;
+import io.quorate.engine.service.pipeline.Credentials;
 import io.quorate.engine.service.pipeline.Pipeline;
 import io.quorate.engine.service.pipeline.ShutdownPhase;
 import io.quorate.engine.service.tracing.Tracer;
@@ -96,6 +102,20 @@ public final class ClientServices {
         return services.stream()
                 .map(service -> ServerInterceptors.intercept(service, originPolicy))
                 .toList();
+    }
+
+    /**
+     * Returns whether a call may run on a thread of the application, which can be interrupted. A
+     * serializable read of one key never runs the Raft loop, and the storage SPI requires reads to
+     * survive interrupts.
+     */
+    boolean isDirect(MethodDescriptor<?, ?> method, Object request, Metadata headers) {
+        return method.equals(KVGrpc.getRangeMethod())
+                && request instanceof RangeRequest range
+                && range.getSerializable()
+                && range.getRangeEnd().isEmpty()
+                && range.getUnknownFields().getSerializedSize() == 0
+                && !pipeline.mayDelay(Credentials.of(headers, Attributes.EMPTY));
     }
 
     /** Returns the handler for the JSON gateway and the HTTP extensions. */

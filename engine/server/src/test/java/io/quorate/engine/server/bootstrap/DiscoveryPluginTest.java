@@ -12,6 +12,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.api.client.Client;
+import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.common.ConfigException;
 import io.quorate.engine.node.membership.MemberIds;
 import io.quorate.engine.server.EtcdServer;
@@ -105,7 +107,9 @@ class DiscoveryPluginTest {
         Path secret = Files.writeString(directory.resolve("secret"), "a secret of all members");
         ServerConfig config = withoutAdvertisedUrls().with(MEMBERSHIP_SECRET_FILE, secret);
 
-        try (Server server = ManagedServer.start(config, _ -> {})) {
+        try (Server server = ManagedServer.start(config, _ -> {});
+                Client client = Client.connect(ClientConfig.inProcess(), server.channel())) {
+            assertEquals(2, client.kv().put("k", "v").getHeader().getRevision());
             server.ready().get(60, TimeUnit.SECONDS);
         }
 

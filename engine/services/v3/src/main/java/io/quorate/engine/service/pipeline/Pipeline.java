@@ -116,6 +116,12 @@ public final class Pipeline {
         return current != null && current.compareTo(phase) >= 0;
     }
 
+    /** Returns whether a request may have to wait for a rate limit or for its authentication. */
+    public boolean mayDelay(Credentials credentials) {
+        return limiter != null
+                || (credentials.token != null && auth.tokens().mayWaitFor(credentials.token));
+    }
+
     /** Returns whether audit logging is enabled. */
     public boolean isAuditing() {
         return auditTrail != null;

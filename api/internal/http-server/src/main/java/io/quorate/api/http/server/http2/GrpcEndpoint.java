@@ -26,7 +26,8 @@ public final class GrpcEndpoint implements AutoCloseable {
     private final GrpcServer server;
     private final ScheduledThreadPoolExecutor timer;
 
-    private GrpcEndpoint(List<ServerServiceDefinition> services, GrpcServerSettings settings) {
+    /** Creates an endpoint without a listener, for clients in this process. */
+    public GrpcEndpoint(List<ServerServiceDefinition> services, GrpcServerSettings settings) {
         ThreadFactory threadFactory = Thread.ofVirtual().name("grpc").factory();
         // Not an ExecutorService, because the final callbacks of a stopped server must never be
         // rejected.
@@ -78,6 +79,11 @@ public final class GrpcEndpoint implements AutoCloseable {
      */
     public CompletableFuture<Void> stop(Duration gracePeriod) {
         return server.stop(gracePeriod);
+    }
+
+    /** Returns the server, which this endpoint stops. */
+    public GrpcServer server() {
+        return server;
     }
 
     /** Returns the number of open HTTP/2 connections. */

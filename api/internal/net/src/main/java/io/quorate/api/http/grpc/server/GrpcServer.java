@@ -148,6 +148,10 @@ public final class GrpcServer {
         return connections.size();
     }
 
+    boolean isStopping() {
+        return stopping;
+    }
+
     void onConnectionClosed(GrpcServerConnection connection) {
         connections.remove(connection);
         if (stopping && connections.isEmpty()) {

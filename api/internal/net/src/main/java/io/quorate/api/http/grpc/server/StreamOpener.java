@@ -33,7 +33,7 @@ final class StreamOpener {
     // The heap of a stream without its headers. A handler that takes a stream of requests has no
     // thread while it is idle; the others may be blocked on one.
     private static final int STREAMING_CALL_BYTES = 1 << 10;
-    private static final int UNARY_CALL_BYTES = 8 << 10;
+    static final int UNARY_CALL_BYTES = 8 << 10;
     private static final int PLAIN_REQUEST_BYTES = 10 << 10;
 
     private final GrpcServerConnection connection;

@@ -7,6 +7,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.quorate.api.common.PluginFailureException;
+import io.quorate.api.http.grpc.server.LocalCall;
 import io.quorate.engine.service.host.memory.Charge;
 import io.quorate.engine.service.pipeline.Access;
 import io.quorate.engine.service.pipeline.AuditEvent;
@@ -15,11 +16,9 @@ import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.engine.service.policy.AuditTargets;
 import io.quorate.spi.service.Store;
 
-import java.io.InputStream;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
 
 /**
  * One gRPC call or REST request: its credentials, its {@link Store}, and the requests to the v3 API
@@ -52,7 +51,7 @@ public final class CallScope implements AutoCloseable {
     private final Store store = new CallerStore(this);
     private final Charge charge;
     private final Charge results;
-    private final Set<LocalCall<?>> localCalls = ConcurrentHashMap.newKeySet();
+    private final Set<LocalCall<?, ?>> localCalls = ConcurrentHashMap.newKeySet();
 
     private volatile boolean wrote;
     private volatile boolean closed;
@@ -123,8 +122,8 @@ public final class CallScope implements AutoCloseable {
     }
 
     /** Starts a request to the v3 API with the caller's credentials. */
-    <ReqT extends Message> LocalCall<ReqT> start(
-            MethodDescriptor<ReqT, ?> v3Method, ReqT request, Consumer<InputStream> responses) {
+    <ReqT extends Message> LocalCall<ReqT, ?> start(
+            MethodDescriptor<ReqT, ?> v3Method, ReqT request, LocalCall.Responses responses) {
         if (PluginRunner.isInOtherCall(store)) {
             throw new IllegalStateException(
                     "this Store belongs to another call; use the one that was injected for this call");
@@ -133,7 +132,7 @@ public final class CallScope implements AutoCloseable {
         if (!requestCharge.add(CALL_BYTES + 2L * request.getSerializedSize())) {
             throw Statuses.toException(Statuses.OVERLOADED);
         }
-        LocalCall<ReqT> call = new LocalCall<>(member.method(v3Method), attributes, responses);
+        var call = new LocalCall<>(member.method(v3Method), attributes, responses, Statuses::of);
         // Registered first, so that either this thread or close() sees the other's update.
         localCalls.add(call);
         if (closed) {

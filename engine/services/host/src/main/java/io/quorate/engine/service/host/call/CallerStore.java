@@ -5,6 +5,7 @@ import com.google.protobuf.Message;
 
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.quorate.api.http.grpc.server.LocalCall;
 import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.DeleteRangeRequest;
 import io.quorate.api.proto.DeleteRangeResponse;
@@ -193,7 +194,7 @@ final class CallerStore implements Store {
     private <ReqT extends Message, RespT extends Message> RespT call(
             MethodDescriptor<ReqT, RespT> method, ReqT request, RespT prototype) {
         AtomicReference<RespT> response = new AtomicReference<>();
-        LocalCall<ReqT> call =
+        LocalCall<ReqT, ?> call =
                 scope.start(
                         method,
                         request,

@@ -1,6 +1,7 @@
 package io.quorate.engine.service.host.call;
 
 import io.grpc.Status;
+import io.quorate.api.http.grpc.server.LocalCall;
 import io.quorate.api.proto.WatchGrpc;
 import io.quorate.api.proto.WatchRequest;
 import io.quorate.api.proto.WatchResponse;
@@ -34,7 +35,7 @@ final class WatchDelivery {
 
     /** Creates the watch, and waits until the server has accepted it. */
     Watch start(WatchRequest request) {
-        LocalCall<WatchRequest> call =
+        LocalCall<WatchRequest, ?> call =
                 scope.start(WatchGrpc.getWatchMethod(), request, this::onResponse);
         var _ =
                 call.status()

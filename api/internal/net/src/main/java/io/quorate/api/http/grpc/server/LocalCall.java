@@ -1,4 +1,4 @@
-package io.quorate.engine.service.host.call;
+package io.quorate.api.http.grpc.server;
 
 import io.grpc.Attributes;
 import io.grpc.Context;
@@ -11,13 +11,20 @@ import io.grpc.Status;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
+import java.util.function.Function;
 
-/** A call to the v3 API within the process, with one request message. Thread-safe. */
-final class LocalCall<ReqT> extends ServerCall<ReqT, Object> {
-    private final ServerMethodDefinition<ReqT, Object> method;
+/** A call of a handler within the process, with one request message. Thread-safe. */
+public final class LocalCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
+    /** Receives the responses of a call. */
+    public interface Responses {
+        /** Reads one serialized message. The stream is valid until this method returns. */
+        void accept(InputStream serialized) throws IOException;
+    }
+
+    private final ServerMethodDefinition<ReqT, RespT> method;
     private final Attributes attributes;
-    private final Consumer<InputStream> responses;
+    private final Responses responses;
+    private final Function<Throwable, Status> toStatus;
     private final CompletableFuture<Status> status = new CompletableFuture<>();
     private volatile boolean cancelled;
 
@@ -26,18 +33,21 @@ final class LocalCall<ReqT> extends ServerCall<ReqT, Object> {
      *
      * @param responses reads each serialized response. It may block, and cancels the call by
      *     throwing
+     * @param toStatus maps what the handler or {@code responses} throws
      */
-    LocalCall(
-            ServerMethodDefinition<ReqT, Object> method,
+    public LocalCall(
+            ServerMethodDefinition<ReqT, RespT> method,
             Attributes attributes,
-            Consumer<InputStream> responses) {
+            Responses responses,
+            Function<Throwable, Status> toStatus) {
+        this.toStatus = toStatus;
         this.method = method;
         this.attributes = attributes;
         this.responses = responses;
     }
 
     /** Runs the call on this thread, until it is closed or cancelled. */
-    void run(Metadata headers, ReqT request) {
+    public void run(Metadata headers, ReqT request) {
         try (Context.CancellableContext context = Context.ROOT.withCancellation()) {
             context.run(() -> invoke(headers, request));
         }
@@ -52,7 +62,7 @@ final class LocalCall<ReqT> extends ServerCall<ReqT, Object> {
                 listener.onHalfClose();
             }
         } catch (RuntimeException | Error e) {
-            cancel(Statuses.of(e));
+            cancel(toStatus.apply(e));
         }
         var _ = status.join();
         if (cancelled) listener.onCancel();
@@ -60,12 +70,12 @@ final class LocalCall<ReqT> extends ServerCall<ReqT, Object> {
     }
 
     /** Returns the final status. The future never fails. */
-    CompletableFuture<Status> status() {
+    public CompletableFuture<Status> status() {
         return status;
     }
 
     /** Ends the call, unless it has ended. */
-    void cancel(Status reason) {
+    public void cancel(Status reason) {
         if (status.isDone()) return;
         cancelled = true;
         status.complete(reason);
@@ -78,15 +88,15 @@ final class LocalCall<ReqT> extends ServerCall<ReqT, Object> {
 
     @Override
     public void sendHeaders(Metadata headers) {
-        // The store has no use for response metadata.
+        // Callers have no use for response metadata.
     }
 
     @Override
-    public void sendMessage(Object message) {
+    public void sendMessage(RespT message) {
         try (InputStream serialized = getMethodDescriptor().streamResponse(message)) {
             if (!status.isDone()) responses.accept(serialized);
         } catch (IOException | RuntimeException e) {
-            cancel(Statuses.of(e));
+            cancel(toStatus.apply(e));
         }
     }
 
@@ -111,7 +121,7 @@ final class LocalCall<ReqT> extends ServerCall<ReqT, Object> {
     }
 
     @Override
-    public MethodDescriptor<ReqT, Object> getMethodDescriptor() {
+    public MethodDescriptor<ReqT, RespT> getMethodDescriptor() {
         return method.getMethodDescriptor();
     }
 }

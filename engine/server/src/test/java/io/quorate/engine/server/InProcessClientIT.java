@@ -1,0 +1,304 @@
+package io.quorate.engine.server;
+
+import static io.quorate.engine.node.settings.SecuritySettings.ROOT_PASSWORD_FILE;
+import static io.quorate.engine.server.JavaClientIT.assertFails;
+import static io.quorate.engine.server.JavaClientIT.serializable;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+
+import io.grpc.Context;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.Client;
+import io.quorate.api.client.Keys;
+import io.quorate.api.client.RetryPolicy;
+import io.quorate.api.client.Watch;
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.WatchCreateRequest;
+import io.quorate.api.proto.lock.LockGrpc;
+import io.quorate.api.proto.lock.LockRequest;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.state.command.Command;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.LinkedBlockingQueue;
+
+/** Tests how an in-process client and its member are isolated, and how they start and stop. */
+@Timeout(120)
+final class InProcessClientIT {
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final ByteString LOCK = Keys.of("lock");
+
+    @TempDir Path directory;
+
+    private final List<AutoCloseable> resources = new ArrayList<>();
+    private EtcdServer server;
+
+    @AfterEach
+    void close() throws Exception {
+        for (AutoCloseable resource : resources.reversed()) resource.close();
+    }
+
+    private ServerConfig config(String storage) {
+        return TestConfigs.singleMember(directory.resolve("data"), storage);
+    }
+
+    private Client start(String storage) {
+        server = EtcdServer.start(config(storage));
+        resources.add(server);
+        return connect(ClientConfig.inProcess());
+    }
+
+    /** Only the member's end can stop the retries of this client. */
+    private Client connect(ClientConfig config) {
+        Client client =
+                Client.connect(
+                        config.withRetries(Integer.MAX_VALUE, Duration.ofMillis(10)),
+                        server.channel());
+        resources.add(client);
+        return client;
+    }
+
+    private static CompletableFuture<?> putAsync(Client client) {
+        var put = PutRequest.newBuilder().setKey(Keys.of("k")).build();
+        return client.callAsync(KVGrpc.getPutMethod(), put, RetryPolicy.NON_IDEMPOTENT);
+    }
+
+    /** Returns once the member has queued the request. */
+    private static CompletableFuture<?> lockAsync(Client client, long lease) {
+        var waiters =
+                WatchCreateRequest.newBuilder().setKey(LOCK).setRangeEnd(Keys.prefixEnd(LOCK));
+        var request = LockRequest.newBuilder().setName(LOCK).setLease(lease).build();
+        try (Watch watch = client.watch(waiters.build())) {
+            var result =
+                    client.callAsync(LockGrpc.getLockMethod(), request, RetryPolicy.NON_IDEMPOTENT);
+            assertTrue(watch.next().isPresent());
+            return result;
+        }
+    }
+
+    private static long grant(Client client) {
+        return client.leases().grant(600).getID();
+    }
+
+    @Test
+    void callsWaitUntilTheMemberIsReadyAndAuthIsEnabled() throws Exception {
+        var gate = new CompletableFuture<Void>();
+        var atGate = new CompletableFuture<Void>();
+        Path password = Files.writeString(directory.resolve("root"), "secret");
+        server =
+                EtcdServer.start(
+                        config("memory").with(ROOT_PASSWORD_FILE, password),
+                        _ -> {
+                            atGate.complete(null);
+                            gate.join();
+                        });
+        resources.add(server);
+        resources.add(() -> gate.complete(null));
+        var asRoot = ClientConfig.inProcess().withCredentials("root", "secret");
+        var anonymous = putAsync(connect(ClientConfig.inProcess()));
+        var root = putAsync(connect(asRoot));
+        Client closed = connect(asRoot.withTimeouts(TIMEOUT, TIMEOUT));
+        var abandoned = putAsync(closed);
+        closed.close();
+        assertFails("CANCELLED", () -> Client.await(abandoned));
+        atGate.join();
+        Client impatient = connect(asRoot.withTimeouts(TIMEOUT, Duration.ofMillis(100)));
+        assertFails("DEADLINE_EXCEEDED", () -> impatient.kv().range(serializable("k")));
+        assertFalse(anonymous.isDone() || root.isDone());
+
+        gate.complete(null);
+
+        assertFails("user name is empty", () -> Client.await(anonymous));
+        Client.await(root);
+        assertEquals(2, server.node().state().revision());
+    }
+
+    @Test
+    void memberSharesNoBufferAndNoContextWithTheCaller() {
+        Client client = start("memory");
+        byte[] buffer = {'k'};
+        ByteString aliased = UnsafeByteOperations.unsafeWrap(buffer);
+        var context = Context.current().withCancellation();
+        context.cancel(null);
+        context.run(() -> {
+            client.kv().put(PutRequest.newBuilder().setKey(aliased).setValue(aliased).build());
+            buffer[0] = 'x';
+            assertEquals(Keys.of("k"), client.kv().range(serializable("k")).getKvs(0).getValue());
+            assertTrue(Context.current().isCancelled());
+        });
+    }
+
+    @Test
+    void onlySerializableReadsOfOneKeyRunOnTheCallersThread() {
+        start("memory").kv().put("k", "v");
+        assertTrue(isDirect(serializable("k"), new Metadata()));
+        assertFalse(
+                isDirect(
+                        serializable("k").toBuilder().clearSerializable().build(), new Metadata()));
+        assertFalse(
+                isDirect(serializable("k").toBuilder().setRangeEnd(LOCK).build(), new Metadata()));
+        var unapplied = new Metadata();
+        unapplied.put(
+                Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), "abcdefghijklmnop.999");
+        assertFalse(isDirect(serializable("k"), unapplied));
+    }
+
+    private boolean isDirect(RangeRequest request, Metadata headers) {
+        var local = server.channel().server().get().orElseThrow();
+        return local.tryCall(KVGrpc.getRangeMethod(), request, headers, 1000, _ -> {}).isPresent();
+    }
+
+    @Test
+    void virtualThreadsThatPollDoNotStarveTheMember() throws Exception {
+        Client client = start("memory");
+        client.kv().put("other", "v");
+        var polling = new CountDownLatch(Runtime.getRuntime().availableProcessors());
+        List<Thread> threads = new ArrayList<>();
+        for (long i = polling.getCount(); i > 0; i--) {
+            threads.add(
+                    Thread.startVirtualThread(() -> {
+                        polling.countDown();
+                        while (client.kv().range(serializable("k")).getCount() == 0)
+                            Thread.onSpinWait();
+                    }));
+        }
+        polling.await();
+        client.kv().put("k", "v");
+        for (Thread thread : threads) assertTrue(thread.join(TIMEOUT));
+    }
+
+    @Test
+    void blockedCallbacksStallNothingAndCloseEndsTheirThreads() throws Exception {
+        Set<Thread> before = Thread.getAllStackTraces().keySet();
+        Client client = start("memory");
+        var gate = new CompletableFuture<Void>();
+        resources.add(() -> gate.complete(null));
+        var threads = new LinkedBlockingQueue<Thread>();
+        Runnable callback =
+                () -> {
+                    threads.add(Thread.currentThread());
+                    gate.join();
+                    throw new IllegalStateException("a failing callback");
+                };
+        long lease = grant(client);
+        ByteString held = client.locks().lock(LOCK, lease).getKey();
+        var _ = lockAsync(client, grant(client)).thenRun(callback);
+        var _ = client.leases().keepAlive(lease, _ -> callback.run());
+        client.locks().unlock(held);
+        for (int i = 0; i < 2; i++)
+            assertEquals("quorate-client-callback", threads.take().getName());
+
+        Client.await(putAsync(client));
+        gate.complete(null);
+        assertTrue(client.kv().get("k").isPresent());
+
+        client.close();
+        assertTrue(server.channel().server().get().orElseThrow().awaitDrained(TIMEOUT));
+        for (Thread thread : Thread.getAllStackTraces().keySet()) {
+            if (thread.getName().startsWith("quorate-client") && !before.contains(thread)) {
+                assertTrue(thread.join(TIMEOUT), thread.getName());
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"file", "xodus"})
+    void interruptsFailOnlyTheCallsThatTheyHit(String storage) throws Exception {
+        Client client = start(storage);
+        for (int i = 0; i < 20; i++) client.kv().put("k" + i, "x".repeat(2_000 * i));
+        var calls =
+                new FutureTask<Void>(
+                        () -> {
+                            for (int i = 0;
+                                    i < Integer.getInteger("quorate.interrupted.calls", 2_000);
+                                    i++) {
+                                try {
+                                    if (i % 101 == 100) client.kv().put("other", "v");
+                                    else client.kv().range(serializable("k" + i % 20));
+                                } catch (StatusRuntimeException e) {
+                                    assertEquals(
+                                            Status.Code.CANCELLED,
+                                            e.getStatus().getCode(),
+                                            e::toString);
+                                    assertTrue(Thread.interrupted());
+                                }
+                            }
+                        },
+                        null);
+        // Moves the values to files that are not cached yet.
+        client.maintenance().defragment();
+        Thread caller = Thread.ofPlatform().start(calls);
+        do {
+            caller.interrupt();
+        } while (!caller.join(Duration.ofNanos(50_000)));
+        calls.get();
+
+        client.kv().put("k", "v");
+        assertEquals(21, client.kv().prefix("k").size());
+        assertFalse(server.terminated().isDone());
+    }
+
+    @Test
+    void gracefulCloseLetsCallsComplete() throws Exception {
+        Client client = start("memory");
+        long lease = grant(client);
+        client.locks().lock(LOCK, lease);
+        var waiting = lockAsync(client, grant(client));
+        Watch watch = client.watch("k");
+
+        Thread closer = Thread.ofPlatform().start(server::close);
+        assertFails("UNAVAILABLE", watch::next);
+        assertFails("the member has stopped", () -> client.kv().put("k", "v"));
+        assertFalse(closer.join(Duration.ofMillis(200)));
+        server.node().kv().propose(new Command.LeaseRevoke(lease)).get();
+
+        Client.await(waiting);
+        closer.join();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void callsFailOnceTheMemberHasStopped(boolean failure) throws Exception {
+        Client client = start("memory");
+        Watch watch = client.watch("k");
+        var renewed = new CountDownLatch(1);
+        var keepAlive = client.leases().keepAlive(grant(client), _ -> renewed.countDown());
+        renewed.await();
+
+        if (failure) server.node().fail(new IllegalStateException("an injected failure"));
+        else server.close();
+
+        assertFails("UNAVAILABLE", watch::next);
+        assertFails("UNAVAILABLE", () -> Client.await(keepAlive.completion()));
+        assertFails("the member has stopped", () -> client.kv().range(serializable("k")));
+        assertFails("the member has stopped", () -> client.watch("k"));
+        assertFails(
+                "the member has stopped",
+                () -> connect(ClientConfig.inProcess()).kv().put("k", "v"));
+    }
+}
