@@ -25,6 +25,7 @@ public final class Main {
 Usage: run SCENARIO --server NAME=FILE [--server NAME=FILE] [options]
        run soak [options of the soak test]
        run replicas [options of the replicas benchmark]
+       run in-process QUORATE_HOME
        run jmh [JMH options]
 
 In every round, each server starts on a fresh data directory. With two servers, the order
