@@ -424,10 +424,7 @@ public final class Client implements AutoCloseable {
                     timer.schedule(
                             () ->
                                     result.completeExceptionally(
-                                            Status.DEADLINE_EXCEEDED
-                                                    .withDescription("context deadline exceeded")
-                                                    .withCause(lastConnectionFailure())
-                                                    .asRuntimeException()),
+                                            timeoutStatus().asRuntimeException()),
                             deadline.timeRemaining(TimeUnit.NANOSECONDS),
                             TimeUnit.NANOSECONDS);
             result.whenComplete((connection, failure) -> timeout.cancel(false));
@@ -469,6 +466,12 @@ public final class Client implements AutoCloseable {
                                         .asRuntimeException());
                     }
                 });
+    }
+
+    /** {@link #close} may run a timeout early. */
+    private Status timeoutStatus() {
+        if (timer.isShutdown()) return RetryingUnaryCall.CLIENT_CLOSED;
+        return RetryingUnaryCall.DEADLINE_EXCEEDED.withCause(lastConnectionFailure());
     }
 
     private @Nullable ConnectionException lastConnectionFailure() {
@@ -573,7 +576,7 @@ public final class Client implements AutoCloseable {
         timer.shutdown();
         if (callbacks == null) return;
         // There is no socket to wait for, so the delayed tasks need not keep the timer's thread.
-        for (Runnable task : List.copyOf(timer.getQueue()).stream().sorted().toList()) {
+        for (Runnable task : List.copyOf(timer.getQueue())) {
             task.run();
             timer.remove(task);
         }

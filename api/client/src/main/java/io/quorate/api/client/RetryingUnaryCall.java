@@ -43,10 +43,9 @@ final class RetryingUnaryCall<ReqT, RespT> {
 
     static final String AUTH_REVISION_OLD = "etcdserver: revision of auth store is old";
 
-    private static final Status CLIENT_CLOSED =
-            Status.CANCELLED.withDescription("the client was closed");
+    static final Status CLIENT_CLOSED = Status.CANCELLED.withDescription("the client was closed");
 
-    private static final Status DEADLINE_EXCEEDED =
+    static final Status DEADLINE_EXCEEDED =
             Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
 
     /** The response of a member that is out of space to a request that had no effect. */

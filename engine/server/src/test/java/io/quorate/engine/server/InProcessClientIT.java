@@ -177,19 +177,21 @@ final class InProcessClientIT {
     void virtualThreadsThatPollDoNotStarveTheMember() throws Exception {
         Client client = start("memory");
         client.kv().put("other", "v");
-        var polling = new CountDownLatch(Runtime.getRuntime().availableProcessors());
-        List<Thread> threads = new ArrayList<>();
-        for (long i = polling.getCount(); i > 0; i--) {
-            threads.add(
-                    Thread.startVirtualThread(() -> {
-                        polling.countDown();
-                        while (client.kv().range(serializable("k")).getCount() == 0)
-                            Thread.onSpinWait();
-                    }));
+        var done = new CompletableFuture<Void>();
+        resources.add(() -> done.complete(null));
+        // One thread polls, and the others occupy the remaining carriers.
+        for (int i = Runtime.getRuntime().availableProcessors(); i > 0; i--) {
+            boolean polls = i == 1;
+            var running = new CountDownLatch(1);
+            Thread.startVirtualThread(() -> {
+                while (!done.isDone()) {
+                    if (polls) client.kv().range(serializable("k"));
+                    running.countDown();
+                }
+            });
+            running.await();
         }
-        polling.await();
-        client.kv().put("k", "v");
-        for (Thread thread : threads) assertTrue(thread.join(TIMEOUT));
+        assertEquals(3, client.kv().put("k", "v").getHeader().getRevision());
     }
 
     @Test
@@ -210,8 +212,9 @@ final class InProcessClientIT {
         var _ = lockAsync(client, grant(client)).thenRun(callback);
         var _ = client.leases().keepAlive(lease, _ -> callback.run());
         client.locks().unlock(held);
-        for (int i = 0; i < 2; i++)
+        for (int i = 0; i < 2; i++) {
             assertEquals("quorate-client-callback", threads.take().getName());
+        }
 
         Client.await(putAsync(client));
         gate.complete(null);
@@ -229,14 +232,23 @@ final class InProcessClientIT {
     @ParameterizedTest
     @ValueSource(strings = {"file", "xodus"})
     void interruptsFailOnlyTheCallsThatTheyHit(String storage) throws Exception {
+        Client writer = start(storage);
+        for (int i = 0; i < 20; i++) writer.kv().put("k" + i, "x".repeat(2_000 * i));
+        // Moves the values to files, and empties the caches.
+        writer.maintenance().defragment();
+        server.close();
         Client client = start(storage);
-        for (int i = 0; i < 20; i++) client.kv().put("k" + i, "x".repeat(2_000 * i));
+        client.kv().put("other", "v");
+        for (int i = 0; i < 20; i++) {
+            RangeRequest request = serializable("k" + i);
+            Thread.currentThread().interrupt();
+            assertFails("CANCELLED", () -> client.kv().range(request));
+            assertTrue(Thread.interrupted());
+        }
         var calls =
                 new FutureTask<Void>(
                         () -> {
-                            for (int i = 0;
-                                    i < Integer.getInteger("quorate.interrupted.calls", 2_000);
-                                    i++) {
+                            for (int i = 0; i < 2_000; i++) {
                                 try {
                                     if (i % 101 == 100) client.kv().put("other", "v");
                                     else client.kv().range(serializable("k" + i % 20));
@@ -250,8 +262,6 @@ final class InProcessClientIT {
                             }
                         },
                         null);
-        // Moves the values to files that are not cached yet.
-        client.maintenance().defragment();
         Thread caller = Thread.ofPlatform().start(calls);
         do {
             caller.interrupt();

@@ -213,8 +213,9 @@ final class JavaClientIT {
             assertFails(
                     "too many requests",
                     () -> {
-                        for (int i = 0; i < 10; i++)
+                        for (int i = 0; i < 10; i++) {
                             client.kv().range(serializable("k".repeat(900)));
+                        }
                     });
         }
     }
