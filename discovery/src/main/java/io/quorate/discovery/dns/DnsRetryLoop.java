@@ -1,5 +1,6 @@
 package io.quorate.discovery.dns;
 
+import io.quorate.api.common.LogFields;
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.dns.DnsException;
@@ -13,7 +14,7 @@ import java.util.Map;
  * started.
  */
 final class DnsRetryLoop {
-    private static final System.Logger LOG = System.getLogger("io.quorate.discovery.dns");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.discovery.dns");
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
     private final Clock clock;

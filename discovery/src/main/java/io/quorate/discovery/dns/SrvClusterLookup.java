@@ -1,5 +1,6 @@
 package io.quorate.discovery.dns;
 
+import io.quorate.api.common.LogFields;
 import static java.lang.System.Logger.Level.INFO;
 
 import io.quorate.api.common.MemberUrl;
@@ -25,7 +26,7 @@ import java.util.TreeMap;
  * the order of the DNS response.
  */
 final class SrvClusterLookup {
-    private static final System.Logger LOG = System.getLogger("io.quorate.discovery.dns");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.discovery.dns");
     private static final String SERVICE = "etcd-server";
 
     private final DnsResolver resolver;

@@ -24,7 +24,7 @@ import java.util.List;
  * because the member cannot start without it.
  */
 final class DiscoverySession {
-    private static final System.Logger LOG = System.getLogger("io.quorate.discovery.token");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.discovery.token");
 
     /** Caps the backoff at 256 seconds. */
     private static final int MAX_BACKOFF_EXPONENT = 8;

@@ -1,5 +1,6 @@
 package io.quorate.engine.auth;
 
+import io.quorate.api.common.LogFields;
 import io.quorate.api.common.PluginFailureException;
 import io.quorate.api.common.PluginInvoker;
 import io.quorate.engine.state.model.EtcdError;
@@ -24,7 +25,7 @@ import java.util.function.LongSupplier;
  * Thread-safe. Plugins run on threads of their own, which the logins of local users do not need.
  */
 public final class AuthenticationPlugins implements AutoCloseable {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.auth");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.auth");
 
     /** The maximum number of concurrent calls to one plugin. */
     static final int MAX_CONCURRENT_CALLS = 32;

@@ -34,7 +34,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * are those of an anonymous caller, so that etcd cannot mistake it for the token of a local user.
  */
 final class JwtTokenProvider implements TokenProvider {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.auth");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.auth");
 
     /** The heap that a cached token retains, apart from its text and that of its claims. */
     private static final int ENTRY_BYTES = 512;

@@ -26,7 +26,7 @@ import java.util.function.Supplier;
 public final class Passwords {
     public static final int DEFAULT_COST = 10;
 
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.auth");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.auth");
 
     public static final int MIN_COST = 4;
     public static final int MAX_COST = 31;

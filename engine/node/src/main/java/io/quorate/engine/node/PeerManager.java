@@ -55,7 +55,7 @@ import java.util.function.Function;
  * <p>Removed members are rejected with a reason. The {@link PeerRegistry} decides about the others.
  */
 final class PeerManager implements PeerSender, AutoCloseable {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     /**
      * Bounds {@link #lastWarnings}, because any client of the peer port can claim arbitrary member

@@ -28,7 +28,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>Thread-safe, except that only the ticker thread may call {@link #tick()}.
  */
 final class ShutdownCoordinator implements FailureHandler {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     /** How long a removed member keeps running, so that its last responses are delivered. */
     private static final Duration REMOVAL_DELAY = Duration.ofSeconds(1);

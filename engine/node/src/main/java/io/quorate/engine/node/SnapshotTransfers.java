@@ -36,7 +36,7 @@ import java.util.function.LongSupplier;
  * loop. Thread-safe.
  */
 final class SnapshotTransfers {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     private final long memberId;
     private final SnapshotFormat snapshotFormat;

@@ -29,7 +29,7 @@ public final class CapturedLog extends Handler implements AutoCloseable {
         if (parameters != null
                 && parameters.length == 1
                 && parameters[0] instanceof Map<?, ?> fields) {
-            fieldsByMessage.put(record.getMessage(), fields);
+            fieldsByMessage.put(record.getMessage().replace(" {0}", "").replace("''", "'"), fields);
         }
     }
 

@@ -43,7 +43,7 @@ import java.util.Map;
 
 /** Logs a member's configuration at start-up and builds the log fields that describe it. */
 final class ConfigLogFields {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
 
     private ConfigLogFields() {}
 

@@ -1,5 +1,6 @@
 package io.quorate.engine.server;
 
+import io.quorate.api.common.LogFields;
 import static java.lang.System.Logger.Level.INFO;
 
 import io.quorate.api.common.CloseStack;
@@ -30,7 +31,7 @@ import java.util.function.Consumer;
  * command line. Thread-safe.
  */
 public final class EtcdServer implements Server {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
 
     private final ServerConfig config;
     private final ServerLifecycle lifecycle;

@@ -58,7 +58,7 @@ import java.util.function.Consumer;
  * StandbyListeners} answer probes and peers. Thread-safe.
  */
 public final class ManagedServer implements Server {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
 
     private static final Duration MIN_INTERVAL = Duration.ofMillis(25);
     private static final Duration ACTIVE_INTERVAL = Duration.ofMillis(200);

@@ -39,7 +39,7 @@ import java.util.function.Supplier;
  * are anonymous, so one that is delayed until auth is enabled is rejected.
  */
 final class RootAccount {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
     private static final String ROOT = "root";
     private static final Duration RETRY_DELAY = Duration.ofMillis(500);
 

@@ -92,7 +92,7 @@ import java.util.function.Supplier;
  * by one thread.
  */
 final class Startup {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
 
     /**
      * A checkpoint is deferred until its entries have this size, because a small flush costs as

@@ -23,7 +23,7 @@ final class CapturedLog extends Handler implements AutoCloseable {
 
     @Override
     public void publish(LogRecord record) {
-        messages.add(record.getMessage());
+        messages.add(record.getMessage().replace(" {0}", "").replace("''", "'"));
         Object[] parameters = record.getParameters();
         if (parameters != null
                 && parameters.length == 1

@@ -36,7 +36,7 @@ import java.util.List;
  * long-lived calls, and half for the {@link ExportQueue}.
  */
 final class SdkTracer implements Tracer {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.tracing");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.tracing");
 
     /** The length that W3C Trace Context asks vendors to propagate. A longer state is ignored. */
     static final int MAX_TRACESTATE_CHARS = 512;

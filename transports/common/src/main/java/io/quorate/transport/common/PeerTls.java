@@ -1,5 +1,6 @@
 package io.quorate.transport.common;
 
+import io.quorate.api.common.LogFields;
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.MemberUrl;
@@ -26,7 +27,7 @@ import javax.net.ssl.SSLSocketFactory;
 
 /** TLS for peer connections. All methods block and are thread-safe. */
 public final class PeerTls {
-    private static final System.Logger LOG = System.getLogger("io.quorate.transport.common");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.transport.common");
 
     private static final int READ_BUFFER_BYTES = 32 << 10;
 

@@ -17,7 +17,7 @@ import java.util.function.BiConsumer;
  * without a valid URL is unreachable. Thread-safe.
  */
 public final class PeerUrls {
-    private static final System.Logger LOG = System.getLogger("io.quorate.transport.common");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.transport.common");
 
     /**
      * The maximum total length of the advertised URLs. It keeps a handshake far below the size

@@ -39,7 +39,7 @@ public final class PluginInvoker implements AutoCloseable {
     /** The maximum number of calls that wait for a permit. */
     public static final int MAX_QUEUED_CALLS = 4096;
 
-    private static final System.Logger LOG = System.getLogger(PluginInvoker.class.getName());
+    private static final System.Logger LOG = LogFields.logger(PluginInvoker.class.getName());
     private static final long LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final String kind;

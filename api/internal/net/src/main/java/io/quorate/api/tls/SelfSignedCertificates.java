@@ -1,5 +1,6 @@
 package io.quorate.api.tls;
 
+import io.quorate.api.common.LogFields;
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
@@ -23,7 +24,7 @@ import java.util.Map;
  * key, the organization {@code etcd}, and the listen hosts as subject alternative names.
  */
 public final class SelfSignedCertificates {
-    private static final System.Logger LOG = System.getLogger("io.quorate.api.tls");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.api.tls");
 
     private static final Duration YEAR = Duration.ofDays(365);
 

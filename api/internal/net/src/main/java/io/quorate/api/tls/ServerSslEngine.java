@@ -1,5 +1,6 @@
 package io.quorate.api.tls;
 
+import io.quorate.api.common.LogFields;
 import static java.lang.System.Logger.Level.WARNING;
 
 import org.jspecify.annotations.Nullable;
@@ -33,7 +34,7 @@ import javax.net.ssl.SSLSession;
  * <p>Used by the thread of its connection; the timeout fires on a timer thread.
  */
 final class ServerSslEngine extends SSLEngine {
-    private static final System.Logger LOG = System.getLogger("io.quorate.api.tls");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.api.tls");
 
     private static final ScheduledThreadPoolExecutor TIMER = createTimer();
 

@@ -1,5 +1,6 @@
 package io.quorate.api.tls;
 
+import io.quorate.api.common.LogFields;
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.tls.PeerCertificatePolicy.AddressCheck;
@@ -30,7 +31,7 @@ import javax.net.ssl.X509ExtendedKeyManager;
  * Thread-safe.
  */
 public final class TlsContexts {
-    private static final System.Logger LOG = System.getLogger("io.quorate.api.tls");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.api.tls");
 
     /**
      * Slightly above etcd's ten seconds, which some clients need entirely

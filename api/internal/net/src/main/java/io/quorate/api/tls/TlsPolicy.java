@@ -1,5 +1,6 @@
 package io.quorate.api.tls;
 
+import io.quorate.api.common.LogFields;
 import static java.lang.System.Logger.Level.WARNING;
 
 import java.security.NoSuchAlgorithmException;
@@ -21,7 +22,7 @@ import javax.net.ssl.SSLParameters;
  *     As in Go, the TLS 1.3 suites are always enabled
  */
 public record TlsPolicy(String minVersion, String maxVersion, List<String> cipherSuites) {
-    private static final System.Logger LOG = System.getLogger("io.quorate.api.tls");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.api.tls");
 
     private static final List<String> VERSIONS = List.of("TLS1.2", "TLS1.3");
 

@@ -1,5 +1,6 @@
 package io.quorate.etcd.logging;
 
+import io.quorate.api.common.LogFields;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.spi.LoggingEventBuilder;
 
@@ -13,7 +14,7 @@ import java.util.ResourceBundle;
  * <p>If the only parameter is a map, its entries become structured fields and the message is used
  * verbatim. Other parameters are formatted into the message.
  */
-final class JsonLogger implements System.Logger {
+final class JsonLogger implements LogFields.StructuredLogger {
     private final String name;
     private final org.slf4j.Logger logger;
 

@@ -1,5 +1,6 @@
 package io.quorate.etcd.logging;
 
+import io.quorate.api.common.LogFields;
 import org.jspecify.annotations.Nullable;
 
 import java.text.MessageFormat;
@@ -9,7 +10,7 @@ import java.util.ResourceBundle;
 /**
  * Logger for the command-line tools: prints warnings and errors to standard error, one per line.
  */
-final class ToolLogger implements System.Logger {
+final class ToolLogger implements LogFields.StructuredLogger {
     private final String name;
 
     ToolLogger(String name) {

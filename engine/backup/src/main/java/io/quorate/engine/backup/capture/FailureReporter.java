@@ -11,7 +11,7 @@ import java.util.function.Consumer;
 
 /** Counts all failures, and logs a few of them. An outage causes two per second. Thread-safe. */
 final class FailureReporter implements Consumer<Throwable> {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.backup");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.backup");
     private static final Duration LOG_INTERVAL = Duration.ofSeconds(30);
 
     private final Counter failures;

@@ -30,7 +30,7 @@ import java.util.function.LongSupplier;
  * newest.
  */
 final class HistoryMatcher {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.backup");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.backup");
 
     private final Catalog catalog;
     private final HistoryEndReader heads;

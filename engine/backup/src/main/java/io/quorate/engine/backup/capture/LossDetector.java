@@ -27,7 +27,7 @@ import java.util.concurrent.atomic.AtomicReference;
  * which causes the uploader to take a new one.
  */
 final class LossDetector {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.backup");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.backup");
 
     private static final Duration MIN_SCAN_INTERVAL = Duration.ofMinutes(1);
 

@@ -20,7 +20,7 @@ import java.util.List;
  * may do so at the same time, and an interrupted run is completed by the next.
  */
 final class Retention {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.backup");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.backup");
 
     private static final int STEPS_PER_RETENTION = 4;
     private static final Duration MIN_STEP_LIMIT = Duration.ofHours(1);

@@ -15,7 +15,7 @@ import java.time.Duration;
 
 /** Uploads one snapshot in parts, and then its manifest. Not thread-safe. */
 final class SnapshotUpload {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.backup");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.backup");
 
     /** One failed request should not cost a snapshot with thousands of parts. */
     private static final int ATTEMPTS_PER_PART = 3;

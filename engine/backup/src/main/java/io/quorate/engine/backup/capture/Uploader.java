@@ -49,7 +49,7 @@ import java.util.Optional;
  * number of them may upload at once.
  */
 final class Uploader {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.backup");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.backup");
 
     /** The intended time between steps. With the store's latency, it bounds the data loss. */
     static final Duration STEP_INTERVAL = Duration.ofMillis(500);

@@ -28,7 +28,7 @@ import java.util.concurrent.CompletableFuture;
 
 /** Updates metrics and writes log messages for applied commands. Confined to the apply thread. */
 public final class ApplyObserver {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     private final NodeMetrics metrics;
     private final LogIdentity identity;

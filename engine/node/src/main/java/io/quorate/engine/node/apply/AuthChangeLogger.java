@@ -11,7 +11,7 @@ import java.util.Map;
 
 /** Logs changes to users and roles with etcd's messages. */
 final class AuthChangeLogger {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     private AuthChangeLogger() {}
 

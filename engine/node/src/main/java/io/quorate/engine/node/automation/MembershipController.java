@@ -51,7 +51,7 @@ import java.util.stream.Stream;
  * and then calls {@link #step}. Any thread may call {@link #status} and {@link #respond}.
  */
 public final class MembershipController {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     private final String name;
     private final String peerUrl;

@@ -54,7 +54,7 @@ import java.util.stream.Stream;
  * desired, but never because it is silent.
  */
 final class Reconciler {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     static final Progress NO_QUORUM =
             WAITING_FOR_QUORUM.because(

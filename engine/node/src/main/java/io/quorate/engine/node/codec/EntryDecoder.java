@@ -22,7 +22,7 @@ import io.quorate.spi.storage.StorageException;
  * members.
  */
 public final class EntryDecoder {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     private EntryDecoder() {}
 

@@ -74,7 +74,7 @@ import java.util.function.LongSupplier;
  * thread.
  */
 public final class Lessor implements EventLoop {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     private static final long SCAN_INTERVAL_NANOS = Duration.ofMillis(500).toNanos();
 

@@ -24,7 +24,7 @@ public abstract sealed class AutoCompactor permits PeriodicCompactor, RevisionCo
     /** No compaction is due. */
     static final long NONE = 0;
 
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     private final Host host;
     private final LongSupplier nanoTime;

@@ -28,7 +28,7 @@ public final class BackendQuota {
     /** A larger quota is logged as a warning. */
     private static final long MAX_SUGGESTED_BYTES = 8L << 30;
 
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     private final long maxBytes;
     private final LongSupplier stateSize;

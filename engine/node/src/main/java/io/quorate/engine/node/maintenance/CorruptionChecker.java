@@ -25,7 +25,7 @@ import java.util.function.Supplier;
  * blocks meanwhile. Not thread-safe.
  */
 public final class CorruptionChecker {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     /** The member ID of an alarm if the corrupt member cannot be identified. */
     private static final long WHOLE_CLUSTER = 0;

@@ -26,7 +26,7 @@ import java.util.function.Supplier;
  * store, and blocks its caller. Thread-safe.
  */
 public final class MaintenanceOperations {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     /** Each hash holds a read view, which retains memory and disk space. Further ones wait. */
     private static final int MAX_CONCURRENT_HASHES = 2;

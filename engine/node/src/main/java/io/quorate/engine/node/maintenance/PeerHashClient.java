@@ -20,7 +20,7 @@ import java.util.function.Supplier;
 
 /** Fetches the hashes of the other members, one at a time. All methods block. Thread-safe. */
 public final class PeerHashClient implements PeerHashes {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     private final long memberId;
     private final Supplier<List<Member>> members;

@@ -20,7 +20,7 @@ import java.util.function.LongSupplier;
 
 /** Schedules automatic compaction and the periodic corruption checks, each on its own ticker. */
 public final class PeriodicTasks implements AutoCloseable {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     private final List<Ticker.Handle> tickHandles = new ArrayList<>();
 

@@ -17,7 +17,7 @@ import java.util.function.LongSupplier;
  * which stops growth on all members. Thread-safe, except where noted.
  */
 public final class StateMemoryLimit {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     /** The heap size up to which users and roles may grow under the NOSPACE alarm. */
     private static final long AUTH_ALLOWANCE_BYTES = 4 << 20;

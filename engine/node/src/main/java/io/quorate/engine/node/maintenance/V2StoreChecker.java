@@ -16,7 +16,7 @@ import java.util.Map;
  * so members at different indexes can be compared. Not thread-safe.
  */
 public final class V2StoreChecker {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     private final long memberId;
     private final V2StoreReader store;

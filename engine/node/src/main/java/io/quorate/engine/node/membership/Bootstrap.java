@@ -46,7 +46,7 @@ public record Bootstrap(
         List<BootstrapPeer> bootstrapPeers,
         ConfState conf,
         List<Member> initialPeers) {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     /**
      * Bootstraps a new cluster, joins an existing one, or recovers after a restart.

@@ -30,7 +30,7 @@ import java.util.function.Supplier;
  * its own, and a rollback must remain possible.
  */
 public final class ClusterVersionMonitor {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     /** The version that etcd sets while the version of some member is unknown. */
     private static final String PROVISIONAL_VERSION = "3.0.0";

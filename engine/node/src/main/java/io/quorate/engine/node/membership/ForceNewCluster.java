@@ -29,7 +29,7 @@ import java.util.TreeMap;
  * there are two clusters.
  */
 public final class ForceNewCluster {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     private ForceNewCluster() {}
 

@@ -60,7 +60,7 @@ import java.util.regex.Pattern;
  * reconnect before it elects itself.
  */
 public final class IdentityGate {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     /** The term of the entries that a bootstrap or a restore writes. Leaders have later terms. */
     private static final long INITIAL_TERM = 1;

@@ -26,7 +26,7 @@ import java.util.function.Function;
  * themselves. Thread-safe.
  */
 public final class LearnerPromoter {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     private final long memberId;
     private final Host host;

@@ -25,7 +25,7 @@ import java.util.function.Function;
  * that has succeeded and the cluster version is known.
  */
 public final class MemberPublisher {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     private final LogIdentity identity;
     private final NodeConfig config;

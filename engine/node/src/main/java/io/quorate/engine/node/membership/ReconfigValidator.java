@@ -34,7 +34,7 @@ import java.util.function.Supplier;
  * the change is applied. Thread-safe.
  */
 public final class ReconfigValidator {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     /** How long a peer must have been connected to count as healthy. */
     private static final Duration HEALTH_INTERVAL = Duration.ofSeconds(5);

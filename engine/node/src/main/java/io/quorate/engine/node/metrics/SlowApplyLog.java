@@ -19,7 +19,7 @@ import java.time.Duration;
  * include reads. Thread-safe.
  */
 public final class SlowApplyLog {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     private final long thresholdNanos;
     private final RequestFormatter formatter;

@@ -11,7 +11,7 @@ import java.time.Duration;
 
 /** Records the durations that storage backends report, under etcd's metric names. Thread-safe. */
 public final class StorageMetrics {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
     private static final Duration SLOW_FSYNC = Duration.ofSeconds(1);
     private static final double[] BUCKETS = Histogram.exponentialBuckets(0.001, 2, 14);
 

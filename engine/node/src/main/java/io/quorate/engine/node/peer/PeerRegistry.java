@@ -38,7 +38,7 @@ import java.util.stream.Stream;
  * </pre>
  */
 public final class PeerRegistry {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     /** Bounds the peers that are dialed although they are not known to be members. */
     private static final int MAX_UNKNOWN_PEERS = 16;

@@ -37,7 +37,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * Only a put that keeps its value reads the key index, and so waits while a snapshot is installed.
  */
 public final class Proposer {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     /** Maximum number of entries that are committed but not yet applied. */
     private static final long MAX_APPLY_BACKLOG = 5000;

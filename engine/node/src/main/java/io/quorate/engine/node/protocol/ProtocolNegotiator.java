@@ -22,7 +22,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * because {@link ProtocolGate} does not rely on it.
  */
 public final class ProtocolNegotiator {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     /** The version in a peer's latest message, or {@link Envelope#NO_VERSION}. */
     private record PeerRequest(int version, long tick) {}

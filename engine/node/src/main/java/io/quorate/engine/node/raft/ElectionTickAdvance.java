@@ -18,7 +18,7 @@ import java.util.function.LongSupplier;
  * seconds, the full timeout applies.
  */
 public final class ElectionTickAdvance implements AutoCloseable {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     /** How often the peer connections are polled. */
     public static final Duration POLL_INTERVAL = Duration.ofMillis(50);

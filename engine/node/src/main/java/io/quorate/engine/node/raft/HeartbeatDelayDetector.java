@@ -14,7 +14,7 @@ import java.util.Map;
  * member, which indicates an overloaded leader. Confined to the Raft thread.
  */
 public final class HeartbeatDelayDetector {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     private final long intervalNanos;
     private final Counter lateHeartbeats;

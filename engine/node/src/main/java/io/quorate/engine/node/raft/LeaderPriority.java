@@ -28,7 +28,7 @@ import java.util.function.BooleanSupplier;
  * <p>Confined to the Raft thread, except for {@link #successor}.
  */
 public final class LeaderPriority {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     private static final int KEEP_UP_TIMEOUTS = 30;
 

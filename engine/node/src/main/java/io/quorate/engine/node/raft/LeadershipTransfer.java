@@ -18,7 +18,7 @@ import java.util.function.LongSupplier;
 
 /** Transfers leadership to another member, on request or before a graceful shutdown. */
 public final class LeadershipTransfer {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     private final long memberId;
     private final Duration timeout;

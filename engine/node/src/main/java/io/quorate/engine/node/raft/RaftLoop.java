@@ -88,7 +88,7 @@ import java.util.function.LongSupplier;
  * receiver has lost its data directory, and {@link TimelineGate} if their histories differ.
  */
 public final class RaftLoop implements EventLoop {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     /** Limits the writes and responses that peers can queue behind a stalled or full disk. */
     private static final int MAX_WRITE_BACKLOG = 1 << 14;

@@ -31,7 +31,7 @@ import java.util.function.Predicate;
  * Confined to the Raft thread.
  */
 public final class ReadIndexQueue {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     /** A response counts as slow after the time at which etcd repeats its request. */
     private static final Duration SLOW_RESPONSE = Duration.ofMillis(500);

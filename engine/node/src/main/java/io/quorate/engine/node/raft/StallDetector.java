@@ -42,7 +42,7 @@ import java.util.function.BooleanSupplier;
  * <p>Confined to the Raft thread, except for {@link #stallReason}.
  */
 public final class StallDetector {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     // Durations in election timeouts.
     private static final int LOG_STALL_TIMEOUTS = 1;

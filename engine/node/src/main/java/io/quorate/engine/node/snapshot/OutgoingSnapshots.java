@@ -21,7 +21,7 @@ import java.util.function.Supplier;
  * compacted only up to the last checkpoint. Confined to the Raft thread.
  */
 public final class OutgoingSnapshots {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     /** A view that Raft has not sent after this many ticks is closed. */
     private static final int MAX_AGE_TICKS = 10;

@@ -18,7 +18,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * Thread-safe.
  */
 public final class DiskSpaceMonitor {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     /**
      * The retry interval in ticks, which is one second by default. A write to a full disk can be

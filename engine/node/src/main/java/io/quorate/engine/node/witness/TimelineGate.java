@@ -50,7 +50,7 @@ import java.util.concurrent.atomic.AtomicReference;
  * take a {@link RawNode} are confined to the Raft thread; the others are thread-safe.
  */
 public final class TimelineGate {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     /** The type of a notice. Raft never sends it, and its context is the timeline. */
     private static final MessageType NOTICE = MessageType.UNREACHABLE;

@@ -29,7 +29,7 @@ final class WitnessReporter {
                             + " if no member serves, choose one, start it once with --force-new-cluster, and replace the other. See \"The members have diverged\" in docs/operations/two-hosts.md",
                     "");
 
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     /** After this many election timeouts, a lack of protection is no longer a passing phase. */
     private static final int UNPROTECTED_TIMEOUTS = 10;

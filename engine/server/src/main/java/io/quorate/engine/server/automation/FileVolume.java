@@ -29,7 +29,7 @@ import java.util.function.Function;
  * thread-safe.
  */
 public final class FileVolume implements Volume {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
 
     private final MemberLayout layout;
     private final Path directory;

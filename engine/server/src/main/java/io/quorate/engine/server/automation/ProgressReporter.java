@@ -15,7 +15,7 @@ import java.time.Duration;
  * any may read.
  */
 public final class ProgressReporter {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
 
     /** A wait that lasts this long is logged again, as a warning. */
     private static final Duration REMINDER_INTERVAL = Duration.ofSeconds(15);

@@ -45,7 +45,7 @@ import javax.crypto.spec.SecretKeySpec;
  * relayed.
  */
 public final class StatusExchange implements AutoCloseable {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
 
     private static final String PATH = "/quorate/membership";
     private static final String ASKER_HEADER = "X-Quorate-Member-ID";

@@ -44,7 +44,7 @@ import java.util.stream.Stream;
  * future is recorded as {@code restores/refused-ID-TARGET}. Not thread-safe.
  */
 public final class StoredBackups implements Backups {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
 
     private static final String RECORDS = "restores";
     private static final String WRITE_PROBE = "write-probe";

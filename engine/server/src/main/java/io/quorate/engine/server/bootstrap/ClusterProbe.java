@@ -31,7 +31,7 @@ import java.util.Optional;
  * Fetches the ID and members of a running cluster from its peers, before this member has joined.
  */
 final class ClusterProbe {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
 
     /**
      * The timeout for a whole request. It is generous because it includes local processing, which

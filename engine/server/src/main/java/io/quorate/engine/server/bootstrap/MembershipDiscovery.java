@@ -26,7 +26,7 @@ import java.util.Optional;
 
 /** Resolves the initial cluster membership with the configured discovery plugin. */
 public final class MembershipDiscovery {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
 
     private MembershipDiscovery() {}
 

@@ -16,7 +16,7 @@ import java.util.function.LongSupplier;
  * host's processes have started.
  */
 final class RetryingResolver {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
     private static final long TIMEOUT_NANOS = Duration.ofSeconds(30).toNanos();
     private static final long RETRY_INTERVAL_NANOS = Duration.ofSeconds(1).toNanos();
 

@@ -48,7 +48,7 @@ import java.util.concurrent.Future;
  * #close} block the other methods.
  */
 public final class ClientListeners implements AutoCloseable {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
 
     /** Leaves time to close storage before Kubernetes kills the process, by default after 30 s. */
     private static final Duration MAX_GRACE_PERIOD = Duration.ofSeconds(20);

@@ -48,7 +48,7 @@ import java.util.function.LongPredicate;
  * The fallback has no threads or connections for other peers, and rejects their requests.
  */
 final class FallbackTransport implements Transport {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
 
     /** Lets the peer, which may be in its reconnect backoff, switch its own direction too. */
     private static final Duration GRACE_PERIOD = Duration.ofSeconds(2);

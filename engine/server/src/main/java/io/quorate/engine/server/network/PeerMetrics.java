@@ -18,7 +18,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * messages, whatever the transport, because deployment scripts wait for them.
  */
 final class PeerMetrics implements TransportMetrics {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
     private static final double[] ROUND_TRIP_BUCKETS = Histogram.exponentialBuckets(0.0001, 2, 16);
     private static final double NANOS_PER_SECOND = 1e9;
 

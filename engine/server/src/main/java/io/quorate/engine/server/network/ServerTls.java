@@ -38,7 +38,7 @@ import javax.net.ssl.SSLParameters;
  * @param peer the contexts for peer connections; empty without TLS
  */
 public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer) {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
 
     /**
      * The TLS settings of the peer or client listeners, with the terms used for them in log

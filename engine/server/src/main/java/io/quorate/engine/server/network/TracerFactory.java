@@ -12,7 +12,7 @@ import java.util.Optional;
 
 /** Opens the tracer of a member, from the jars in {@code lib/tracing} (ADR 40). */
 public final class TracerFactory {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
 
     private TracerFactory() {}
 

@@ -33,7 +33,7 @@ import java.util.Optional;
  * replaced only after its copy has been verified.
  */
 public final class BackendChange {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
 
     private final ServerConfig config;
     private final MemberLayout layout;

@@ -24,7 +24,7 @@ import java.util.SequencedMap;
 
 /** Opens the admission plugins that a configuration selects. */
 public final class AdmissionChainFactory {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
 
     private AdmissionChainFactory() {}
 

@@ -23,7 +23,7 @@ import java.util.Optional;
 
 /** Creates the continuous backup of a member from its plugins. */
 public final class ContinuousBackupFactory {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
 
     private ContinuousBackupFactory() {}
 

@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
  * that names the plugin.
  */
 public final class PluginCalls {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
 
     private PluginCalls() {}
 

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  * that has one malformed line or takes too long. Thread-safe.
  */
 final class PluginMetricRegistry {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
     private static final Pattern NAME = Pattern.compile("[a-zA-Z][a-zA-Z0-9_]*");
     private static final Duration GAUGE_TIMEOUT = Duration.ofSeconds(1);
 

@@ -19,7 +19,7 @@ import java.util.List;
  * Checks the request size limit and the process's memory and file descriptor limits at start-up.
  */
 public final class ResourceLimits {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
 
     /** Larger limits are allowed, but cause a warning. */
     private static final int RECOMMENDED_MAX_REQUEST_BYTES = 10 << 20;

@@ -1,5 +1,6 @@
 package io.quorate.engine.server.process;
 
+import io.quorate.api.common.LogFields;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
@@ -32,7 +33,7 @@ public final class SignalExit {
         try {
             if (receivedSignal.isPresent()) raise(receivedSignal.get());
         } catch (Throwable e) {
-            System.getLogger("io.quorate.engine.server")
+            LogFields.logger("io.quorate.engine.server")
                     .log(System.Logger.Level.DEBUG, "failed to re-raise the shutdown signal", e);
         }
     }

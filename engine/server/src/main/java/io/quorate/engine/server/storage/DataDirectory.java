@@ -33,7 +33,7 @@ import java.util.stream.Stream;
  * precedes any write, so a rejected directory is left unchanged. See {@link MemberLayout}.
  */
 public final class DataDirectory {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
 
     /** Permissions of every directory that holds data. */
     public static final FileAttribute<?> OWNER_ONLY =

@@ -18,7 +18,7 @@ import java.util.Optional;
  * decorator encodes them as it does backup objects.
  */
 public final class IndexCheckpoints {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
 
     private IndexCheckpoints() {}
 

@@ -42,7 +42,7 @@ import java.util.stream.Stream;
  * </ol>
  */
 public final class MemberReplacement implements AutoCloseable {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
     private static final String STAGED = "quorate.staged";
     private static final String INCOMING = "quorate.incoming";
     private static final String BACKUP_PATTERN = "backup-(etcd|quorate)-[0-9]+";

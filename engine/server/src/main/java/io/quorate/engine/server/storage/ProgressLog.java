@@ -8,7 +8,7 @@ import java.util.function.BiConsumer;
 
 /** Logs the progress of a long operation when it starts and every few seconds. Not thread-safe. */
 public final class ProgressLog {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
     private static final long INTERVAL_NANOS = Duration.ofSeconds(2).toNanos();
 
     private final String message;

@@ -9,7 +9,7 @@ import java.util.Map;
 
 /** Defragments the state store at start-up if enough space can be reclaimed. */
 public final class StartupDefragmenter {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
     private static final int MIB_SHIFT = 20;
 
     private StartupDefragmenter() {}

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 
 /** The start-up checks for storage plugins and decorators. They modify nothing. */
 public final class StoragePluginCheck {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
 
     private StoragePluginCheck() {}
 

@@ -37,7 +37,7 @@ import java.util.function.Supplier;
 
 /** The open Raft log and state store of a member, and the environment that their plugins run in. */
 public final class Stores implements AutoCloseable {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
     private static final Duration LOCK_RETRY_INTERVAL = Duration.ofMillis(100);
     private static final Duration LOCK_WARNING_THRESHOLD = Duration.ofSeconds(10);
     private static final long CLOSE_TIMEOUT_SECONDS = 60;

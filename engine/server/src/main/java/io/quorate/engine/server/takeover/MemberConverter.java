@@ -38,7 +38,7 @@ import java.util.function.Consumer;
  * database and commits none; the node does both after it has started, as after any restart.
  */
 final class MemberConverter {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
 
     /** Space for the files that a store preallocates. */
     private static final long RESERVE_BYTES = 32 << 20;

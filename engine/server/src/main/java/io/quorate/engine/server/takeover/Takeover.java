@@ -43,7 +43,7 @@ import java.util.Objects;
  * etcd can still start on the directory.
  */
 public final class Takeover {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
     private static final String V2_GUIDE = "docs/operations/migrate-v2-data.md";
 
     private final ServerConfig config;

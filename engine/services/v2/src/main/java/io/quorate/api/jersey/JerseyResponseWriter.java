@@ -24,7 +24,7 @@ import java.util.concurrent.TimeUnit;
  * thread.
  */
 final class JerseyResponseWriter implements ContainerResponseWriter {
-    private static final System.Logger LOG = System.getLogger("io.quorate.api.jersey");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.api.jersey");
 
     private static final ResponseHead INTERNAL_ERROR =
             new ResponseHead(500, HeaderFields.of("Content-Type", "text/plain; charset=utf-8"));

@@ -60,7 +60,7 @@ public interface StreamingBody extends AutoCloseable {
             // The client has disconnected.
         } catch (RuntimeException | Error e) {
             if (e instanceof CancellationException && response.isEnded()) return;
-            System.getLogger("io.quorate.api.jersey")
+            LogFields.logger("io.quorate.api.jersey")
                     .log(
                             System.Logger.Level.WARNING,
                             "aborted a response",

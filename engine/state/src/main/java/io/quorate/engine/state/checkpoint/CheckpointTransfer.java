@@ -25,7 +25,7 @@ import java.util.Optional;
  * its index.
  */
 public final class CheckpointTransfer {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.state");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.state");
 
     private CheckpointTransfer() {}
 

@@ -43,7 +43,7 @@ import java.util.function.Supplier;
  * <p>Confined to the apply thread, except for those tasks.
  */
 public final class IndexCheckpointer implements AutoCloseable {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.state");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.state");
 
     /**
      * A checkpoint is due after one change per this many bytes of the index. This bounds the bytes

@@ -26,7 +26,7 @@ import java.util.Arrays;
  * so loading needs no memory besides the index.
  */
 public final class IndexLoader {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.state");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.state");
 
     /** Progress is logged every few seconds. */
     private static final int RECORDS_PER_MESSAGE = 500_000;

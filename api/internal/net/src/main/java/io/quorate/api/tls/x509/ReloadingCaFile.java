@@ -1,5 +1,6 @@
 package io.quorate.api.tls.x509;
 
+import io.quorate.api.common.LogFields;
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
@@ -19,7 +20,7 @@ import java.util.Map;
  * This trusts no additional CA, and keeps the member connected to its peers.
  */
 public final class ReloadingCaFile {
-    private static final System.Logger LOG = System.getLogger("io.quorate.api.tls");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.api.tls");
 
     private final Path file;
     // Written under this. The trust manager is written before its content, and read after it.

@@ -46,7 +46,7 @@ import java.util.function.Supplier;
  * components are configured here, so the member's other listeners are not affected.
  */
 public final class HelidonServiceHost implements ServiceHost {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.host");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.service.host");
 
     /**
      * Helidon otherwise installs a deserialization filter for the whole JVM, including other

@@ -1,5 +1,6 @@
 package io.quorate.engine.service.host;
 
+import io.quorate.api.common.LogFields;
 import io.grpc.LoadBalancerProvider;
 import io.grpc.LoadBalancerRegistry;
 import io.grpc.ManagedChannelProvider;
@@ -20,7 +21,7 @@ import java.util.function.Consumer;
  * fields, which the server and all service plugins share (ADR 49).
  */
 final class SharedLibraries {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.host");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.service.host");
 
     private SharedLibraries() {}
 

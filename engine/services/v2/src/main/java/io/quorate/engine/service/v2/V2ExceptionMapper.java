@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 
 /** Maps exceptions from the resources to etcd's error responses. */
 final class V2ExceptionMapper implements ExceptionMapper<Throwable> {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v2");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.service.v2");
 
     private final V2Backend backend;
     private final JsonResponses responses;

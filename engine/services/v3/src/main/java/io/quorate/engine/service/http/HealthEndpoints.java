@@ -39,7 +39,7 @@ import java.util.concurrent.CompletionException;
  * while the member is {@linkplain Maintenance#stallReason stalled}.
  */
 final class HealthEndpoints implements HttpService {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.http");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.service.http");
 
     /** Reads at most one key, without its value. */
     private static final RangeQuery FIRST_KEY_QUERY =

@@ -22,7 +22,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * overflowing records are dropped and counted.
  */
 final class AuditDispatcher implements AutoCloseable {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.policy");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.service.policy");
 
     static final int MAX_QUEUED_RECORDS = 65_536;
     static final long MAX_QUEUED_BYTES = 64 << 20;

@@ -1,5 +1,6 @@
 package io.quorate.engine.service.v3;
 
+import io.quorate.api.common.LogFields;
 import static io.quorate.engine.node.settings.MemberSettings.MAX_TXN_OPS;
 import static io.quorate.engine.node.settings.ObservabilitySettings.METRICS;
 import static io.quorate.engine.node.settings.ObservabilitySettings.WARNING_UNARY_REQUEST_DURATION;
@@ -55,7 +56,7 @@ import java.util.stream.Stream;
  * gives each call a thread that may block.
  */
 public final class V3Services {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v3");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.service.v3");
 
     private V3Services() {}
 

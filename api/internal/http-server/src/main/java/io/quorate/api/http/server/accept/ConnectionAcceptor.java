@@ -43,7 +43,7 @@ import java.util.function.Function;
  * listener has no file descriptors left, the oldest unauthenticated connection makes room.
  */
 public final class ConnectionAcceptor implements AutoCloseable {
-    private static final System.Logger LOG = System.getLogger("io.quorate.api.http.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.api.http.server");
 
     // The measured heap of an idle connection, including its thread.
     private static final int PLAINTEXT_CONNECTION_BYTES = 6_656;

@@ -16,7 +16,7 @@ import java.util.Set;
  * DNS rebinding attacks, in which a web page makes its own host name resolve to the member.
  */
 public final class HostAllowlistFilter implements Filter {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.http");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.service.http");
     private static final Status MISDIRECTED = Status.create(421, "Misdirected Request");
 
     private final Set<String> allowedHosts;

@@ -1,5 +1,6 @@
 package io.quorate.api.http.grpc.server;
 
+import io.quorate.api.common.LogFields;
 import io.grpc.Attributes;
 import io.grpc.Codec;
 import io.grpc.Compressor;
@@ -55,7 +56,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         implements Runnable, ServerStream, OutboundStream.Listener {
-    private static final System.Logger LOG = System.getLogger("io.quorate.api.http");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.api.http");
 
     /** The size above which a response of known length is sent in chunks. */
     private static final int MAX_UNCHUNKED_BYTES = 64 << 10;

@@ -48,7 +48,7 @@ import java.util.stream.Stream;
  * <p>Rejected changes throw a {@link HttpStatusException} with etcd's message.
  */
 public final class AccountStore {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v2");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.service.v2");
 
     private static final String USERS_DIRECTORY = V2Store.AUTH_ROOT + "/users/";
     private static final String ROLES_DIRECTORY = V2Store.AUTH_ROOT + "/roles/";

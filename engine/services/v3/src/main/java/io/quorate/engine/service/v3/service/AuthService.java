@@ -68,7 +68,7 @@ import java.util.function.Function;
  * plain text.
  */
 public final class AuthService {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v3");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.service.v3");
 
     /** The heap size of a name or a permission in a response, excluding its bytes. */
     private static final long ELEMENT_OVERHEAD_BYTES = 128;

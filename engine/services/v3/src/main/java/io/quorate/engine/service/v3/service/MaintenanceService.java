@@ -53,7 +53,7 @@ import java.util.function.Function;
  * and downgrade.
  */
 public final class MaintenanceService {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v3");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.service.v3");
 
     private final Maintenance maintenance;
     private final Cluster cluster;

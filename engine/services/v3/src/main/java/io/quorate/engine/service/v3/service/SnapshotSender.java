@@ -39,7 +39,7 @@ import java.util.concurrent.TimeUnit;
  * yield after each time slice or slow disk read, and wait behind every runnable request.
  */
 final class SnapshotSender extends OutputStream {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v3");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.service.v3");
     private static final int BLOB_BYTES = 32 << 10;
     private static final int MAX_CONCURRENT_SNAPSHOTS = 2;
     private static final long POLL_MILLIS = 500;

@@ -36,7 +36,7 @@ import java.util.random.RandomGenerator;
  * without message objects; see {@link EventsField}.
  */
 public final class WatchService {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v3");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.service.v3");
 
     /** etcd's allowance for gRPC overhead on top of the maximum request size. */
     private static final int GRPC_OVERHEAD_BYTES = 512 * 1024;
