@@ -16,7 +16,7 @@
     <!-- Most other modules wait for these tests, so they run in two JVMs. -->
     <forkCount>2</forkCount>
     <!-- Tests capture the output of System.Logger, and use the Java client to send requests. -->
-    <test.jvm.args>-Dquorate.fork=${surefire.forkNumber} --add-modules java.logging --add-reads io.quorate.engine.server=java.logging,io.quorate.api.client --enable-native-access=io.quorate.engine.server</test.jvm.args>
+    <test.jvm.args>-Dquorate.fork=${surefire.forkNumber} --add-modules java.logging,jdk.management --add-reads io.quorate.engine.server=java.logging,java.management,jdk.management,io.quorate.api.client --enable-native-access=io.quorate.engine.server</test.jvm.args>
   </properties>
 
   <dependencies>
@@ -147,6 +147,23 @@
 
   <build>
     <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-testCompile</id>
+            <configuration>
+              <compilerArgs combine.children="append">
+                <arg>--add-modules</arg>
+                <arg>jdk.management</arg>
+                <arg>--add-reads</arg>
+                <arg>io.quorate.engine.server=java.management,jdk.management</arg>
+              </compilerArgs>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>

@@ -1,8 +1,8 @@
 package io.quorate.discovery.dns;
 
-import io.quorate.api.common.LogFields;
 import static java.lang.System.Logger.Level.INFO;
 
+import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.dns.DnsException;
 import io.quorate.api.dns.DnsResolver;

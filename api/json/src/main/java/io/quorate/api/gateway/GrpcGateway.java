@@ -6,6 +6,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.http.GrpcTimeout;
 import io.quorate.api.http.HttpHandler;
@@ -67,7 +68,7 @@ public final class GrpcGateway implements HttpHandler {
             MemoryPool requests,
             Predicate<HttpRequest> hasIgnoredCommonName) {
         this.hasIgnoredCommonName = hasIgnoredCommonName;
-        ThreadFactory threadFactory = Thread.ofVirtual().name("json-", 0).factory();
+        ThreadFactory threadFactory = MemberScope.virtualThread().name("json-", 0).factory();
         this.executor = task -> threadFactory.newThread(task).start();
         Map<String, ServerMethodDefinition<?, ?>> methodsByName = new HashMap<>();
         for (ServerServiceDefinition service : services) {

@@ -8,6 +8,7 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.quorate.api.common.FairYield;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.HttpResponseWriter;
@@ -260,6 +261,7 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
             try {
                 dispatch(event);
             } catch (RuntimeException | Error failure) {
+                MemberScope.current().failIfFatal(failure);
                 closeAfterException(HandlerErrors.toStatus(gatewayMethod, failure));
             }
             if (event == Event.COMPLETE || event == Event.CANCEL) releaseRequestMemory.run();

@@ -9,6 +9,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.StatusException;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.http.BufferedBody;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.HttpResponseWriter;
@@ -156,6 +157,7 @@ final class UnaryGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> implem
                 listener.onHalfClose();
             }
         } catch (RuntimeException | Error failure) {
+            MemberScope.current().failIfFatal(failure);
             close(HandlerErrors.toStatus(gatewayMethod, failure), new Metadata());
         }
         if (awaitClose()) {

@@ -50,22 +50,12 @@ public final class Node implements AutoCloseable {
     private final NodeRuntime runtime;
     private final NodeComponents components;
     private final NodeApi api;
-    private final Ticker.Handle tickHandle;
-    private final PeriodicTasks periodicTasks;
+
     private final AtomicBoolean closed = new AtomicBoolean();
     private volatile boolean transferLeadershipOnClose = true;
 
-    // Assigned by startLoops(), before the node is published.
-    @SuppressWarnings("NullAway.Init")
-    private Workers.Worker applyWorker;
-
-    @SuppressWarnings("NullAway.Init")
-    private Workers.Worker raftWorker;
-
-    @SuppressWarnings("NullAway.Init")
-    private Workers.Worker lessorWorker;
-
-    private Optional<ElectionTickAdvance> tickAdvance = Optional.empty();
+    /** What a failed start and {@link #close} release, in reverse order. */
+    private final CloseStack resources;
 
     /**
      * Starts a standalone member, bootstrapping or recovering it as needed. Returns once the event
@@ -109,18 +99,17 @@ public final class Node implements AutoCloseable {
             MetricRegistry metrics,
             NodeListener listener,
             NodeRuntime runtime) {
-        Node node;
+        var resources = new CloseStack();
+        resources.add(store);
+        resources.add(log);
         try {
-            node = new Node(config, cluster, log, store, metrics, listener, runtime);
+            var node = new Node(config, cluster, log, store, metrics, listener, runtime, resources);
+            node.startLoops();
+            return node;
         } catch (RuntimeException | Error e) {
-            var stores = new CloseStack();
-            stores.add(store);
-            stores.add(log);
-            stores.closeAfter(e);
+            resources.closeAfter(e);
             throw e;
         }
-        node.startLoops();
-        return node;
     }
 
     private Node(
@@ -130,13 +119,23 @@ public final class Node implements AutoCloseable {
             StateStore store,
             MetricRegistry registry,
             NodeListener listener,
-            NodeRuntime runtime) {
+            NodeRuntime runtime,
+            CloseStack resources) {
+        this.resources = resources;
         this.config = config;
 
         this.runtime = runtime;
         this.components =
                 new NodeComponents(
-                        config, cluster, log, store, registry, listener, runtime, this::halt);
+                        config,
+                        cluster,
+                        log,
+                        store,
+                        registry,
+                        listener,
+                        runtime,
+                        this::halt,
+                        resources);
         var clusterApi = new Cluster(components);
         this.api =
                 new NodeApi(
@@ -150,8 +149,6 @@ public final class Node implements AutoCloseable {
                         config.memory());
         NodeGauges.register(registry, this);
         components.metrics.reloadStateGauges(clusterApi.memberId(), state());
-        this.tickHandle = runtime.ticker().start(config.tick(), this::tick);
-        this.periodicTasks = components.startPeriodicTasks();
     }
 
     private void tick() {
@@ -174,6 +171,8 @@ public final class Node implements AutoCloseable {
     }
 
     private void startLoops() {
+        Ticker.Handle ticks = resources.add(runtime.ticker().start(config.tick(), this::tick));
+        PeriodicTasks periodicTasks = resources.add(components.startPeriodicTasks());
         String clusterVersion = clusterVersion();
         LOG.log(
                 INFO,
@@ -198,19 +197,26 @@ public final class Node implements AutoCloseable {
         components.peers.ifPresent(
                 peers -> components.peerClient.start(peers::sendNow, api().peerService()));
         Workers workers = runtime.workers();
-        applyWorker = workers.start("apply-" + memberIdHex(), components.applyLoop);
-        raftWorker = workers.start("raft-" + memberIdHex(), components.raftLoop);
-        lessorWorker = workers.start("lessor-" + memberIdHex(), components.lessor);
+        // The apply loop stops only after the Raft thread, which feeds it, has stopped.
+        resources.defer(workers.start("apply-" + memberIdHex(), components.applyLoop)::join);
+        resources.defer(components.applyLoop::stop);
+        resources.defer(workers.start("raft-" + memberIdHex(), components.raftLoop)::join);
+        resources.defer(components.raftLoop::stop);
+        resources.defer(workers.start("lessor-" + memberIdHex(), components.lessor)::join);
+        resources.defer(this::failPendingRequests);
+        // These were opened before the loops, but also stop before them.
+        components.peers.ifPresent(resources::add);
+        resources.add(ticks);
+        resources.add(periodicTasks);
         if (components.state.membership().isRemoved(components.identity.memberId())) {
             components.shutdown.onRemoved();
         } else {
             components.publisher.publish();
             // A single-member cluster needs no election tick advance. The member list is empty if
             // the state store was never flushed, so that case is treated as a larger cluster.
-            tickAdvance =
-                    members.size() != 1
-                            ? components.peers.flatMap(this::startTickAdvance)
-                            : Optional.empty();
+            if (members.size() != 1) {
+                components.peers.flatMap(this::startTickAdvance).ifPresent(resources::add);
+            }
         }
     }
 
@@ -364,29 +370,17 @@ public final class Node implements AutoCloseable {
         if (!closed.compareAndSet(false, true)) {
             return;
         }
-        if (transferLeadershipOnClose
-                && !components.shutdown.isStopping()
-                && !components.shutdown.isRemoved()) {
-            // A member that still acts alone would elect itself again after the transfer.
-            awaitWitnessRelease();
-            components.leadershipTransfer.transferOnShutdown(components.leaderPriority.successor());
-            awaitWitnessRelease();
-        }
-        components.shutdown.beginGracefulShutdown();
-        periodicTasks.close();
-        tickAdvance.ifPresent(ElectionTickAdvance::close);
-        tickHandle.close();
-        components.peers.ifPresent(PeerManager::close);
-        failPendingRequests();
-        lessorWorker.join();
-        components.raftLoop.stop();
-        raftWorker.join();
-        // Stop the apply loop only after the Raft thread, which feeds it, has stopped.
-        components.applyLoop.stop();
-        applyWorker.join();
-        components.closeState();
-        try (components.store) {
-            components.log.close();
+        resources.defer(components.shutdown::beginGracefulShutdown);
+        try (resources) {
+            if (transferLeadershipOnClose
+                    && !components.shutdown.isStopping()
+                    && !components.shutdown.isRemoved()) {
+                // A member that still acts alone would elect itself again after the transfer.
+                awaitWitnessRelease();
+                components.leadershipTransfer.transferOnShutdown(
+                        components.leaderPriority.successor());
+                awaitWitnessRelease();
+            }
         }
     }
 }

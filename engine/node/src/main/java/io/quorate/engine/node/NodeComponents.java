@@ -7,6 +7,7 @@ import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
 import static io.quorate.engine.node.settings.SecuritySettings.AUTH_TOKEN;
 import static io.quorate.engine.node.settings.SiteSettings.REPLICA;
 
+import io.quorate.api.common.CloseStack;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.auth.Authentication;
@@ -207,8 +208,8 @@ final class NodeComponents {
      * Creates all components.
      *
      * @param halt stops the components after a fatal error
-     * @throws RuntimeException as {@link Node#start} does; the caller must then close the log and
-     *     the store
+     * @param resources receives what the caller must close, also after a failure
+     * @throws RuntimeException as {@link Node#start} does
      */
     NodeComponents(
             NodeConfig config,
@@ -218,7 +219,8 @@ final class NodeComponents {
             MetricRegistry registry,
             NodeListener listener,
             NodeRuntime runtime,
-            Runnable halt) {
+            Runnable halt,
+            CloseStack resources) {
         this.config = config;
         this.runtime = runtime;
         this.subscriber = listener.logSubscriber();
@@ -233,6 +235,7 @@ final class NodeComponents {
                                 .with(config.memory())
                                 .withCheckpoints(config.storage().indexCheckpoints()),
                         task -> runtime.workers().execute("watch-dispatch", task));
+        resources.add(writer);
         this.state = writer.reader();
 
         // Identity and initial state.
@@ -287,7 +290,7 @@ final class NodeComponents {
                 new MaintenanceOperations(
                         state, writer::defragment, registry, nanoTime, shutdown::fail);
         Optional<TransportFactory> transport = cluster.transportFactory();
-        this.peerClient = createPeerClient(transport);
+        this.peerClient = resources.add(createPeerClient(transport));
         var hashClient = new PeerHashClient(memberId, this::membersExceptReplicas, peerClient);
         boolean standalone = transport.isEmpty();
         this.corruptionChecker =
@@ -367,7 +370,7 @@ final class NodeComponents {
                         () -> state.protocol().sinceIndex());
         RawNode rawNode = createRawNode(bootstrap, storage);
         this.appendStatistics = new AppendStatistics(nanoTime);
-        this.peers = transport.map(this::createPeerManager);
+        this.peers = transport.map(this::createPeerManager).map(resources::add);
         this.reconfigValidator =
                 new ReconfigValidator(
                         config.settings(),
@@ -437,11 +440,6 @@ final class NodeComponents {
         ForceNewCluster.appendRemovals(log, state);
         writer.setEtcdSettings(settings);
         LogReplayer.replay(log, writer, _ -> true);
-    }
-
-    /** Ends all watches and discards uncommitted changes. The apply loop must have stopped. */
-    void closeState() {
-        writer.close();
     }
 
     /** Starts automatic compaction and the periodic corruption checks. */

@@ -97,12 +97,17 @@ final class ShutdownCoordinator implements FailureHandler {
                         : cause;
         failed = true;
         stopping = true;
-        halt.run();
-        LOG.log(
-                ERROR,
-                failureMessage(rootCause),
-                LogFields.of("local-member-id", memberIdHex, "error", String.valueOf(rootCause)));
-        listener.failed(rootCause);
+        try {
+            halt.run();
+            LOG.log(
+                    ERROR,
+                    failureMessage(rootCause),
+                    LogFields.of(
+                            "local-member-id", memberIdHex, "error", String.valueOf(rootCause)));
+        } finally {
+            // Also if the heap is still exhausted.
+            listener.failed(rootCause);
+        }
     }
 
     /** Returns the log message for a fatal error, with the operator's next step. */

@@ -1,10 +1,11 @@
 package io.quorate.engine.server;
 
-import io.quorate.api.common.LogFields;
 import static java.lang.System.Logger.Level.INFO;
 
 import io.quorate.api.common.CloseStack;
 import io.quorate.api.common.ConfigException;
+import io.quorate.api.common.LogFields;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.server.HttpListener;
@@ -32,6 +33,8 @@ import java.util.function.Consumer;
  */
 public final class EtcdServer implements Server {
     private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
+
+    final MemberScope scope = MemberScope.current();
 
     private final ServerConfig config;
     private final ServerLifecycle lifecycle;
@@ -86,7 +89,18 @@ public final class EtcdServer implements Server {
 
     static EtcdServer start(ServerConfig config, StartMode mode, Consumer<Node> beforeServing) {
         config.settings().validateAll();
-        MemoryBudget memory = MemoryBudget.ofMemberHeap(Runtime.getRuntime().maxMemory());
+        MemberScope scope = ResourceLimits.scopeOf(config);
+        try {
+            return scope.start(() -> open(config, mode, beforeServing));
+        } catch (ConfigException | StorageException e) {
+            if (!Thread.currentThread().isInterrupted()) throw e;
+            throw new StartException("the start was interrupted; start the member again", e);
+        }
+    }
+
+    private static EtcdServer open(
+            ServerConfig config, StartMode mode, Consumer<Node> beforeServing) {
+        MemoryBudget memory = MemoryBudget.ofMemberHeap(MemberScope.current().heapBytes());
         StartException.runWrappingConfigErrors(
                 () -> ResourceLimits.check(config, memory.heapBytes()));
         Optional<RootAccount> root =
@@ -135,17 +149,25 @@ public final class EtcdServer implements Server {
 
     /**
      * Shuts down gracefully: stops accepting requests, gives in-flight ones a grace period, and
-     * then stops the node and closes storage. Subsequent calls return immediately.
+     * then stops the node and closes storage. After a fatal error there is no grace period, and the
+     * state is not flushed. A concurrent call waits for the first. Preserves the interrupt status.
      */
     @Override
     public void close() {
-        if (!lifecycle.beginClose()) return;
-        LOG.log(INFO, "closing etcd server", ConfigLogFields.identityFields(config));
+
         try {
-            resources.close();
+            release();
+        } finally {
+            lifecycle.markClosed();
+        }
+    }
+
+    private synchronized void release() {
+        if (!lifecycle.beginClose()) return;
+        try (resources) {
+            LOG.log(INFO, "closing etcd server", ConfigLogFields.identityFields(config));
         } finally {
             LOG.log(INFO, "closed etcd server", ConfigLogFields.identityFields(config));
-            lifecycle.markClosed();
         }
     }
 
@@ -167,7 +189,7 @@ public final class EtcdServer implements Server {
                 return;
             }
             beforeServing.accept(node);
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) {
             node.fail(e);
             return;
         }

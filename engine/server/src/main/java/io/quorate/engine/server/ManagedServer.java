@@ -9,6 +9,7 @@ import static io.quorate.engine.server.StartException.wrapConfigErrors;
 import io.helidon.webserver.http.HttpService;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.engine.node.Cluster;
 import io.quorate.engine.node.Node;
@@ -30,6 +31,7 @@ import io.quorate.engine.server.config.DiscoverySelection;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.network.ServerTls;
 import io.quorate.engine.server.plugin.PluginRegistry;
+import io.quorate.engine.server.process.ResourceLimits;
 import io.quorate.engine.server.storage.DataDirectory;
 import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.engine.state.compat.UnsupportedEntryException;
@@ -64,6 +66,11 @@ public final class ManagedServer implements Server {
     private static final Duration ACTIVE_INTERVAL = Duration.ofMillis(200);
     private static final Duration STABLE_INTERVAL = Duration.ofSeconds(1);
 
+    /** How long {@link #close} lets a round continue before it interrupts it. */
+    private static final Duration ROUND_GRACE_PERIOD = Duration.ofSeconds(2);
+
+    private final MemberScope scope = MemberScope.current();
+    private final Thread thread;
     private final PluginRegistry plugins;
     private final MembershipSource source;
     private final Consumer<Node> beforeServing;
@@ -104,6 +111,9 @@ public final class ManagedServer implements Server {
                         AutomationConfig.readSecret(config),
                         AutomationConfig.clusterFlags(config));
         this.standby = new StandbyListeners(config, tls, progress);
+        this.thread = Thread.ofPlatform().daemon().name("membership").unstarted(() -> run(config));
+        scope.onFatalError(this::fail);
+        scope.own(standby);
         standby.openProbes();
     }
 
@@ -114,6 +124,10 @@ public final class ManagedServer implements Server {
      */
     public static Server start(ServerConfig config, Consumer<Node> beforeServing) {
         if (config.get(DISCOVERY_PLUGIN).isEmpty()) return EtcdServer.start(config, beforeServing);
+        return ResourceLimits.scopeOf(config).start(() -> startWithPlugin(config, beforeServing));
+    }
+
+    private static Server startWithPlugin(ServerConfig config, Consumer<Node> beforeServing) {
         ServerConfig named = AutomationConfig.withName(config);
         PluginRegistry plugins =
                 wrapConfigErrors(() -> PluginRegistry.load(config.get(PLUGINS_DIR)));
@@ -121,12 +135,14 @@ public final class ManagedServer implements Server {
         if (source.isEmpty()) {
             DiscoverySelection.requireAdvertisedClientUrls(config.settings());
             var mode = new ManualStart(config, Optional.of(plugins));
-            return EtcdServer.start(config, mode, beforeServing);
+            EtcdServer server = EtcdServer.start(config, mode, beforeServing);
+            server.scope.own(MemberScope.current());
+            return server;
         }
         ManagedServer server =
                 wrapConfigErrors(
                         () -> new ManagedServer(named, plugins, source.get(), beforeServing));
-        Thread.ofPlatform().daemon().name("membership").start(() -> server.run(named));
+        server.thread.start();
         return server;
     }
 
@@ -218,7 +234,10 @@ public final class ManagedServer implements Server {
         return terminated.copy();
     }
 
-    /** Stops the running member, but does not wait for a start or a restore, which are atomic. */
+    /**
+     * Stops the running member. A process does not wait for a start or a restore, which are atomic.
+     * An embedded server interrupts them, and waits.
+     */
     @Override
     public void close() {
         if (!closing.compareAndSet(false, true)) return;
@@ -226,9 +245,24 @@ public final class ManagedServer implements Server {
             EtcdServer server = current;
             if (server != null) server.close();
         } finally {
+            if (scope.isEmbedded()) stopRounds();
             ready.cancel(false);
             terminated.complete(null);
         }
+    }
+
+    private void stopRounds() {
+        LockSupport.unpark(thread);
+        boolean interrupted = false;
+        while (thread.isAlive() && thread != Thread.currentThread()) {
+            try {
+                if (!thread.join(ROUND_GRACE_PERIOD)) thread.interrupt();
+            } catch (InterruptedException e) {
+                interrupted = true;
+            }
+        }
+        scope.close();
+        if (interrupted) Thread.currentThread().interrupt();
     }
 
     /** Connects the controller to this process. Used only by the membership thread. */

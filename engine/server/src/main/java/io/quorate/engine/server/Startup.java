@@ -24,6 +24,7 @@ import static java.lang.System.Logger.Level.INFO;
 import io.quorate.api.common.CloseStack;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.server.HttpListener;
@@ -129,6 +130,7 @@ final class Startup {
 
     /** Starts the member. Nothing is left open after a failure. */
     EtcdServer run() {
+        resources.add(MemberScope.current()).onFatalError(lifecycle::fail);
         try {
             return runSteps();
         } catch (RuntimeException | Error e) {
@@ -330,7 +332,7 @@ final class Startup {
                         plugins,
                         memory.storageBytes(),
                         new StorageMetrics(metrics)::observe,
-                        lifecycle::storageFailed);
+                        lifecycle::fail);
         resources.defer(stores::closeAll);
         DiskMetrics.register(metrics, config.storage(), directory, stores.log());
         return stores;

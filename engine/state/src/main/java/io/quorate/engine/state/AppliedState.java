@@ -1,6 +1,7 @@
 package io.quorate.engine.state;
 
 import io.quorate.engine.state.compat.ClusterProtocol;
+import io.quorate.engine.state.index.HeapGuard;
 import io.quorate.engine.state.lease.LeaseStore;
 import io.quorate.engine.state.mvcc.CompactionHashPolicy;
 import io.quorate.engine.state.mvcc.IndexSnapshot;

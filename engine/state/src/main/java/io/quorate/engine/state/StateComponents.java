@@ -3,6 +3,7 @@ package io.quorate.engine.state;
 import io.quorate.engine.state.alarm.AlarmStore;
 import io.quorate.engine.state.auth.AuthStore;
 import io.quorate.engine.state.checkpoint.IndexCheckpointer;
+import io.quorate.engine.state.index.HeapGuard;
 import io.quorate.engine.state.index.RecordCache;
 import io.quorate.engine.state.lease.LeaseStore;
 import io.quorate.engine.state.membership.DowngradeState;

@@ -6,6 +6,7 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.compat.EtcdApplySettings;
+import io.quorate.engine.state.index.HeapGuard;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.mvcc.CompactionHashPolicy;

@@ -16,6 +16,7 @@ import io.opentelemetry.sdk.common.export.MessageWriter;
 import io.opentelemetry.sdk.trace.export.SpanExporter;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.connection.ConnectionPool;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.http.grpc.client.GrpcClientConnection;
 import io.quorate.api.http.grpc.client.GrpcClientSettings;
 
@@ -33,6 +34,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
@@ -77,8 +79,11 @@ final class CollectorClient implements GrpcSender {
     CollectorClient(String address, Duration timeout) {
         this.address = address;
         this.timeout = timeout;
-        ThreadFactory threads = Thread.ofPlatform().daemon().name("trace-export-", 0).factory();
-        this.executor = Executors.newCachedThreadPool(threads);
+        ThreadFactory threads =
+                MemberScope.platformThread().daemon().name("trace-export-", 0).factory();
+        var pool = (ThreadPoolExecutor) Executors.newCachedThreadPool(threads);
+        pool.setKeepAliveTime(1, TimeUnit.SECONDS);
+        this.executor = pool;
         var timer = new ScheduledThreadPoolExecutor(1, threads);
         timer.setKeepAliveTime(1, TimeUnit.SECONDS);
         timer.allowCoreThreadTimeOut(true);

@@ -56,6 +56,11 @@ public final class PluginBundle {
         return bundle;
     }
 
+    /** Closes the jars. The plugin can load no further class afterwards. */
+    public void unload() throws IOException {
+        loader.close();
+    }
+
     /** Returns whether a plugin would load this file. */
     public static boolean isJar(Path path) {
         return path.toString().endsWith(".jar") && Files.isRegularFile(path);

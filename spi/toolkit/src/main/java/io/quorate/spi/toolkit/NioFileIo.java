@@ -133,9 +133,42 @@ public final class NioFileIo implements FileIo {
         return freeBytes > 0 || file.getTotalSpace() > 0 ? freeBytes : Long.MAX_VALUE;
     }
 
-    /** Acquires an operating system lock on the file, creating the file if necessary. */
+    /**
+     * Acquires an operating system lock on the file, creating the file if necessary.
+     *
+     * <p>Closing any descriptor of a file releases the process's POSIX lock on it, so a second
+     * caller in this JVM must not even open the file. It is stopped by a shared lock on one byte of
+     * the directory, which the JDK grants only once, across all class loaders.
+     */
     @Override
     public AutoCloseable lock(Path path) throws IOException {
+        FileChannel directory = FileChannel.open(path.toAbsolutePath().resolveSibling("."));
+        try {
+            claim(directory, path);
+            FileChannel file = lockFile(path);
+            return () -> {
+                try (directory) {
+                    file.close();
+                }
+            };
+        } catch (IOException | RuntimeException e) {
+            directory.close();
+            throw e;
+        }
+    }
+
+    private static void claim(FileChannel directory, Path file) {
+        long position = String.valueOf(file.getFileName()).hashCode() >>> 1;
+        try {
+            var _ = directory.tryLock(position, 1, /* shared= */ true);
+        } catch (OverlappingFileLockException e) {
+            throw alreadyLocked(file, "another open store in this process");
+        } catch (IOException e) {
+            // This file system cannot lock directories. The lock on the file still applies.
+        }
+    }
+
+    private static FileChannel lockFile(Path path) throws IOException {
         FileChannel channel =
                 FileChannel.open(
                         path,

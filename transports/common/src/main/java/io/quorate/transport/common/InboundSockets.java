@@ -1,5 +1,7 @@
 package io.quorate.transport.common;
 
+import io.quorate.api.common.MemberScope;
+
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
@@ -102,7 +104,7 @@ public final class InboundSockets implements AutoCloseable {
             this.socket = socket;
             // A platform thread wakes up faster than a virtual one when the socket is readable.
             this.thread =
-                    Thread.ofPlatform()
+                    MemberScope.platformThread()
                             .daemon()
                             .name("peer-from-" + socket.getRemoteSocketAddress())
                             .unstarted(() -> run(handler));

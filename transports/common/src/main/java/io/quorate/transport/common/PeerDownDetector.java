@@ -1,6 +1,7 @@
 package io.quorate.transport.common;
 
 import io.quorate.api.common.HostLookup;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.tls.ChannelSocket;
 import io.quorate.spi.transport.Peer;
@@ -61,7 +62,7 @@ public final class PeerDownDetector {
     /** Probes a peer in the background, unless it is already being probed. */
     public void onConnectionClosed(Peer peer) {
         if (!probedIds.add(peer.memberId())) return;
-        Thread.ofVirtual()
+        MemberScope.virtualThread()
                 .name("peer-probe")
                 .start(() -> {
                     try {

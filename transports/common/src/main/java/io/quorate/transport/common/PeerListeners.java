@@ -2,6 +2,7 @@ package io.quorate.transport.common;
 
 import static java.lang.System.Logger.Level.WARNING;
 
+import io.quorate.api.common.MemberScope;
 import io.quorate.spi.transport.TransportEnv;
 import io.quorate.spi.transport.TransportException;
 
@@ -64,7 +65,7 @@ public final class PeerListeners implements AutoCloseable {
                             ? unixSocket.isSecure()
                             : env.secure(i);
             acceptThreads.add(
-                    Thread.ofVirtual()
+                    MemberScope.virtualThread()
                             .name("peer-accept-" + serverSocket.getLocalPort())
                             .start(() -> accept(serverSocket, secure, acceptor)));
         }

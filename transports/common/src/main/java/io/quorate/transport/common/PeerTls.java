@@ -1,8 +1,8 @@
 package io.quorate.transport.common;
 
-import io.quorate.api.common.LogFields;
 import static java.lang.System.Logger.Level.WARNING;
 
+import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.tls.ServerNames;
 import io.quorate.spi.transport.TransportEnv;

@@ -2,6 +2,8 @@ package io.quorate.transport.common;
 
 import static java.lang.System.Logger.Level.WARNING;
 
+import io.quorate.api.common.MemberScope;
+
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -96,7 +98,8 @@ public final class ReceiveLimit {
             expectedBytes += holder.acquiredBytes;
             if (holder.evicted) continue;
             holder.evicted = true;
-            Thread.ofVirtual().start(() -> SocketDeadlines.closeQuietly(holder.connection));
+            MemberScope.virtualThread()
+                    .start(() -> SocketDeadlines.closeQuietly(holder.connection));
             notifyAll();
         }
     }

@@ -1,5 +1,7 @@
 package io.quorate.transport.common;
 
+import io.quorate.api.common.MemberScope;
+
 import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
@@ -16,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 public final class SocketDeadlines implements AutoCloseable {
     private final ScheduledExecutorService timer =
             Executors.newSingleThreadScheduledExecutor(
-                    Thread.ofPlatform().daemon().name("peer-deadlines").factory());
+                    MemberScope.platformThread().daemon().name("peer-deadlines").factory());
 
     /** Creates an instance. Its timer thread starts on first use. */
     public SocketDeadlines() {}
@@ -41,7 +43,7 @@ public final class SocketDeadlines implements AutoCloseable {
      */
     public Handle scheduleAtFixedRate(Duration period, Runnable task) {
         long nanos = period.toNanos();
-        Runnable asyncTask = () -> Thread.ofVirtual().start(task);
+        Runnable asyncTask = () -> MemberScope.virtualThread().start(task);
         try {
             Future<?> periodicTask =
                     timer.scheduleWithFixedDelay(asyncTask, nanos, nanos, TimeUnit.NANOSECONDS);

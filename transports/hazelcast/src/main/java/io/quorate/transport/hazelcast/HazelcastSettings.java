@@ -14,7 +14,6 @@ import io.quorate.api.common.MemberUrl;
 import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.transport.TransportException;
 
-import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.List;
@@ -111,9 +110,8 @@ record HazelcastSettings(String listen, List<String> members, String clusterName
     private void configureNetwork(Config config) {
         MemberUrl listenUrl = parseAddress(listen);
         InetAddress host = resolve(listenUrl);
-        if (host instanceof Inet6Address) {
-            config.setProperty("hazelcast.prefer.ipv4.stack", "false");
-        }
+        // Otherwise Hazelcast sets the system property java.net.preferIPv4Stack.
+        config.setProperty("hazelcast.prefer.ipv4.stack", "false");
         config.setProperty("hazelcast.socket.bind.any", "false");
         NetworkConfig network =
                 config.getNetworkConfig().setPort(listenUrl.port()).setPortAutoIncrement(false);

@@ -10,6 +10,7 @@ import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.grpc.client.GrpcClientConnection;
 import io.quorate.api.http.grpc.client.GrpcClientSettings;
@@ -71,11 +72,11 @@ final class HttpPipeFactory implements PipeFactory {
      * An executor that never rejects a task, because connections still cancel their calls after
      * {@link #close}.
      */
-    private final Executor executor = Thread::startVirtualThread;
+    private final Executor executor = task -> MemberScope.virtualThread().start(task);
 
     private final ScheduledExecutorService timer =
             Executors.newSingleThreadScheduledExecutor(
-                    Thread.ofPlatform().daemon().name("peer-http2-timer").factory());
+                    MemberScope.platformThread().daemon().name("peer-http2-timer").factory());
     private final GrpcServer server =
             new GrpcServer(
                     List.of(service()),

@@ -3,6 +3,7 @@ package io.quorate.transport.rafthttp;
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.SnapshotBody;
@@ -88,7 +89,10 @@ final class RemotePeer {
     }
 
     private void startThread(String namePrefix, Runnable task) {
-        Thread.ofPlatform().daemon().name(namePrefix + Long.toHexString(peerId)).start(task);
+        MemberScope.platformThread()
+                .daemon()
+                .name(namePrefix + Long.toHexString(peerId))
+                .start(task);
     }
 
     Peer peer() {

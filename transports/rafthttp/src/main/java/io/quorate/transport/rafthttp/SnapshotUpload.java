@@ -2,6 +2,7 @@ package io.quorate.transport.rafthttp;
 
 import static java.net.HttpURLConnection.HTTP_NO_CONTENT;
 
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.SnapshotBody;
@@ -118,7 +119,7 @@ final class SnapshotUpload extends OutputStream {
     private void startRequest(PeerConnection connection, MemberUrl url) throws IOException {
         connection.disableReadTimeout();
         connection.disableWriteTimeout();
-        Thread.ofVirtual()
+        MemberScope.virtualThread()
                 .name("snapshot-response-reader-" + Long.toHexString(peer.memberId()))
                 .start(() -> readResponse(connection));
         HttpMessageHead request =

@@ -2,6 +2,7 @@ package io.quorate.transport.rafthttp;
 
 import static java.net.HttpURLConnection.HTTP_OK;
 
+import io.quorate.api.common.MemberScope;
 import io.quorate.transport.common.MessageQueue;
 
 import java.io.DataOutputStream;
@@ -38,7 +39,7 @@ final class StreamWriter {
     void write() throws IOException {
         // The peer sends nothing more, but a read detects a disconnect sooner than a write.
         connection.disableReadTimeout();
-        Thread.ofVirtual()
+        MemberScope.virtualThread()
                 .name("peer-eof-reader-" + Long.toHexString(peerId))
                 .start(() -> {
                     connection.awaitPeerClose();

@@ -30,7 +30,7 @@ public final class CloseStack implements AutoCloseable {
     public void closeAfter(Throwable failure) {
         while (!resources.isEmpty()) {
             try {
-                resources.removeLast().close();
+                closeLast();
             } catch (Exception | Error e) {
                 if (e != failure) failure.addSuppressed(e);
             }
@@ -41,13 +41,23 @@ public final class CloseStack implements AutoCloseable {
     @Override
     public void close() {
         try {
-            while (!resources.isEmpty()) resources.removeLast().close();
+            while (!resources.isEmpty()) closeLast();
         } catch (RuntimeException | Error e) {
             closeAfter(e);
             throw e;
         } catch (Exception e) {
             closeAfter(e);
             throw new IllegalStateException("failed to close a resource", e);
+        }
+    }
+
+    /** Hides a pending interrupt, which would cut short the resource's waits and file I/O. */
+    private void closeLast() throws Exception {
+        boolean interrupted = Thread.interrupted();
+        try {
+            resources.removeLast().close();
+        } finally {
+            if (interrupted) Thread.currentThread().interrupt();
         }
     }
 }

@@ -6,19 +6,20 @@ import java.util.Map;
 /**
  * Builds the fields of a structured log record. By convention, code calls {@code logger.log(level,
  * "message", fields)} with a constant message and a map as the only parameter. A JSON log handler
- * writes the entries as additional keys; for other handlers, {@link #logger} appends them to the message.
+ * writes the entries as additional keys; for other handlers, {@link #logger} appends them to the
+ * message.
  */
 public final class LogFields {
     private LogFields() {}
 
-/** A logger that writes the fields itself. */
-public interface StructuredLogger extends System.Logger {}
+    /** A logger that writes the fields itself. */
+    public interface StructuredLogger extends System.Logger {}
 
-/** Returns a logger whose output includes the fields, with any logging backend. */
-public static System.Logger logger(String name) {
-System.Logger backend = System.getLogger(name);
-return backend instanceof StructuredLogger ? backend : new PlainLogger(backend);
-}
+    /** Returns a logger whose output includes the fields, with any logging backend. */
+    public static System.Logger logger(String name) {
+        System.Logger backend = System.getLogger(name);
+        return backend instanceof StructuredLogger ? backend : new PlainLogger(backend);
+    }
 
     /**
      * Returns an insertion-ordered map.

@@ -26,7 +26,11 @@ record PlainLogger(System.Logger backend) implements System.Logger {
     }
 
     @Override
-    public void log(Level level, @Nullable ResourceBundle bundle, String format, Object @Nullable ... args) {
+    public void log(
+            Level level,
+            @Nullable ResourceBundle bundle,
+            String format,
+            Object @Nullable ... args) {
         if (args == null || args.length != 1 || !(args[0] instanceof Map<?, ?> fields)) {
             backend.log(level, bundle, format, args);
         } else if (isLoggable(level)) {
@@ -39,10 +43,11 @@ record PlainLogger(System.Logger backend) implements System.Logger {
 
     /** Returns a value as one line of bounded length, without the credentials of URLs. */
     private static Object printable(@Nullable Object value) {
-        if (value instanceof Number || value instanceof Boolean) return value;
-        String text = String.valueOf(value);
+        String original = String.valueOf(value);
+        String text = original;
         if (value instanceof Throwable e && e.getCause() != null) text += ": " + e.getCause();
         text = Redaction.maskUrlCredentials(text).replaceAll("\\p{Cntrl}", " ");
-        return text.length() > MAX_VALUE_CHARS ? text.substring(0, MAX_VALUE_CHARS) + "..." : text;
+        if (text.length() > MAX_VALUE_CHARS) return text.substring(0, MAX_VALUE_CHARS) + "...";
+        return value != null && text.equals(original) ? value : text;
     }
 }

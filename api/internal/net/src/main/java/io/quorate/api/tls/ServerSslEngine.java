@@ -1,7 +1,8 @@
 package io.quorate.api.tls;
 
-import io.quorate.api.common.LogFields;
 import static java.lang.System.Logger.Level.WARNING;
+
+import io.quorate.api.common.LogFields;
 
 import org.jspecify.annotations.Nullable;
 
@@ -176,6 +177,8 @@ final class ServerSslEngine extends SSLEngine {
                 new ScheduledThreadPoolExecutor(
                         1, Thread.ofPlatform().daemon().name("tls-deadlines").factory());
         timer.setRemoveOnCancelPolicy(true);
+        timer.setKeepAliveTime(1, TimeUnit.SECONDS);
+        timer.allowCoreThreadTimeOut(true);
         return timer;
     }
 

@@ -1,8 +1,8 @@
 package io.quorate.api.tls;
 
-import io.quorate.api.common.LogFields;
 import static java.lang.System.Logger.Level.WARNING;
 
+import io.quorate.api.common.LogFields;
 import io.quorate.api.tls.PeerCertificatePolicy.AddressCheck;
 import io.quorate.api.tls.x509.GoTrustManager;
 import io.quorate.api.tls.x509.InsecureTrustManager;

@@ -1,7 +1,8 @@
 package io.quorate.api.tls;
 
-import io.quorate.api.common.LogFields;
 import static java.lang.System.Logger.Level.WARNING;
+
+import io.quorate.api.common.LogFields;
 
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;

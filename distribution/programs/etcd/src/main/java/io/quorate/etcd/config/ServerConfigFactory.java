@@ -165,7 +165,7 @@ public final class ServerConfigFactory {
         values.validate(
                 SERVICE_SETTING, LISTEN_EXTENSION_URLS, SERVICE_TIMEOUT, DISCOVERY_SERVICE_PATH);
         checkSecurity();
-        var launch = new Launch(commandLine, changedFlags, productName, memoryLimitBytes());
+        var launch = new Launch(commandLine, changedFlags, productName, memoryLimitBytes(), false);
         checkPolicies();
         values.validateAll();
         return new ServerConfig(values, launch);

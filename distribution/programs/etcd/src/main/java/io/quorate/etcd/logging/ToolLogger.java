@@ -1,6 +1,7 @@
 package io.quorate.etcd.logging;
 
 import io.quorate.api.common.LogFields;
+
 import org.jspecify.annotations.Nullable;
 
 import java.text.MessageFormat;

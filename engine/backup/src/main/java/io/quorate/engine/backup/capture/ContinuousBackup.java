@@ -1,5 +1,6 @@
 package io.quorate.engine.backup.capture;
 
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.raft.LogSubscriber;
@@ -42,7 +43,7 @@ public final class ContinuousBackup implements LogSubscriber, AutoCloseable {
     private final CountDownLatch stopRequested = new CountDownLatch(1);
     private final ExecutorService threads =
             Executors.newCachedThreadPool(
-                    Thread.ofPlatform().daemon().name("backup-", 0).factory());
+                    MemberScope.platformThread().daemon().name("backup-", 0).factory());
     private volatile boolean started;
 
     /**

@@ -1,5 +1,6 @@
 package io.quorate.engine.backup.capture;
 
+import io.quorate.api.common.MemberScope;
 import io.quorate.spi.backup.BackupStore;
 import io.quorate.spi.backup.Listing;
 
@@ -37,7 +38,7 @@ final class GuardedStore implements BackupStore {
     private final Semaphore freeSlots = new Semaphore(MAX_CALLS);
     private final ExecutorService threads =
             Executors.newCachedThreadPool(
-                    Thread.ofPlatform().daemon().name("backup-store-", 0).factory());
+                    MemberScope.platformThread().daemon().name("backup-store-", 0).factory());
 
     /**
      * Wraps a store, and takes ownership of it.
@@ -128,6 +129,6 @@ final class GuardedStore implements BackupStore {
         if (threads.isShutdown()) return;
         threads.shutdown();
         pendingCalls.forEach(call -> call.completeExceptionally(closedException()));
-        Thread.ofPlatform().daemon().name("backup-store-close").start(delegate::close);
+        MemberScope.platformThread().daemon().name("backup-store-close").start(delegate::close);
     }
 }

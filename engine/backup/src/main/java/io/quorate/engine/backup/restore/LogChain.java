@@ -1,5 +1,6 @@
 package io.quorate.engine.backup.restore;
 
+import io.quorate.api.common.MemberScope;
 import io.quorate.engine.backup.catalog.BackupPosition;
 import io.quorate.engine.backup.catalog.Catalog;
 import io.quorate.engine.backup.catalog.Catalog.ListedSegment;
@@ -43,7 +44,7 @@ final class LogChain implements AutoCloseable {
     }
 
     /** Segments are prefetched as they are stored, because only that size is known in advance. */
-    private static final long PREFETCH_BYTES = Runtime.getRuntime().maxMemory() / 16;
+    private final long prefetchBytes = MemberScope.current().heapBytes() / 16;
 
     private record OpenSegment(SegmentName name, Segment segment) {}
 
@@ -107,7 +108,7 @@ final class LogChain implements AutoCloseable {
                         segment -> segment.name().path(),
                         segment -> reader.downloadSegment(segment.name()),
                         ListedSegment::storedBytes,
-                        PREFETCH_BYTES);
+                        prefetchBytes);
     }
 
     private Optional<ListedSegment> nextListed() throws IOException {

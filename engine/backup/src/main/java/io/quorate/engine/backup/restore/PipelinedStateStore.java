@@ -1,5 +1,6 @@
 package io.quorate.engine.backup.restore;
 
+import io.quorate.api.common.MemberScope;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
@@ -19,7 +20,7 @@ import java.util.concurrent.Executors;
 final class PipelinedStateStore extends ForwardingStateStore {
     private final ExecutorService committer =
             Executors.newSingleThreadExecutor(
-                    Thread.ofPlatform().daemon().name("restore-commit").factory());
+                    MemberScope.platformThread().daemon().name("restore-commit").factory());
     private CompletableFuture<?> pendingCommit = CompletableFuture.completedFuture(null);
 
     PipelinedStateStore(StateStore store) {

@@ -1,5 +1,6 @@
 package io.quorate.engine.backup.restore;
 
+import io.quorate.api.common.MemberScope;
 import io.quorate.engine.backup.format.CorruptObjectException;
 import io.quorate.spi.storage.StorageException;
 
@@ -26,7 +27,7 @@ import java.util.function.ToLongFunction;
  */
 final class Prefetcher<K, V> implements AutoCloseable {
     /** Allows 64 MiB of heap per request, which is ample for a listing or a snapshot part. */
-    private static final int WINDOW = Math.clamp(Runtime.getRuntime().maxMemory() >> 26, 2, 16);
+    private final int maxRequests = Math.clamp(MemberScope.current().heapBytes() >> 26, 2, 16);
 
     /** Produces the requests. */
     interface Source<K> {
@@ -48,7 +49,8 @@ final class Prefetcher<K, V> implements AutoCloseable {
     private final Deque<Request<K, V>> window = new ArrayDeque<>();
     private final ExecutorService executor =
             Executors.newFixedThreadPool(
-                    WINDOW, Thread.ofPlatform().daemon().name("backup-download-", 0).factory());
+                    maxRequests,
+                    MemberScope.platformThread().daemon().name("backup-download-", 0).factory());
 
     /** The request that follows the window, if the source has produced it. */
     private Optional<K> next = Optional.empty();
@@ -88,7 +90,7 @@ final class Prefetcher<K, V> implements AutoCloseable {
 
     /** Returns the request whose result {@link #take} returns next, or empty at the end. */
     Optional<K> peek() throws IOException {
-        while (window.size() < WINDOW) {
+        while (window.size() < maxRequests) {
             if (next.isEmpty()) next = source.next();
             if (next.isEmpty()) break;
             K key = next.get();

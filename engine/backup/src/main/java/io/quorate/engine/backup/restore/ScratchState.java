@@ -1,8 +1,8 @@
 package io.quorate.engine.backup.restore;
 
 import io.quorate.engine.node.apply.LogReplayer;
-import io.quorate.engine.state.HeapGuard;
 import io.quorate.engine.state.StateWriter;
+import io.quorate.engine.state.index.HeapGuard;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.ReadView;
@@ -67,6 +67,7 @@ final class ScratchState implements AutoCloseable {
             compactAndCommit();
         }
         HeapGuard.check();
+        HeapGuard.checkBudget(state.storage().memoryBytes());
     }
 
     /** Returns the current state, which later entries do not affect. */

@@ -2,9 +2,9 @@ package io.quorate.engine.node.maintenance;
 
 import io.quorate.engine.node.peer.PeerRoles.MemoryRank;
 import io.quorate.engine.node.raft.LocalRaftState;
-import io.quorate.engine.state.HeapGuard;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.index.HeapGuard;
 import io.quorate.engine.state.model.Alarm;
 
 import java.util.concurrent.CompletableFuture;
@@ -93,6 +93,8 @@ public final class SpaceAlarm {
             var _ = raiseForMemory();
         }
         // The alarm cannot stop entries that members with more memory have already committed.
-        if (state.storage().memoryBytes() > 2 * stateMemory.shareBytes()) HeapGuard.check();
+        if (state.storage().memoryBytes() <= 2 * stateMemory.shareBytes()) return;
+        HeapGuard.check();
+        HeapGuard.checkBudget(state.storage().memoryBytes());
     }
 }

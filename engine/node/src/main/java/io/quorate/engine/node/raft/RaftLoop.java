@@ -638,10 +638,10 @@ public final class RaftLoop implements EventLoop {
 
     /** Signals the loop to stop. */
     public void stop() {
+        mailbox.post(RaftEvent.Signal.STOP);
         LOG.log(
                 INFO,
                 "stopping raft",
                 LogFields.of("local-member-id", Long.toHexString(raftState.memberId())));
-        mailbox.post(RaftEvent.Signal.STOP);
     }
 }

@@ -1,5 +1,7 @@
 package io.quorate.engine.node.runtime;
 
+import io.quorate.api.common.MemberScope;
+
 import org.jspecify.annotations.Nullable;
 
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -26,7 +28,7 @@ public final class EventLoopThread implements Workers.Worker {
     private EventLoopThread(String name, EventLoop loop) {
         this.loop = loop;
         // A platform thread, because it does file I/O. It must not be interrupted.
-        this.thread = Thread.ofPlatform().name(name).unstarted(this::run);
+        this.thread = MemberScope.platformThread().name(name).unstarted(this::run);
     }
 
     /** Starts the thread, which runs the first iteration. */
@@ -57,12 +59,17 @@ public final class EventLoopThread implements Workers.Worker {
      */
     private void runOnce() {
         runningThread = Thread.currentThread();
-        boolean keepRunning = loop.runOnce();
-        runningThread = null;
-        if (keepRunning) {
-            running.set(false);
-        } else {
-            terminated = true; // The running flag stays set, so no further iteration starts.
+        boolean keepRunning = false;
+        try {
+            keepRunning = loop.runOnce();
+        } finally {
+            runningThread = null;
+            if (keepRunning) {
+                running.set(false);
+            } else {
+                terminated = true; // The running flag stays set, so no further iteration starts.
+                LockSupport.unpark(thread);
+            }
         }
     }
 
@@ -75,7 +82,7 @@ public final class EventLoopThread implements Workers.Worker {
         } else {
             running.set(false);
         }
-        if (terminated || loop.hasWork()) {
+        if (!terminated && loop.hasWork()) {
             LockSupport.unpark(thread);
         }
     }

@@ -1,5 +1,7 @@
 package io.quorate.engine.node.runtime;
 
+import io.quorate.api.common.MemberScope;
+
 import java.time.Duration;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -25,10 +27,20 @@ public interface Ticker {
         return (period, tick) -> {
             ScheduledExecutorService timer =
                     Executors.newSingleThreadScheduledExecutor(
-                            Thread.ofPlatform().daemon().name("ticker").factory());
+                            MemberScope.platformThread().daemon().name("ticker").factory());
             long nanos = period.toNanos();
-            timer.scheduleWithFixedDelay(tick, nanos, nanos, TimeUnit.NANOSECONDS);
+            timer.scheduleWithFixedDelay(() -> run(tick), nanos, nanos, TimeUnit.NANOSECONDS);
             return timer::shutdown;
         };
+    }
+
+    /** Reports a fatal error, which the executor would discard. */
+    private static void run(Runnable tick) {
+        try {
+            tick.run();
+        } catch (Error e) {
+            MemberScope.current().failIfFatal(e);
+            throw e;
+        }
     }
 }

@@ -1,5 +1,7 @@
 package io.quorate.engine.node.runtime;
 
+import io.quorate.api.common.MemberScope;
+
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -34,6 +36,8 @@ public interface Workers {
      * thread per short task.
      */
     static Workers threads() {
+        // A task may be submitted by a thread of the application.
+        MemberScope scope = MemberScope.current();
         return new Workers() {
             @Override
             public Worker start(String name, EventLoop loop) {
@@ -42,12 +46,12 @@ public interface Workers {
 
             @Override
             public void execute(String name, Runnable task) {
-                Thread.ofVirtual().name(name).start(task);
+                scope.adopt(Thread.ofVirtual()).name(name).start(task);
             }
 
             @Override
             public void executeLong(String name, Runnable task) {
-                Thread.ofPlatform().daemon().name(name).start(task);
+                scope.adopt(Thread.ofPlatform()).daemon().name(name).start(task);
             }
 
             @Override

@@ -108,7 +108,7 @@ public final class MemberSettings {
                     .help(
                             "Lock the server's memory to prevent swapping.",
                             "Linux only. Locks the whole process, so the limit on locked memory"
-                                    + " must be lifted (LimitMEMLOCK=infinity).");
+                                    + " must be lifted (LimitMEMLOCK=infinity). An embedded member rejects it.");
 
     public static final Setting<Long> QUOTA_BACKEND_BYTES =
             MEMBER.number("quota-backend-bytes", SettingType.INTEGER, 0)

@@ -20,7 +20,7 @@ public final class PolicySettings {
                             "Maximum resident memory of the process, for example 512MiB. The heap,"
                                     + " caches and buffers are sized from it.",
                             "A lower container (cgroup) limit takes precedence. Without any limit,"
-                                    + " the heap is a quarter of the host's memory.");
+                                    + " the heap is a quarter of the host's memory. For an embedded member, this is its part of the JVM's heap: by default a quarter, from 64MiB to 256MiB.");
 
     public static final Setting<Optional<Path>> AUDIT_LOG =
             POLICY.path("audit-log")

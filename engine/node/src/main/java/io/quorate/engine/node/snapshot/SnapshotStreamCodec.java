@@ -1,6 +1,7 @@
 package io.quorate.engine.node.snapshot;
 
 import io.quorate.api.common.FairYield;
+import io.quorate.api.common.MemberScope;
 import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.schema.Keyspaces;
@@ -166,7 +167,7 @@ public final class SnapshotStreamCodec {
         if (length < 0 || length > MAX_FIELD_BYTES) {
             throw new IOException("invalid field length " + length + " in snapshot");
         }
-        if (length > Runtime.getRuntime().maxMemory() / HEAP_PER_FIELD_BYTE) {
+        if (length > MemberScope.current().heapBytes() / HEAP_PER_FIELD_BYTE) {
             throw new IOException(
                     "a snapshot record of %d bytes exceeds what this member's memory allows; raise its memory limit"
                             .formatted(length));

@@ -8,6 +8,7 @@ import io.helidon.webserver.http.HttpService;
 import io.helidon.webserver.http.ServerRequest;
 import io.helidon.webserver.http.ServerResponse;
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.client.HttpClient;
 import io.quorate.api.http.client.Request;
@@ -187,7 +188,7 @@ public final class StatusExchange implements AutoCloseable {
             String url, StatusRequest asker, boolean logFailure) {
         return CompletableFuture.supplyAsync(
                 () -> tryFetch(url, asker, logFailure),
-                Thread.ofVirtual().name("membership-status")::start);
+                MemberScope.virtualThread().name("membership-status")::start);
     }
 
     /** Returns the values of a flag in the responses to the last {@link #ask}, by URL. */

@@ -193,18 +193,21 @@ public record ServerConfig(Configuration settings, Launch launch) {
      * @param productName the name of the distribution
      * @param memoryLimitBytes the limit on the process's memory for which the JVM was sized; 0 if
      *     there is none
+     * @param embedded whether the member shares its JVM with an application, so that {@code
+     *     --memory-limit} is its part of the heap
      */
     public record Launch(
             List<String> commandLine,
             Map<String, String> changedFlags,
             String productName,
-            long memoryLimitBytes) {
+            long memoryLimitBytes,
+            boolean embedded) {
         /** The name of the standard distribution. */
         public static final String DEFAULT_PRODUCT_NAME = "Quorate";
 
         /** A member that has no command line. */
         public static final Launch EMBEDDED =
-                new Launch(List.of("etcd"), Map.of(), DEFAULT_PRODUCT_NAME, 0);
+                new Launch(List.of("etcd"), Map.of(), DEFAULT_PRODUCT_NAME, 0, true);
 
         public Launch {
             commandLine = List.copyOf(commandLine);

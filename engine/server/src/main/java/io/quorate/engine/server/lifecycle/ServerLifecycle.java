@@ -3,7 +3,6 @@ package io.quorate.engine.server.lifecycle;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.NodeListener;
 import io.quorate.engine.node.raft.LogSubscriber;
-import io.quorate.spi.storage.StorageException;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -36,10 +35,10 @@ public final class ServerLifecycle implements NodeListener {
     }
 
     /**
-     * Reports a storage failure to the node. Storage opens before the node starts, so an earlier
+     * Reports a fatal error to the node. Storage opens before the node starts, so an earlier
      * failure is deferred until then.
      */
-    public void storageFailed(StorageException failure) {
+    public void fail(Throwable failure) {
         startedNode.thenAccept(node -> node.fail(failure));
     }
 

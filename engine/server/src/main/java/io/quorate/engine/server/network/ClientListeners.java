@@ -115,7 +115,7 @@ public final class ClientListeners implements AutoCloseable {
     public synchronized void start(ClientSockets sockets) {
         if (lifecycle.isClosing()) return;
         for (MemberUrl url : config.get(LISTEN_METRICS_URLS)) {
-            metricsListeners.add(startMetricsListener(url));
+            startMetricsListener(url);
         }
         for (ListenSocket socket : sockets.client()) {
             clientListeners.add(startClientListener(socket));
@@ -240,7 +240,7 @@ public final class ClientListeners implements AutoCloseable {
                         config.get(GRPC_KEEPALIVE_TIMEOUT));
     }
 
-    private HttpListener startMetricsListener(MemberUrl url) {
+    private void startMetricsListener(MemberUrl url) {
         HttpRouting.Builder routing = HttpRouting.builder();
         services.addMetricsRoutes(routing);
         HttpListener listener =
@@ -251,8 +251,8 @@ public final class ClientListeners implements AutoCloseable {
                         Optional.of(HttpHandler.NONE),
                         List.of(),
                         CompletableFuture.completedFuture(null));
+        metricsListeners.add(listener);
         LOG.log(INFO, "serving metrics", LogFields.of("address", listener.boundUrl().text()));
-        return listener;
     }
 
     /**

@@ -4,6 +4,7 @@ import static java.lang.System.Logger.Level.INFO;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.MemberScope;
 import io.quorate.spi.transport.HttpConnection;
 import io.quorate.spi.transport.HttpFallback;
 import io.quorate.spi.transport.Peer;
@@ -60,7 +61,7 @@ final class FallbackTransport implements Transport {
     private final Transport fallback;
     private final ScheduledExecutorService timer =
             Executors.newSingleThreadScheduledExecutor(
-                    Thread.ofVirtual().name("peer-fallback-timer").factory());
+                    MemberScope.virtualThread().name("peer-fallback-timer").factory());
 
     // Written under the monitor, which is never held while the handler is called.
     private final Map<Long, Peer> peers = new ConcurrentHashMap<>();

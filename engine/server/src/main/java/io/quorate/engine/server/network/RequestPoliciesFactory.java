@@ -49,7 +49,12 @@ public final class RequestPoliciesFactory {
         // Open the plugin first, so that its errors are reported before a file is created.
         String plugin = config.get(AUDIT_PLUGIN);
         if (!plugin.isEmpty()) listeners.put(plugin, openPlugin(plugin, config, plugins));
-        config.get(AUDIT_LOG).ifPresent(file -> listeners.put("file", openFile(file, config)));
+        try {
+            config.get(AUDIT_LOG).ifPresent(file -> listeners.put("file", openFile(file, config)));
+        } catch (ConfigException e) {
+            listeners.values().forEach(AuditListener::close);
+            throw e;
+        }
         return new RequestPolicies(
                 listeners.isEmpty()
                         ? Optional.empty()

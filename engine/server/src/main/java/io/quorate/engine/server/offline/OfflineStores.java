@@ -1,6 +1,7 @@
 package io.quorate.engine.server.offline;
 
 import io.quorate.api.common.ConfigException;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry;
@@ -24,13 +25,13 @@ import java.util.concurrent.Executors;
  */
 final class OfflineStores implements AutoCloseable {
     /** The memory for the storage plugins, as in a member with this heap. */
-    static final long STORAGE_BYTES = MemoryBudget.ofMaxHeap().storageBytes();
+    private final long storageBytes = MemoryBudget.ofMaxHeap().storageBytes();
 
     private final ServerConfig.Storage storage;
     private final PluginRegistry plugins;
     private final ExecutorService backgroundExecutor =
             Executors.newCachedThreadPool(
-                    Thread.ofPlatform().daemon().name("storage-background-", 0).factory());
+                    MemberScope.platformThread().daemon().name("storage-background-", 0).factory());
 
     /**
      * Loads the plugins.
@@ -107,7 +108,7 @@ final class OfflineStores implements AutoCloseable {
         return new Stores.Env(
                 directory,
                 Stores.settings(storage, plugins, plugin, part),
-                Stores.memoryBudgetBytes(STORAGE_BYTES, part),
+                Stores.memoryBudgetBytes(storageBytes, part),
                 backgroundExecutor,
                 (timing, nanos) -> {},
                 failure -> {},

@@ -4,6 +4,7 @@ import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
+import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.formats.bbolt.SnapshotImporter;
 import io.quorate.engine.node.membership.MemberIds;
 import io.quorate.engine.raft.protocol.EntryType;
@@ -154,7 +155,7 @@ final class RestoredMemberWriter {
                                 request.storage(),
                                 directory,
                                 plugins,
-                                OfflineStores.STORAGE_BYTES,
+                                MemoryBudget.ofMaxHeap().storageBytes(),
                                 (timing, nanos) -> {},
                                 failure -> {});
                 StateStore state = stores.state();

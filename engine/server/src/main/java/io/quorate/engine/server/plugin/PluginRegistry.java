@@ -1,6 +1,7 @@
 package io.quorate.engine.server.plugin;
 
 import io.quorate.api.common.ConfigException;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.state.schema.Keyspaces;
@@ -142,6 +143,7 @@ public final class PluginRegistry {
     private void addPlugins(Path directory) {
         try {
             PluginBundle bundle = PluginBundle.load(directory);
+            MemberScope.current().own(bundle::unload);
             int count = 0;
             for (PluginCatalog<?> catalog : catalogs) count += catalog.addFrom(bundle);
             if (count == 0) {

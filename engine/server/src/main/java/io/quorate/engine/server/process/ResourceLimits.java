@@ -2,12 +2,15 @@ package io.quorate.engine.server.process;
 
 import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
+import static io.quorate.engine.node.settings.MemberSettings.MEMORY_MLOCK;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
+import static io.quorate.engine.node.settings.PolicySettings.MEMORY_LIMIT;
 
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.server.FileDescriptors;
 import io.quorate.engine.server.config.ServerConfig;
@@ -32,7 +35,32 @@ public final class ResourceLimits {
      */
     private static final int HEAP_PER_REQUEST_BYTE = 30;
 
+    /** The largest default budget of an embedded member. */
+    private static final long DEFAULT_BUDGET_BYTES = 256 << 20;
+
     private ResourceLimits() {}
+
+    /**
+     * Returns the scope in which to start a member, which is new if the member is embedded.
+     *
+     * @throws ConfigException if the memory settings do not suit an embedded member in this JVM
+     */
+    public static MemberScope scopeOf(ServerConfig config) {
+        if (!config.launch().embedded()) return MemberScope.PROCESS;
+        if (config.get(MEMORY_MLOCK)) {
+            throw new ConfigException("--memory-mlock would lock the whole JVM; remove the flag");
+        }
+        return new MemberScope(budget(config.get(MEMORY_LIMIT), MemberScope.PROCESS.heapBytes()));
+    }
+
+    /** Returns an embedded member's budget in bytes. A limit of 0 selects the default. */
+    static long budget(long limit, long heap) {
+        long bytes = limit > 0 ? limit : Math.clamp(heap / 4, MIN_HEAP_BYTES, DEFAULT_BUDGET_BYTES);
+        if (bytes >= MIN_HEAP_BYTES && bytes <= heap) return bytes;
+        throw new ConfigException(
+                "--memory-limit is %d MiB, but an embedded member needs at least %d MiB, within the JVM's heap of %d MiB; change that flag or -Xmx"
+                        .formatted(bytes >> 20, MIN_HEAP_BYTES >> 20, heap >> 20));
+    }
 
     /**
      * Logs a warning for limits outside the recommended range.
@@ -51,7 +79,9 @@ public final class ResourceLimits {
                             "recommended-request-bytes",
                             RECOMMENDED_MAX_REQUEST_BYTES));
         }
-        checkMemory(config.launch().memoryLimitBytes(), heapBytes, maxRequestBytes);
+        ServerConfig.Launch launch = config.launch();
+        long limitBytes = launch.embedded() ? config.get(MEMORY_LIMIT) : launch.memoryLimitBytes();
+        checkMemory(limitBytes, heapBytes, maxRequestBytes);
         checkFileDescriptors(FileDescriptors.limit());
         checkAttributes(config.get(NAME), MemberUrl.toStrings(config.get(ADVERTISE_CLIENT_URLS)));
     }

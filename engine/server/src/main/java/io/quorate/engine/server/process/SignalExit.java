@@ -1,6 +1,7 @@
 package io.quorate.engine.server.process;
 
 import io.quorate.api.common.LogFields;
+
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;

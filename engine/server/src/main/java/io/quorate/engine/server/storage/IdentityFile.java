@@ -7,6 +7,7 @@ import static java.nio.file.StandardOpenOption.WRITE;
 import com.google.protobuf.ByteString;
 
 import io.quorate.api.common.DurableFiles;
+import io.quorate.api.common.MemberScope;
 import io.quorate.engine.node.membership.IdentityStore;
 import io.quorate.spi.storage.StorageException;
 
@@ -77,7 +78,8 @@ public record IdentityFile(Path memberDir, String name) implements IdentityStore
     public CompletableFuture<Void> probe() {
         // On a hung disk, a virtual thread would block its carrier.
         return CompletableFuture.runAsync(
-                this::writeProbeFile, Thread.ofPlatform().daemon().name("disk-probe")::start);
+                this::writeProbeFile,
+                MemberScope.platformThread().daemon().name("disk-probe")::start);
     }
 
     /** Unlike the free space, a new file also reveals quotas and a lack of inodes. */

@@ -3,6 +3,7 @@ package io.quorate.engine.server.storage;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.quorate.api.common.ConfigException;
+import io.quorate.api.common.MemberScope;
 
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -26,9 +27,17 @@ import java.util.Set;
  * ConfigException} for a symbolic link that {@link PathResolver} does not follow.
  */
 public final class Ownership {
-    static final boolean IS_ROOT = isRoot();
+    private static final boolean IS_ROOT = isRoot();
 
     private Ownership() {}
+
+    /**
+     * Returns whether paths are checked. That needs native access, which an application may lack.
+     */
+    static boolean isChecked() {
+        boolean hasNativeAccess = Ownership.class.getModule().isNativeAccessEnabled();
+        return IS_ROOT && (hasNativeAccess || !MemberScope.current().isEmbedded());
+    }
 
     private static boolean isRoot() {
         try {
@@ -46,7 +55,7 @@ public final class Ownership {
      * it. Root's own member can be in another user's directory, as on a container's volume.
      */
     public static Optional<UserPrincipal> otherOwner(MemberLayout layout) throws IOException {
-        if (!IS_ROOT) return Optional.empty();
+        if (!isChecked()) return Optional.empty();
         try (var resolver = new PathResolver()) {
             Path member;
             try {
@@ -77,7 +86,7 @@ public final class Ownership {
      * @param depth the number of levels below the path to inspect
      */
     public static List<UserPrincipal> otherOwners(Path path, int depth) throws IOException {
-        if (!IS_ROOT) return List.of();
+        if (!isChecked()) return List.of();
         var visitor = new OwnerCollector();
         visitor.addOwnersOfComponents(path);
         Files.walkFileTree(path, Set.of(FileVisitOption.FOLLOW_LINKS), depth, visitor);

@@ -47,12 +47,12 @@ public final class PathResolver implements AutoCloseable {
      * @throws NoSuchFileException if this process is root, and the path does not exist
      */
     public Path resolve(Path path) throws IOException {
-        return Ownership.IS_ROOT ? walk(path, false) : path;
+        return Ownership.isChecked() ? walk(path, false) : path;
     }
 
     /** Creates a directory and its parents durably with mode 0700, and returns a stable path. */
     public Path createDirectories(Path directory) throws IOException {
-        if (Ownership.IS_ROOT) return walk(directory, true);
+        if (Ownership.isChecked()) return walk(directory, true);
         DurableFiles.createDirectories(directory, DataDirectory.OWNER_ONLY);
         return directory;
     }
@@ -65,7 +65,7 @@ public final class PathResolver implements AutoCloseable {
      */
     public Path createPrivateDirectory(Path directory) throws IOException {
         Path result = createDirectories(directory);
-        if (!Ownership.IS_ROOT) return result;
+        if (!Ownership.isChecked()) return result;
         Path parent = resolve(requireNonNull(directory.toAbsolutePath().getParent()));
         Path entry = parent.resolve(requireNonNull(directory.getFileName()));
         boolean isRedirected =

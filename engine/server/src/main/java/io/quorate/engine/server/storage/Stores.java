@@ -2,6 +2,7 @@ package io.quorate.engine.server.storage;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.MemberScope;
 import io.quorate.engine.node.membership.FirstStartValidator;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry;
@@ -86,7 +87,10 @@ public final class Stores implements AutoCloseable {
         directory.createDirectories();
         ExecutorService background =
                 Executors.newCachedThreadPool(
-                        Thread.ofPlatform().daemon().name("storage-background-", 0).factory());
+                        MemberScope.platformThread()
+                                .daemon()
+                                .name("storage-background-", 0)
+                                .factory());
         Env logEnv =
                 new Env(
                         directory.logDir(),
@@ -119,6 +123,8 @@ public final class Stores implements AutoCloseable {
             mayOpenState.complete(null);
         } catch (RuntimeException | Error e) {
             mayOpenState.completeExceptionally(e);
+            // Ends a wait for the state store's lock.
+            if (Thread.currentThread().isInterrupted()) background.shutdownNow();
             stateFuture.handle((store, failure) -> close(store)).join();
             background.shutdown();
             throw e;
@@ -128,10 +134,17 @@ public final class Stores implements AutoCloseable {
             logOpened(logPlugin, Part.LOG, directory.logDir());
             logOpened(statePlugin, Part.STATE, directory.stateDir());
             return stores;
-        } catch (CompletionException e) {
-            log.close();
-            background.shutdown();
-            throw e.getCause() instanceof RuntimeException cause ? cause : e;
+        } catch (RuntimeException | Error e) {
+            try (log) {
+                stateFuture.handle((store, failure) -> close(store)).join();
+            } finally {
+                background.shutdown();
+            }
+            if (e instanceof CompletionException
+                    && e.getCause() instanceof RuntimeException cause) {
+                throw cause;
+            }
+            throw e;
         }
     }
 

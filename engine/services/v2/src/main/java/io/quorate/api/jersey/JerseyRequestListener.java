@@ -1,5 +1,6 @@
 package io.quorate.api.jersey;
 
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.http.BufferedBody;
 import io.quorate.api.http.HeaderFields;
 import io.quorate.api.http.HttpRequest;
@@ -64,7 +65,7 @@ final class JerseyRequestListener implements HttpRequestListener {
 
     private synchronized void startThread(StreamingBody streamingBody) {
         streamingThread =
-                Thread.ofVirtual()
+                MemberScope.virtualThread()
                         .name("streaming-body")
                         .unstarted(
                                 response.keepRequestMemory(

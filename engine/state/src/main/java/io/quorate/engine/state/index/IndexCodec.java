@@ -73,8 +73,11 @@ public final class IndexCodec {
         }
         List<Subtree> level = new ArrayList<>();
         byte[] lastKey = {};
+        long heapBytes = 0;
         while (in.readBoolean()) {
             Leaf leaf = Leaf.read(in, cache);
+            heapBytes += leaf.heapBytes();
+            HeapGuard.checkBudget(heapBytes);
             level.add(new Subtree(Leaf.separator(lastKey, leaf.key(0)), leaf));
             lastKey = leaf.key(leaf.size - 1);
         }

@@ -3,6 +3,7 @@ package io.quorate.engine.state.mvcc;
 import static java.lang.System.Logger.Level.INFO;
 
 import io.quorate.api.common.LogFields;
+import io.quorate.engine.state.index.HeapGuard;
 import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.index.KeyIndex;
 import io.quorate.engine.state.schema.KeyValueCodec;
@@ -30,6 +31,8 @@ public final class IndexLoader {
 
     /** Progress is logged every few seconds. */
     private static final int RECORDS_PER_MESSAGE = 500_000;
+
+    private static final int RECORDS_PER_CHECK = 16;
 
     private final KeyValueCodec codec = new KeyValueCodec();
     private final RecordMetadataReader metadata = new RecordMetadataReader(codec);
@@ -94,6 +97,7 @@ public final class IndexLoader {
         IndexEntry entry = readEntry(cursor);
         lastRevision = entry.mainRevision;
         index.put(entry.key, newest -> isNeeded(entry, newest) ? entry : null);
+        if (records % RECORDS_PER_CHECK == 0) HeapGuard.checkBudget(index.root().heapBytes());
         if (++records % RECORDS_PER_MESSAGE == 0) {
             LOG.log(
                     INFO,

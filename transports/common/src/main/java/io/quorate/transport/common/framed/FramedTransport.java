@@ -1,5 +1,6 @@
 package io.quorate.transport.common.framed;
 
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.transport.Peer;
@@ -139,7 +140,7 @@ public final class FramedTransport implements Transport {
         if (reverseConnections.putIfAbsent(peerId, reverse) != null) return;
         // Checked after the insertion, so that a concurrent removePeer() cannot miss it.
         if (!links.containsKey(peerId)) reverse.cancel();
-        Thread.ofPlatform()
+        MemberScope.platformThread()
                 .daemon()
                 .name("peer-from-" + Long.toHexString(peerId))
                 .start(() -> {
@@ -237,7 +238,10 @@ public final class FramedTransport implements Transport {
         snapshots.add(snapshot);
         if (closed) snapshot.cancel();
         result.whenComplete((done, thrown) -> snapshots.remove(snapshot));
-        Thread.ofPlatform().daemon().name("snapshot-to-" + Long.toHexString(to)).start(snapshot);
+        MemberScope.platformThread()
+                .daemon()
+                .name("snapshot-to-" + Long.toHexString(to))
+                .start(snapshot);
         return result.copy();
     }
 

@@ -1,5 +1,6 @@
 package io.quorate.transport.common.framed;
 
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.SnapshotBody;
@@ -92,7 +93,7 @@ final class OutboundSnapshot implements Runnable {
 
     private void sendSnapshot(FramedConnection activeConnection) throws IOException {
         CompletableFuture<Void> response = new CompletableFuture<>();
-        Thread.ofVirtual()
+        MemberScope.virtualThread()
                 .name("snapshot-response-reader-" + Long.toHexString(peer.memberId()))
                 .start(() -> readResponse(activeConnection, response));
         activeConnection.codec().write(FrameCodec.Kind.SNAPSHOT_HEADER, header);

@@ -4,6 +4,7 @@ import static java.lang.System.Logger.Level.DEBUG;
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.TransportEnv;
@@ -127,8 +128,11 @@ final class PeerLink {
         this.dialer = dialer;
         this.onResponse = onResponse;
         this.queue = new MessageQueue(settings.queueBytes(), settings.queueMessages());
-        Thread.ofPlatform().daemon().name("peer-to-" + peerIdHex()).start(this::runWriter);
-        Thread.ofPlatform().daemon().name("peer-dial-" + peerIdHex()).start(this::runDialer);
+        MemberScope.platformThread().daemon().name("peer-to-" + peerIdHex()).start(this::runWriter);
+        MemberScope.platformThread()
+                .daemon()
+                .name("peer-dial-" + peerIdHex())
+                .start(this::runDialer);
     }
 
     Peer peer() {

@@ -1,5 +1,6 @@
 package io.quorate.transport.common.framed;
 
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.tls.ChannelSocket;
 
 import java.io.FilterOutputStream;
@@ -194,7 +195,7 @@ final class SpillingSocket extends ChannelSocket {
      */
     @Override
     public void close() throws IOException {
-        Thread.ofVirtual().name("peer-close").start(this::closeSelectors);
+        MemberScope.virtualThread().name("peer-close").start(this::closeSelectors);
         super.close();
     }
 

@@ -1,5 +1,7 @@
 package io.quorate.api.common.memory;
 
+import io.quorate.api.common.MemberScope;
+
 import java.util.List;
 import java.util.function.LongSupplier;
 
@@ -64,9 +66,9 @@ public final class MemoryBudget {
         return new MemoryBudget(heapBytes, Math.clamp(sharedBytes, heapBytes / 2, heapBytes));
     }
 
-    /** Returns a new budget for this JVM's maximum heap. */
+    /** Returns a new budget for the heap of the current {@link MemberScope}. */
     public static MemoryBudget ofMaxHeap() {
-        return ofHeap(Runtime.getRuntime().maxMemory());
+        return ofHeap(MemberScope.current().heapBytes());
     }
 
     public long heapBytes() {

@@ -5,7 +5,9 @@ import io.helidon.webserver.WebServer;
 import io.helidon.webserver.WebServerConfig;
 import io.helidon.webserver.http.HttpRouting;
 import io.quorate.api.common.ConfigException;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.MemberUrl;
+import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.server.accept.ConnectionAcceptor;
@@ -103,9 +105,13 @@ public final class HttpListener implements AutoCloseable {
             Optional<TlsContexts> tls,
             boolean reusePort,
             Consumer<WebServerConfig.Builder> customizer) {
+        ServerMemory memory =
+                MemberScope.current().isEmbedded()
+                        ? new ServerMemory(MemoryBudget.ofMaxHeap())
+                        : ServerMemory.DEFAULT;
         ListenSocket socket = ListenSocket.bind(url, reusePort);
         try {
-            return start(socket, routing, handler, tls, ServerMemory.DEFAULT, customizer);
+            return start(socket, routing, handler, tls, memory, customizer);
         } catch (RuntimeException e) {
             socket.close();
             throw e;

@@ -1,5 +1,6 @@
 package io.quorate.api.http.memory;
 
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.memory.ServerMemory.Priority;
 
@@ -114,7 +115,7 @@ public final class RequestMemory {
             if (longLived) connection.markAuthenticated();
         } else if (!login) {
             Runnable verification = connection.tryBeginVerification(head);
-            if (verification != null) Thread.startVirtualThread(keepDuring(verification));
+            if (verification != null) MemberScope.virtualThread().start(keepDuring(verification));
         }
     }
 

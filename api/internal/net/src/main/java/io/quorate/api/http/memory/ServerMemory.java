@@ -1,6 +1,7 @@
 package io.quorate.api.http.memory;
 
 import io.grpc.MethodDescriptor;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.http.HttpRequest;
@@ -25,7 +26,8 @@ public final class ServerMemory {
     public static final String OVERLOAD_MESSAGE = "etcdserver: too many requests";
 
     /** The budget of all servers in this JVM that are not given their own. */
-    public static final ServerMemory DEFAULT = new ServerMemory(MemoryBudget.ofMaxHeap());
+    public static final ServerMemory DEFAULT =
+            new ServerMemory(MemoryBudget.ofHeap(MemberScope.PROCESS.heapBytes()));
 
     /** Grants every charge. */
     public static final ServerMemory UNLIMITED =

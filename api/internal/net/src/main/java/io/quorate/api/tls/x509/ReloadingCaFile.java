@@ -1,9 +1,9 @@
 package io.quorate.api.tls.x509;
 
-import io.quorate.api.common.LogFields;
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
+import io.quorate.api.common.LogFields;
 import io.quorate.api.tls.pem.Pem;
 
 import java.io.IOException;

@@ -1,5 +1,6 @@
 package io.quorate.engine.service.console;
 
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.http.BufferedBody;
 import io.quorate.api.http.HttpRequest;
@@ -65,7 +66,9 @@ final class QueryCall implements HttpRequestListener {
 
     @Override
     public void onRequestEnd() {
-        Thread.ofVirtual().name("console").start(responseWriter.keepRequestMemory(this::respond));
+        MemberScope.virtualThread()
+                .name("console")
+                .start(responseWriter.keepRequestMemory(this::respond));
     }
 
     private void respond() {

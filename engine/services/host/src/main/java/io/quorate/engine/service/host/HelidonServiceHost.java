@@ -48,12 +48,6 @@ import java.util.function.Supplier;
 public final class HelidonServiceHost implements ServiceHost {
     private static final System.Logger LOG = LogFields.logger("io.quorate.engine.service.host");
 
-    /**
-     * Helidon otherwise installs a deserialization filter for the whole JVM, including other
-     * plugins.
-     */
-    private static final String SERIAL_FILTER_PROPERTY = "helidon.serialFilter.missing.action";
-
     /** Memory is the actual limit. Helidon ends a connection that appears to exceed this one. */
     private static final int MAX_STREAMS_PER_CONNECTION = 8192;
 
@@ -92,7 +86,7 @@ public final class HelidonServiceHost implements ServiceHost {
 
     @Override
     public void start(ServiceHostEnv env) {
-        System.getProperties().putIfAbsent(SERIAL_FILTER_PROPERTY, "IGNORE");
+        SharedLibraries.keepSerialFilter();
         PluginRunner reflection = new PluginRunner("grpc-reflection", env.timeout());
         dependencies.put(reflection, List.of());
         grpcServices.addReflection(reflection);

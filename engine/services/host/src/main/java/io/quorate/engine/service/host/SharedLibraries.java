@@ -1,12 +1,13 @@
 package io.quorate.engine.service.host;
 
-import io.quorate.api.common.LogFields;
 import io.grpc.LoadBalancerProvider;
 import io.grpc.LoadBalancerRegistry;
 import io.grpc.ManagedChannelProvider;
 import io.grpc.ManagedChannelRegistry;
 import io.grpc.NameResolverProvider;
 import io.grpc.NameResolverRegistry;
+import io.helidon.common.SerializationConfig;
+import io.quorate.api.common.LogFields;
 
 import jakarta.ws.rs.ext.RuntimeDelegate;
 
@@ -24,6 +25,20 @@ final class SharedLibraries {
     private static final System.Logger LOG = LogFields.logger("io.quorate.engine.service.host");
 
     private SharedLibraries() {}
+
+    /** Keeps Helidon from installing a deserialization filter for the whole JVM. */
+    static void keepSerialFilter() {
+        var ignore = SerializationConfig.Action.IGNORE;
+        try {
+            SerializationConfig.builder()
+                    .onNoConfig(ignore)
+                    .onWrongConfig(ignore)
+                    .build()
+                    .configure();
+        } catch (IllegalArgumentException e) {
+            // The application uses Helidon too, and has already configured it.
+        }
+    }
 
     /**
      * Makes the server's Jersey independent of the context class loader. That of a plugin has no

@@ -3,6 +3,7 @@ package io.quorate.engine.service.peer;
 import com.google.protobuf.ByteString;
 
 import io.helidon.http.Header;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.http.client.Request;
 import io.quorate.engine.node.peer.LeaseTimeToLive;
 import io.quorate.engine.node.peer.PeerClient;
@@ -203,7 +204,7 @@ public final class HttpPeerClient implements PeerClient {
 
     private static <T extends @Nullable Object> CompletableFuture<T> call(Exchange<T> exchange) {
         var call = new Call<T>();
-        Thread.ofVirtual().name("peer-request").start(() -> call.run(exchange));
+        MemberScope.virtualThread().name("peer-request").start(() -> call.run(exchange));
         return call;
     }
 

@@ -3,6 +3,7 @@ package io.quorate.engine.service.policy;
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.metrics.Counter;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.spi.audit.AuditListener;
@@ -60,7 +61,10 @@ final class AuditDispatcher implements AutoCloseable {
                         "listener",
                         name);
         this.thread =
-                Thread.ofPlatform().daemon().name("audit-" + name).start(this::runDeliveryLoop);
+                MemberScope.platformThread()
+                        .daemon()
+                        .name("audit-" + name)
+                        .start(this::runDeliveryLoop);
     }
 
     /** Enqueues a record, or drops it if the queue is full. Never blocks. */

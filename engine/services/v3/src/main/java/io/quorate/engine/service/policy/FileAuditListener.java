@@ -1,6 +1,7 @@
 package io.quorate.engine.service.policy;
 
 import io.quorate.api.common.JsonWriter;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.RotatingFile;
 import io.quorate.spi.audit.AuditListener;
 import io.quorate.spi.audit.AuditRecord;
@@ -38,7 +39,7 @@ public final class FileAuditListener implements AuditListener {
                         rotation,
                         clock,
                         task ->
-                                Thread.ofPlatform()
+                                MemberScope.platformThread()
                                         .daemon()
                                         .name("audit-rotation-cleanup")
                                         .start(task));

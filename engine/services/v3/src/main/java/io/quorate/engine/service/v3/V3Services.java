@@ -1,12 +1,12 @@
 package io.quorate.engine.service.v3;
 
-import io.quorate.api.common.LogFields;
 import static io.quorate.engine.node.settings.MemberSettings.MAX_TXN_OPS;
 import static io.quorate.engine.node.settings.ObservabilitySettings.METRICS;
 import static io.quorate.engine.node.settings.ObservabilitySettings.WARNING_UNARY_REQUEST_DURATION;
 import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
 
 import io.grpc.ServerServiceDefinition;
+import io.quorate.api.common.LogFields;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.auth.Passwords;

@@ -7,6 +7,7 @@ import io.helidon.common.socket.HelidonSocket;
 import io.helidon.webserver.ConnectionContext;
 import io.helidon.webserver.spi.ServerConnection;
 import io.helidon.webserver.spi.ServerConnectionSelector;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.memory.ServerMemory.Priority;
 import io.quorate.api.http.server.helidon.ClientSocket;
@@ -119,7 +120,7 @@ final class AcceptedConnection {
     /** Like {@link #closeNow}, but takes no lock of the protocol on the calling thread. */
     void evict() {
         socket.abort();
-        if (delegate != null) Thread.startVirtualThread(this::closeNow);
+        if (delegate != null) MemberScope.virtualThread().start(this::closeNow);
     }
 
     /** Closes the connection and cancels its requests. */

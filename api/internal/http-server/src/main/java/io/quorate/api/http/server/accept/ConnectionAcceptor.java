@@ -9,6 +9,7 @@ import io.helidon.webserver.CloseConnectionException;
 import io.helidon.webserver.ConnectionContext;
 import io.helidon.webserver.ListenerConfig;
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.http.memory.ConnectionMemory;
 import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.memory.StallDetector;
@@ -99,8 +100,12 @@ public final class ConnectionAcceptor implements AutoCloseable {
         int maxConnections = config.maxTcpConnections();
         this.descriptors = new Semaphore(maxConnections < 0 ? Integer.MAX_VALUE : maxConnections);
         this.acceptThread =
-                Thread.ofPlatform().daemon(false).name("http-accept").unstarted(this::acceptAll);
-        this.monitorThread = Thread.ofVirtual().name("http-monitor").unstarted(this::monitor);
+                MemberScope.platformThread()
+                        .daemon(false)
+                        .name("http-accept")
+                        .unstarted(this::acceptAll);
+        this.monitorThread =
+                MemberScope.virtualThread().name("http-monitor").unstarted(this::monitor);
     }
 
     public void start() {
@@ -145,7 +150,7 @@ public final class ConnectionAcceptor implements AutoCloseable {
             reserve.add(connection);
         }
         socket.memory().markUnauthenticated(connectionBytes, this, connection::evict);
-        Thread thread = Thread.ofVirtual().unstarted(() -> serve(connection, inReserve));
+        Thread thread = MemberScope.virtualThread().unstarted(() -> serve(connection, inReserve));
         connections.put(connection, thread);
         thread.start();
     }
@@ -236,7 +241,7 @@ public final class ConnectionAcceptor implements AutoCloseable {
                 memory.connections().recordRejection();
                 connection.socket().abort();
             } else if (connection.idleTime().compareTo(idleTimeout) > 0) {
-                Thread.startVirtualThread(connection::closeGracefully);
+                MemberScope.virtualThread().start(connection::closeGracefully);
             }
         }
     }
@@ -270,7 +275,7 @@ public final class ConnectionAcceptor implements AutoCloseable {
     public boolean closeIdleConnections(Duration idleTime) {
         for (AcceptedConnection connection : connections.keySet()) {
             if (connection.idleTime().compareTo(idleTime) > 0) {
-                Thread.startVirtualThread(connection::closeGracefully);
+                MemberScope.virtualThread().start(connection::closeGracefully);
             }
         }
         return connections.isEmpty();
@@ -286,7 +291,7 @@ public final class ConnectionAcceptor implements AutoCloseable {
         try {
             List<Thread> threads = new ArrayList<>(connections.values());
             for (AcceptedConnection connection : connections.keySet()) {
-                Thread.startVirtualThread(connection::closeGracefully);
+                MemberScope.virtualThread().start(connection::closeGracefully);
             }
             long deadlineNanos = System.nanoTime() + config.shutdownGracePeriod().toNanos();
             for (Thread thread : threads) {

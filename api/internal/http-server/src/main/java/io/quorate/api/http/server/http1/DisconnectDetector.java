@@ -1,5 +1,6 @@
 package io.quorate.api.http.server.http1;
 
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.http.HttpRequestListener;
 import io.quorate.api.http.server.helidon.SocketInputBuffer;
 
@@ -51,7 +52,7 @@ final class DisconnectDetector {
         requestCount++;
         if (monitoring) return;
         monitoring = true;
-        Thread.ofVirtual().name("http-disconnect-detector").start(this::monitor);
+        MemberScope.virtualThread().name("http-disconnect-detector").start(this::monitor);
     }
 
     /** Returns whether {@link #awaitRead} would wait for the client. */

@@ -4,6 +4,7 @@ import io.helidon.http.Headers;
 import io.helidon.http.HttpPrologue;
 import io.helidon.webserver.ConnectionContext;
 import io.helidon.webserver.http1.Http1ConnectionListener;
+import io.quorate.api.common.MemberScope;
 
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -23,7 +24,7 @@ public final class ReadHeaderTimeout implements Http1ConnectionListener, AutoClo
     private final Map<String, Future<?>> pendingTimeouts = new ConcurrentHashMap<>();
     private final ScheduledThreadPoolExecutor timer =
             new ScheduledThreadPoolExecutor(
-                    1, Thread.ofPlatform().daemon().name("http-head-timeout").factory());
+                    1, MemberScope.platformThread().daemon().name("http-head-timeout").factory());
 
     /**
      * Creates a timeout.

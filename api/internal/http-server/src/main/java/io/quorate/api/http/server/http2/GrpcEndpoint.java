@@ -3,6 +3,7 @@ package io.quorate.api.http.server.http2;
 import io.grpc.Deadline;
 import io.grpc.ServerServiceDefinition;
 import io.helidon.webserver.ListenerConfig;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.grpc.server.GrpcServer;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
@@ -27,14 +28,14 @@ public final class GrpcEndpoint implements AutoCloseable {
     private final ScheduledThreadPoolExecutor timer;
 
     private GrpcEndpoint(List<ServerServiceDefinition> services, GrpcServerSettings settings) {
-        ThreadFactory threadFactory = Thread.ofVirtual().name("grpc").factory();
+        ThreadFactory threadFactory = MemberScope.virtualThread().name("grpc").factory();
         // Not an ExecutorService, because the final callbacks of a stopped server must never be
         // rejected.
         Executor executor = task -> threadFactory.newThread(task).start();
         this.timer =
                 new ScheduledThreadPoolExecutor(
                         1,
-                        Thread.ofPlatform().daemon().name("grpc-timer").factory(),
+                        MemberScope.platformThread().daemon().name("grpc-timer").factory(),
                         new ThreadPoolExecutor.DiscardPolicy());
         timer.setRemoveOnCancelPolicy(true);
         this.server =

@@ -4,6 +4,7 @@ import io.helidon.common.concurrency.limits.FixedLimit;
 import io.helidon.common.concurrency.limits.Limit;
 import io.helidon.webserver.ConnectionContext;
 import io.helidon.webserver.spi.ServerConnectionSelector;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.HttpRequestListener;
@@ -39,7 +40,7 @@ final class RoutingFallbackHandler implements HttpHandler {
             return delegate.open(request, response);
         }
         HelidonHttp2Bridge bridge = new HelidonHttp2Bridge(context, request, response);
-        Thread.ofVirtual()
+        MemberScope.virtualThread()
                 .name("http-routing")
                 .start(
                         response.keepRequestMemory(

@@ -1,5 +1,7 @@
 package io.quorate.api.http.grpc.server;
 
+import io.quorate.api.common.MemberScope;
+
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -44,6 +46,7 @@ public final class CoalescingTask {
             try {
                 work.run();
             } catch (RuntimeException | Error failure) {
+                MemberScope.current().failIfFatal(failure);
                 onFailure.accept(failure);
             }
             scheduleCount = pendingScheduleCount.addAndGet(-scheduleCount);

@@ -1,6 +1,5 @@
 package io.quorate.api.http.grpc.server;
 
-import io.quorate.api.common.LogFields;
 import io.grpc.Attributes;
 import io.grpc.Codec;
 import io.grpc.Compressor;
@@ -16,6 +15,8 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.common.FairYield;
+import io.quorate.api.common.LogFields;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.http.grpc.GrpcHeaders;
 import io.quorate.api.http.grpc.GrpcMessageCodec;
 import io.quorate.api.http.grpc.MessageDeframer;
@@ -450,6 +451,7 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         } catch (StatusRuntimeException e) {
             closeAfterException(e.getStatus(), e.getTrailers());
         } catch (RuntimeException | Error e) {
+            MemberScope.current().failIfFatal(e);
             LOG.log(
                     System.Logger.Level.ERROR,
                     () -> "handler of " + method.getFullMethodName() + " failed",

@@ -3,6 +3,7 @@ package io.quorate.engine.service.v3.concurrency;
 import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.proto.election.CampaignRequest;
 import io.quorate.api.proto.election.CampaignResponse;
@@ -211,7 +212,7 @@ public final class ElectionService {
         private final ServerCallStreamObserver<LeaderResponse> observer;
         private final CancellableWait wakeup;
         private final Thread thread =
-                Thread.ofVirtual().name("observe").unstarted(Context.current().wrap(this));
+                MemberScope.virtualThread().name("observe").unstarted(Context.current().wrap(this));
 
         LeaderObserver(
                 LockQueue lockQueue,

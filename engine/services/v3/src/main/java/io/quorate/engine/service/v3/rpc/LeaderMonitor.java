@@ -6,6 +6,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.http.grpc.server.ClientEvictedException;
 import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.api.proto.WatchGrpc;
@@ -155,8 +156,8 @@ public final class LeaderMonitor {
             callsToClose.forEach(this::unregisterCall);
         }
         // Use one thread per call, because closing may block on a client that does not read.
-        callsToClose.forEach(
-                call -> Thread.ofVirtual().name("leader-lost").start(() -> call.closeWith(error)));
+        callsToClose.forEach(call ->
+                MemberScope.virtualThread().name("leader-lost").start(() -> call.closeWith(error)));
     }
 
     /** A call that another thread may close. After that, the handler's messages are discarded. */

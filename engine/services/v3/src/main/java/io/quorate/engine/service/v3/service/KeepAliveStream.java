@@ -2,6 +2,7 @@ package io.quorate.engine.service.v3.service;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.http.grpc.server.CoalescingTask;
 import io.quorate.api.http.http2.SendBatch;
@@ -47,7 +48,10 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     private final AtomicReference<@Nullable CoalescingTask> sender =
             new AtomicReference<>(
                     new CoalescingTask(
-                            task -> Thread.ofVirtual().name("lease-keep-alive").start(task),
+                            task ->
+                                    MemberScope.virtualThread()
+                                            .name("lease-keep-alive")
+                                            .start(task),
                             this::sendResponses,
                             this::fail));
 

@@ -6,6 +6,7 @@ import static java.lang.System.Logger.Level.WARNING;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.PlatformThreadPool;
 import io.quorate.api.metrics.Histogram;
 import io.quorate.api.proto.SnapshotResponse;
@@ -76,7 +77,7 @@ final class SnapshotSender extends OutputStream {
     private final Histogram durationHistogram;
     private final Limits limits;
     private final MessageDigest sha256 = BoltFile.sha256();
-    private final Thread thread = Thread.ofVirtual().name("snapshot").unstarted(this::run);
+    private final Thread thread = MemberScope.virtualThread().name("snapshot").unstarted(this::run);
 
     /** The platform thread while it sends; null otherwise. */
     private volatile @Nullable Thread sendingThread;

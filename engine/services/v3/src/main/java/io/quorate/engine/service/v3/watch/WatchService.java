@@ -5,6 +5,7 @@ import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
 
 import io.grpc.ServerCall;
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.metrics.Histogram;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.proto.WatchGrpc;
@@ -51,7 +52,8 @@ public final class WatchService {
     private final ScheduledExecutorService timer;
     private final RandomGenerator random;
     private final long progressIntervalNanos;
-    private final ThreadFactory threadFactory = Thread.ofVirtual().name("watch-", 0).factory();
+    private final ThreadFactory threadFactory =
+            MemberScope.virtualThread().name("watch-", 0).factory();
 
     /** Guarded by this, as is {@link #evictionTimer}. */
     private int callCount;

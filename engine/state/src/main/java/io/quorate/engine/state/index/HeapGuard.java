@@ -1,5 +1,6 @@
-package io.quorate.engine.state;
+package io.quorate.engine.state.index;
 
+import io.quorate.api.common.MemberScope;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.LogPosition;
@@ -12,6 +13,9 @@ import org.jspecify.annotations.Nullable;
  * Reports that the state does not fit in the heap, shortly before the JVM would exit with an {@link
  * OutOfMemoryError} that explains nothing. It measures the heap instead of estimating it, so it
  * never refuses a state that would have fitted with room to run.
+ *
+ * <p>An embedded member cannot measure its part of the heap, so its estimated state is compared
+ * with its budget.
  */
 public final class HeapGuard {
     private static final double COLLECT_ABOVE = 0.9;
@@ -23,16 +27,32 @@ public final class HeapGuard {
     /** An upper bound on the heap that a loaded record retains, apart from its content. */
     private static final int RECORD_OVERHEAD_BYTES = 256;
 
+    /** The part of its budget that an embedded member's state may fill: twice the state share. */
+    private static final double MAX_BUDGET_FRACTION = 0.6;
+
     private HeapGuard() {}
 
     /**
-     * Checks that the heap has room left. Runs a full garbage collection if it appears to have
-     * none.
+     * Checks that a state, or the loaded part of it, fits in the budget if the member is embedded.
+     *
+     * @throws StorageException.FatalException if it does not
+     */
+    public static void checkBudget(long stateBytes) {
+        MemberScope scope = MemberScope.current();
+        if (!scope.isEmbedded() || stateBytes <= scope.heapBytes() * MAX_BUDGET_FRACTION) return;
+        throw new StorageException.FatalException(
+                "not enough memory for this data: the key index, leases, users and v2 keys do not fit in the member's budget; raise --memory-limit",
+                null);
+    }
+
+    /**
+     * Checks that the heap has room left, unless the member is embedded. Runs a full garbage
+     * collection if it appears to have none.
      *
      * @throws StorageException.FatalException if the heap is almost full of live objects
      */
     public static void check() {
-        if (usedFraction() < COLLECT_ABOVE) return;
+        if (MemberScope.current().isEmbedded() || usedFraction() < COLLECT_ABOVE) return;
         System.gc();
         if (usedFraction() < FAIL_ABOVE) return;
         throw new StorageException.FatalException(
@@ -49,7 +69,7 @@ public final class HeapGuard {
     }
 
     /** Returns a view whose cursors call {@link #check} as they advance. It owns the given view. */
-    static ReadView guard(ReadView view) {
+    public static ReadView guard(ReadView view) {
         return new GuardedView(view);
     }
 

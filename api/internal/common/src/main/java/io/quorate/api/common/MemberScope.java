@@ -1,0 +1,122 @@
+package io.quorate.api.common;
+
+import java.time.Duration;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Gives an embedded member what {@code bin/etcd} gets from its process: a heap limit, a stop on a
+ * fatal error in any thread, and the release of its plugins at the end. Thread-safe.
+ *
+ * <p>A thread inherits the scope of the thread that creates it. Only threads from {@link
+ * #platformThread} and {@link #virtualThread} belong to the member, so a thread that an application
+ * starts in a callback cannot fail it.
+ */
+public final class MemberScope implements Thread.UncaughtExceptionHandler, AutoCloseable {
+    /** The scope of a program that owns its JVM. It has the whole heap, and no other effect. */
+    public static final MemberScope PROCESS = new MemberScope(Runtime.getRuntime().maxMemory());
+
+    private static final InheritableThreadLocal<MemberScope> SCOPE = new InheritableThreadLocal<>();
+
+    /** The wait for threads that have been told to stop, but may be blocked in a plugin. */
+    private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(2);
+
+    private final long heapBytes;
+    private final CloseStack resources = new CloseStack(); // guarded by this
+    private volatile Consumer<Throwable> failureHandler = _ -> {};
+
+    /** Creates the scope of an embedded member with the given memory budget. */
+    public MemberScope(long heapBytes) {
+        this.heapBytes = heapBytes;
+    }
+
+    /** Returns the calling thread's scope. */
+    public static MemberScope current() {
+        MemberScope scope = SCOPE.get();
+        return scope == null ? PROCESS : scope;
+    }
+
+    /** Returns a builder of platform threads that belong to the current scope. */
+    public static Thread.Builder.OfPlatform platformThread() {
+        return current().adopt(Thread.ofPlatform());
+    }
+
+    /** Returns a builder of virtual threads that belong to the current scope. */
+    public static Thread.Builder.OfVirtual virtualThread() {
+        return current().adopt(Thread.ofVirtual());
+    }
+
+    /** Makes a builder's threads belong to this scope, and returns it. */
+    public <B extends Thread.Builder> B adopt(B builder) {
+        if (isEmbedded()) builder.uncaughtExceptionHandler(this);
+        return builder;
+    }
+
+    /** Returns whether the JVM belongs to an application. */
+    public boolean isEmbedded() {
+        return this != PROCESS;
+    }
+
+    /** Returns the heap that the member may use. */
+    public long heapBytes() {
+        return heapBytes;
+    }
+
+    /** Starts a member in this scope, on the calling thread. Closes the scope if that fails. */
+    public <T> T start(Supplier<T> starter) {
+        if (!isEmbedded()) return starter.get();
+        MemberScope outer = SCOPE.get();
+        SCOPE.set(this);
+        try {
+            return starter.get();
+        } catch (RuntimeException | Error e) {
+            close();
+            throw e;
+        } finally {
+            if (outer == null) SCOPE.remove();
+            else SCOPE.set(outer);
+        }
+    }
+
+    /** Sets the action that stops an embedded member. It must not block. */
+    public void onFatalError(Consumer<Throwable> handler) {
+        if (isEmbedded()) failureHandler = handler;
+    }
+
+    /**
+     * Stops an embedded member if the failure is an {@link Error}. A stack overflow is exempt, so
+     * that a deeply nested request fails alone, as in {@code bin/etcd}.
+     */
+    public void failIfFatal(Throwable e) {
+        if (e instanceof Error && !(e instanceof StackOverflowError)) failureHandler.accept(e);
+    }
+
+    @Override
+    public void uncaughtException(Thread thread, Throwable failure) {
+        failIfFatal(failure);
+        System.getLogger("io.quorate").log(System.Logger.Level.ERROR, thread + " failed", failure);
+    }
+
+    /** Adds a resource that an embedded member closes last, and that a process keeps. */
+    public synchronized void own(AutoCloseable resource) {
+        if (isEmbedded()) resources.add(resource);
+    }
+
+    /** Waits for the member's platform threads to end, and closes the resources. Idempotent. */
+    @Override
+    public synchronized void close() {
+        if (!isEmbedded()) return;
+        // A library's shared thread may have inherited this scope, and must not retain the member.
+        failureHandler = _ -> {};
+        long deadline = System.nanoTime() + JOIN_TIMEOUT.toNanos();
+        try (resources) {
+            for (Thread thread : Thread.getAllStackTraces().keySet()) {
+                if (thread == Thread.currentThread()) continue;
+                if (thread.getUncaughtExceptionHandler() != this) continue;
+                thread.join(Duration.ofNanos(deadline - System.nanoTime()));
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}
