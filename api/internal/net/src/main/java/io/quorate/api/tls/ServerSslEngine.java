@@ -2,6 +2,8 @@ package io.quorate.api.tls;
 
 import static java.lang.System.Logger.Level.WARNING;
 
+import io.quorate.api.common.LogFields;
+
 import org.jspecify.annotations.Nullable;
 
 import java.nio.ByteBuffer;
@@ -33,7 +35,7 @@ import javax.net.ssl.SSLSession;
  * <p>Used by the thread of its connection; the timeout fires on a timer thread.
  */
 final class ServerSslEngine extends SSLEngine {
-    private static final System.Logger LOG = System.getLogger("io.quorate.api.tls");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.api.tls");
 
     private static final ScheduledThreadPoolExecutor TIMER = createTimer();
 
@@ -175,6 +177,8 @@ final class ServerSslEngine extends SSLEngine {
                 new ScheduledThreadPoolExecutor(
                         1, Thread.ofPlatform().daemon().name("tls-deadlines").factory());
         timer.setRemoveOnCancelPolicy(true);
+        timer.setKeepAliveTime(1, TimeUnit.SECONDS);
+        timer.allowCoreThreadTimeOut(true);
         return timer;
     }
 

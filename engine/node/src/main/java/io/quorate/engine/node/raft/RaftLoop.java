@@ -88,7 +88,7 @@ import java.util.function.LongSupplier;
  * receiver has lost its data directory, and {@link TimelineGate} if their histories differ.
  */
 public final class RaftLoop implements EventLoop {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     /** Limits the writes and responses that peers can queue behind a stalled or full disk. */
     private static final int MAX_WRITE_BACKLOG = 1 << 14;
@@ -638,10 +638,10 @@ public final class RaftLoop implements EventLoop {
 
     /** Signals the loop to stop. */
     public void stop() {
+        mailbox.post(RaftEvent.Signal.STOP);
         LOG.log(
                 INFO,
                 "stopping raft",
                 LogFields.of("local-member-id", Long.toHexString(raftState.memberId())));
-        mailbox.post(RaftEvent.Signal.STOP);
     }
 }

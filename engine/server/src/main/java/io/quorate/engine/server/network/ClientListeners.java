@@ -51,7 +51,7 @@ import java.util.function.BooleanSupplier;
  * #close} block the other methods.
  */
 public final class ClientListeners implements AutoCloseable {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
 
     /** Leaves time to close storage before Kubernetes kills the process, by default after 30 s. */
     private static final Duration MAX_GRACE_PERIOD = Duration.ofSeconds(20);
@@ -132,7 +132,7 @@ public final class ClientListeners implements AutoCloseable {
     public synchronized void start(ClientSockets sockets) {
         if (lifecycle.isClosing()) return;
         for (MemberUrl url : config.get(LISTEN_METRICS_URLS)) {
-            metricsListeners.add(startMetricsListener(url));
+            startMetricsListener(url);
         }
         for (ListenSocket socket : sockets.client()) {
             clientListeners.add(startClientListener(socket));
@@ -257,7 +257,7 @@ public final class ClientListeners implements AutoCloseable {
                         config.get(GRPC_KEEPALIVE_TIMEOUT));
     }
 
-    private HttpListener startMetricsListener(MemberUrl url) {
+    private void startMetricsListener(MemberUrl url) {
         HttpRouting.Builder routing = HttpRouting.builder();
         services.addMetricsRoutes(routing);
         HttpListener listener =
@@ -268,8 +268,8 @@ public final class ClientListeners implements AutoCloseable {
                         Optional.of(HttpHandler.NONE),
                         List.of(),
                         CompletableFuture.completedFuture(null));
+        metricsListeners.add(listener);
         LOG.log(INFO, "serving metrics", LogFields.of("address", listener.boundUrl().text()));
-        return listener;
     }
 
     /**

@@ -6,6 +6,7 @@ import static java.lang.System.Logger.Level.WARNING;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.PlatformThreadPool;
 import io.quorate.api.metrics.Histogram;
 import io.quorate.api.proto.SnapshotResponse;
@@ -39,7 +40,7 @@ import java.util.concurrent.TimeUnit;
  * yield after each time slice or slow disk read, and wait behind every runnable request.
  */
 final class SnapshotSender extends OutputStream {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v3");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.service.v3");
     private static final int BLOB_BYTES = 32 << 10;
     private static final int MAX_CONCURRENT_SNAPSHOTS = 2;
     private static final long POLL_MILLIS = 500;
@@ -76,7 +77,7 @@ final class SnapshotSender extends OutputStream {
     private final Histogram durationHistogram;
     private final Limits limits;
     private final MessageDigest sha256 = BoltFile.sha256();
-    private final Thread thread = Thread.ofVirtual().name("snapshot").unstarted(this::run);
+    private final Thread thread = MemberScope.virtualThread().name("snapshot").unstarted(this::run);
 
     /** The platform thread while it sends; null otherwise. */
     private volatile @Nullable Thread sendingThread;
