@@ -1,5 +1,6 @@
 package io.quorate.server;
 
+import io.quorate.api.common.LogFields;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -10,7 +11,7 @@ import java.util.function.Consumer;
 final class LeadershipEvents implements AutoCloseable {
     static final int MAX_PENDING = 64;
 
-    private static final System.Logger LOG = System.getLogger("io.quorate.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.server");
 
     private final List<Consumer<Leadership>> listeners;
     private final ThreadPoolExecutor executor =

@@ -13,7 +13,7 @@ import java.util.List;
 
 /** Writes to the logging backend of the application that embeds a member. */
 final class ApplicationLog implements ConfigLog {
-    private static final System.Logger LOG = System.getLogger("io.quorate.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.server");
 
     @Override
     public void configure(Configuration values) {
