@@ -169,8 +169,9 @@ class EmbeddedMemberIT {
     void stateThatExceedsTheBudgetFailsTheStart() throws Exception {
         try (EtcdServer server = start(single("file").with(MEMORY_LIMIT, "256MiB"));
                 Client client = connect(server)) {
-            for (int i = 0; i < 500; i++)
-                { put(client, ByteString.copyFromUtf8(i + "k".repeat(100_000))); }
+            for (int i = 0; i < 500; i++) {
+                put(client, ByteString.copyFromUtf8(i + "k".repeat(100_000)));
+            }
         }
         assertRejected(single("file").with(MEMORY_LIMIT, "64MiB"), "not enough memory");
     }
@@ -216,7 +217,9 @@ class EmbeddedMemberIT {
             remaining.set(step);
             onLog =
                     _ -> {
-                        if (Thread.currentThread() != starter || remaining.decrementAndGet() != 0) { return; }
+                        if (Thread.currentThread() != starter || remaining.decrementAndGet() != 0) {
+                            return;
+                        }
                         if (!interrupt) throw new OutOfMemoryError("injected");
                         starter.interrupt();
                     };

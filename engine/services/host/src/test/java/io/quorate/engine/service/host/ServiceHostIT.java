@@ -13,6 +13,7 @@ import static io.quorate.engine.node.settings.PluginSettings.SERVICE_SETTING;
 import static io.quorate.engine.node.settings.PluginSettings.SERVICE_TIMEOUT;
 import static io.quorate.engine.node.settings.PluginSettings.STORAGE_LOG;
 import static io.quorate.engine.node.settings.PluginSettings.STORAGE_STATE;
+import static io.quorate.engine.node.settings.PolicySettings.MEMORY_LIMIT;
 import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
 import static io.quorate.engine.node.settings.SecuritySettings.HOST_WHITELIST;
 
@@ -159,6 +160,7 @@ class ServiceHostIT {
             Path directory, int extensionPort, Map<String, String> settings, Duration timeout) {
         ServerConfig config =
                 ServerConfig.DEFAULT
+                        .with(MEMORY_LIMIT, Runtime.getRuntime().maxMemory())
                         .with(NAME, "a")
                         .with(DATA_DIR, directory.resolve("data"))
                         .with(LISTEN_PEER_URLS, "http://127.0.0.1:0")
