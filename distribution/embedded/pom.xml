@@ -14,8 +14,8 @@
 
   <properties>
     <publish.skip>false</publish.skip>
-    <!-- Only the tests use a client. -->
-    <test.jvm.args>--add-reads io.quorate.embedded=io.quorate.api.client,io.quorate.api.proto,com.google.protobuf,io.grpc</test.jvm.args>
+    <!-- Only the tests use a client and the SPIs. -->
+    <test.jvm.args>--add-reads io.quorate.embedded=io.quorate.api.client,io.quorate.api.proto,io.quorate.spi.extension,io.quorate.spi.plugin,com.google.protobuf,io.grpc</test.jvm.args>
   </properties>
 
   <dependencies>

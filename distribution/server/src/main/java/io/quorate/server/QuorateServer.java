@@ -191,7 +191,7 @@ public final class QuorateServer implements AutoCloseable {
         private Builder() {}
 
         /**
-         * Sets a flag. An empty {@code listen-client-urls} opens no client port.
+         * Sets a flag. With {@code none} for {@code listen-client-urls}, no client port is opened.
          *
          * @param flag the name without leading dashes, such as {@code data-dir}
          * @param value an object whose {@code toString} has the flag's syntax, such as a path

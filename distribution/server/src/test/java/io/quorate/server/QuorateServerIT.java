@@ -205,7 +205,7 @@ class QuorateServerIT {
         return new String[] {
             "--name=m" + index,
             "--data-dir=" + directory.resolve("m" + index),
-            "--listen-client-urls=",
+            "--listen-client-urls=none",
             "--listen-peer-urls=" + peerUrls.get(index),
             "--initial-advertise-peer-urls=" + peerUrls.get(index)
         };

@@ -264,6 +264,7 @@ public final class ConfigFile {
                     PASSWORD,
                     USER,
                     URLS,
+                    OPTIONAL_URLS,
                     ORIGINS,
                     CLUSTER_STATE,
                     DISCOVERY_FALLBACK,
@@ -282,7 +283,8 @@ public final class ConfigFile {
         } catch (InvalidValueException e) {
             throw new ConfigException(
                     switch (flag.type()) {
-                        case URLS -> "unexpected error setting up " + key + ": " + e.getMessage();
+                        case URLS, OPTIONAL_URLS ->
+                                "unexpected error setting up " + key + ": " + e.getMessage();
                         case CLUSTER_STATE -> "unexpected clusterState \"" + text + "\"";
                         default ->
                                 "invalid value \""

@@ -174,9 +174,8 @@ public final class ServerConfigFactory {
                 LISTEN_CLIENT_HTTP_URLS,
                 INITIAL_ADVERTISE_PEER_URLS,
                 ADVERTISE_CLIENT_URLS);
-        if (values.get(LISTEN_CLIENT_URLS).isEmpty()) {
-            if (!values.isSet(ADVERTISE_CLIENT_URLS))
-                values = values.with(ADVERTISE_CLIENT_URLS, "");
+        if (values.get(LISTEN_CLIENT_URLS).isEmpty() && !values.hasValue(ADVERTISE_CLIENT_URLS)) {
+            values = values.with(ADVERTISE_CLIENT_URLS, SettingType.NO_URLS);
         } else if (values.get(LISTEN_CLIENT_HTTP_URLS).isEmpty()) {
             log.warn(
                     "Running http and grpc server on single port. This is not recommended for"

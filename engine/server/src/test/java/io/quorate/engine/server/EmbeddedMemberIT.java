@@ -119,11 +119,13 @@ class EmbeddedMemberIT {
             Thread.Builder threads =
                     server.scope.start(() ->
                             virtual ? MemberScope.virtualThread() : MemberScope.platformThread());
-            threads.start(
-                            () -> {
-                                throw new StackOverflowError("injected");
-                            })
-                    .join();
+            for (Error contained : List.of(new StackOverflowError(), new LinkageError())) {
+                threads.start(
+                                () -> {
+                                    throw contained;
+                                })
+                        .join();
+            }
             assertFalse(server.terminated().isDone());
             threads.start(
                             () -> {

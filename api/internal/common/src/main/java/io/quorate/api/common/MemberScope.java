@@ -22,6 +22,7 @@ public final class MemberScope implements Thread.UncaughtExceptionHandler, AutoC
     private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(2);
 
     private final long heapBytes;
+    private final ClassLoader contextLoader = Thread.currentThread().getContextClassLoader();
     private final CloseStack resources = new CloseStack(); // guarded by this
     private volatile Consumer<Throwable> failureHandler = _ -> {};
 
@@ -50,6 +51,16 @@ public final class MemberScope implements Thread.UncaughtExceptionHandler, AutoC
     public <B extends Thread.Builder> B adopt(B builder) {
         if (isEmbedded()) builder.uncaughtExceptionHandler(this);
         return builder;
+    }
+
+    /** Starts a virtual thread of this scope from a thread outside it, inheriting nothing. */
+    public void startThread(String name, Runnable task) {
+        adopt(Thread.ofVirtual().name(name).inheritInheritableThreadLocals(false))
+                .start(() -> {
+                    SCOPE.set(this);
+                    Thread.currentThread().setContextClassLoader(contextLoader);
+                    task.run();
+                });
     }
 
     /** Returns whether the JVM belongs to an application. */
@@ -84,11 +95,11 @@ public final class MemberScope implements Thread.UncaughtExceptionHandler, AutoC
     }
 
     /**
-     * Stops an embedded member if the failure is an {@link Error}. A stack overflow is exempt, so
-     * that a deeply nested request fails alone, as in {@code bin/etcd}.
+     * Stops an embedded member on the error for which {@code bin/etcd} exits: an {@link
+     * OutOfMemoryError}. Any other failure of a request or a connection affects only that one.
      */
     public void failIfFatal(Throwable e) {
-        if (e instanceof Error && !(e instanceof StackOverflowError)) failureHandler.accept(e);
+        if (e instanceof OutOfMemoryError) failureHandler.accept(e);
     }
 
     @Override

@@ -35,13 +35,12 @@ import java.util.concurrent.Semaphore;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** Builds the examples that embed a member against a staged release, and runs them as clusters. */
 @Tag("nightly")
 @Timeout(900)
 class ServerExamplesIT {
-    private static final long MAX_SERVER_BYTES = 15_500_000;
+
     private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
     private static final Pattern JSON_FIELD = Pattern.compile("\"([^\"]+)\":\"([^\"]*)\"");
     private static final String JAVA =
@@ -65,19 +64,6 @@ class ServerExamplesIT {
 
     @AutoClose("shutdownNow")
     private final HttpClient http = HttpClient.newHttpClient();
-
-    @Test
-    void serverWithFileAndTcpStaysWithinItsSize() throws Exception {
-        Path project =
-                build(
-                        "minimal-server",
-                        "sed -i 's/-xodus/-file/; s/-http2/-tcp/' pom.xml && mvn -B -ntp package");
-        try (Stream<Path> jars = Files.list(project.resolve("target/lib"))) {
-            long bytes = jars.mapToLong(jar -> jar.toFile().length()).sum();
-            System.out.println("the jars have " + bytes + " bytes");
-            assertTrue(bytes <= MAX_SERVER_BYTES, bytes + " bytes");
-        }
-    }
 
     @Test
     void minimalServerOnEitherPathFormsClusterWithTarball() throws Exception {

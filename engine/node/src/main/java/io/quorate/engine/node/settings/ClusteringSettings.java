@@ -47,7 +47,7 @@ public final class ClusteringSettings {
 
     public static final Setting<List<MemberUrl>> ADVERTISE_CLIENT_URLS =
             CLUSTERING
-                    .urls("advertise-client-urls", "http://localhost:2379")
+                    .optionalUrls("advertise-client-urls", "http://localhost:2379")
                     .check((urls, _) ->
                             requireHosts(
                                     urls,

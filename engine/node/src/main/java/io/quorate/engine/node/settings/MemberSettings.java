@@ -73,11 +73,12 @@ public final class MemberSettings {
                                     + " unixs://PATH.");
 
     public static final Setting<List<MemberUrl>> LISTEN_CLIENT_URLS =
-            MEMBER.listenUrls("listen-client-urls", "http://localhost:2379")
+            MEMBER.optionalUrls("listen-client-urls", "http://localhost:2379")
+                    .check((urls, _) -> urls.forEach(Section::requireBindable))
                     .help(
                             "URLs on which to listen for client traffic, both gRPC and HTTP.",
                             "Use http or https with an IP address or localhost, or unix://PATH or"
-                                    + " unixs://PATH. Requires --advertise-client-urls. Empty for no client port.");
+                                    + " unixs://PATH. Requires --advertise-client-urls. With none, only in-process clients are served.");
 
     public static final Setting<List<MemberUrl>> LISTEN_CLIENT_HTTP_URLS =
             MEMBER.listenUrls("listen-client-http-urls", "")

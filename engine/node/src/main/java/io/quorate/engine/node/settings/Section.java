@@ -90,6 +90,13 @@ public final class Section {
                 .map(text -> MemberUrl.parseList(text.isEmpty() ? defaultValue : text));
     }
 
+    /** Like {@link #urls}, for a list that can be {@value SettingType#NO_URLS}. */
+    Builder<List<MemberUrl>> optionalUrls(String name, String defaultValue) {
+        return text(name, SettingType.OPTIONAL_URLS, defaultValue)
+                .map(text -> text.isEmpty() ? defaultValue : text)
+                .map(text -> MemberUrl.parseList(text.equals(SettingType.NO_URLS) ? "" : text));
+    }
+
     /** Declares URLs to bind. Host names are rejected, because their address may change. */
     Builder<List<MemberUrl>> listenUrls(String name, String defaultValue) {
         return urls(name, defaultValue).check((urls, _) -> urls.forEach(Section::requireBindable));

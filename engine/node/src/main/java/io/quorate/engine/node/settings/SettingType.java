@@ -74,6 +74,12 @@ public enum SettingType {
             return canonicalizeUrls(text);
         }
     },
+    OPTIONAL_URLS("URLs, comma-separated, or none") {
+        @Override
+        String canonicalize(String text) {
+            return text.equals(NO_URLS) ? text : canonicalizeUrls(text);
+        }
+    },
     ORIGINS("URLs or *, comma-separated") {
         @Override
         String canonicalize(String text) {
@@ -147,6 +153,9 @@ public enum SettingType {
     },
     /** A flag of a long-obsolete etcd release. Any value is accepted and ignored with a warning. */
     IGNORED("any value");
+
+    /** The empty list of {@link #OPTIONAL_URLS}. As in etcd, an empty text selects the default. */
+    public static final String NO_URLS = "none";
 
     private final String description;
 

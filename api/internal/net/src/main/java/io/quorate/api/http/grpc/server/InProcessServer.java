@@ -6,6 +6,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
 import io.quorate.api.common.FairYield;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.http.grpc.GrpcMessageCodec;
 import io.quorate.api.http.grpc.client.GrpcClientConnection;
 import io.quorate.api.http.http2.ByteSink;
@@ -15,7 +16,6 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -35,12 +35,8 @@ public final class InProcessServer {
     private static final int CALLS_PER_YIELD = 256;
 
     private static final int PERMITS = Integer.MAX_VALUE;
-    private static final ThreadFactory READERS =
-            Thread.ofVirtual()
-                    .name("grpc-in-process")
-                    .inheritInheritableThreadLocals(false)
-                    .factory();
 
+    private final MemberScope scope = MemberScope.current();
     private final GrpcServer server;
     private final DirectCalls isDirect;
 
@@ -76,8 +72,8 @@ public final class InProcessServer {
         byte[] settings = responses.read();
         client.receive(settings, 0, settings.length);
         active.acquireUninterruptibly();
-        READERS.newThread(() -> readRequests(requests, connection)).start();
-        READERS.newThread(() -> readResponses(responses, client, requests)).start();
+        scope.startThread("grpc-in-process", () -> readRequests(requests, connection));
+        scope.startThread("grpc-in-process", () -> readResponses(responses, client, requests));
         client.flush();
         return client;
     }
