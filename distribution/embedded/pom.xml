@@ -14,15 +14,15 @@
 
   <properties>
     <publish.skip>false</publish.skip>
-    <!-- Only the tests use a client. -->
-    <test.jvm.args>--add-reads io.quorate.embedded=io.quorate.api.client,io.quorate.api.proto,com.google.protobuf,io.grpc</test.jvm.args>
+    <!-- Only the tests use a client and the SPIs. -->
+    <test.jvm.args>--add-reads io.quorate.embedded=io.quorate.api.client,io.quorate.api.proto,io.quorate.spi.extension,io.quorate.spi.plugin,com.google.protobuf,io.grpc</test.jvm.args>
   </properties>
 
   <dependencies>
     <!-- Optional dependencies do not reach applications. They are nested in the jar instead; see ServerLoader. -->
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-engine-server</artifactId>
+      <artifactId>quorate-server</artifactId>
       <optional>true</optional>
     </dependency>
     <dependency>
@@ -43,6 +43,41 @@
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-transports-tcp</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-transports-http2</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-transports-rafthttp</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-backends-xodus</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-engine-auto-tls</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-engine-compression</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-engine-jwt</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-engine-service-host</artifactId>
       <optional>true</optional>
     </dependency>
     <dependency>

@@ -2,6 +2,7 @@ package io.quorate.discovery.dns;
 
 import static java.lang.System.Logger.Level.INFO;
 
+import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.dns.DnsException;
 import io.quorate.api.dns.DnsResolver;
@@ -25,7 +26,7 @@ import java.util.TreeMap;
  * the order of the DNS response.
  */
 final class SrvClusterLookup {
-    private static final System.Logger LOG = System.getLogger("io.quorate.discovery.dns");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.discovery.dns");
     private static final String SERVICE = "etcd-server";
 
     private final DnsResolver resolver;

@@ -4,8 +4,11 @@ import static java.lang.System.Logger.Level.INFO;
 
 import io.quorate.api.common.CloseStack;
 import io.quorate.api.common.ConfigException;
+import io.quorate.api.common.LogFields;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.memory.MemoryBudget;
+import io.quorate.api.http.grpc.server.InProcessChannel;
 import io.quorate.api.http.server.HttpListener;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.server.config.ServerConfig;
@@ -30,7 +33,9 @@ import java.util.function.Consumer;
  * command line. Thread-safe.
  */
 public final class EtcdServer implements Server {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
+
+    final MemberScope scope = MemberScope.current();
 
     private final ServerConfig config;
     private final ServerLifecycle lifecycle;
@@ -85,7 +90,18 @@ public final class EtcdServer implements Server {
 
     static EtcdServer start(ServerConfig config, StartMode mode, Consumer<Node> beforeServing) {
         config.settings().validateAll();
-        MemoryBudget memory = MemoryBudget.ofMemberHeap(Runtime.getRuntime().maxMemory());
+        MemberScope scope = ResourceLimits.scopeOf(config);
+        try {
+            return scope.start(() -> open(config, mode, beforeServing));
+        } catch (ConfigException | StorageException e) {
+            if (!Thread.currentThread().isInterrupted()) throw e;
+            throw new StartException("the start was interrupted; start the member again", e);
+        }
+    }
+
+    private static EtcdServer open(
+            ServerConfig config, StartMode mode, Consumer<Node> beforeServing) {
+        MemoryBudget memory = MemoryBudget.ofMemberHeap(MemberScope.current().heapBytes());
         StartException.runWrappingConfigErrors(
                 () -> ResourceLimits.check(config, memory.heapBytes()));
         Optional<RootAccount> root =
@@ -119,6 +135,11 @@ public final class EtcdServer implements Server {
         return lifecycle.isRemoved();
     }
 
+    @Override
+    public InProcessChannel channel() {
+        return clientListeners.channel();
+    }
+
     /** Returns the URLs on which clients are served, with ephemeral ports resolved. */
     public List<MemberUrl> clientUrls() {
         return clientListeners.boundUrls();
@@ -134,17 +155,25 @@ public final class EtcdServer implements Server {
 
     /**
      * Shuts down gracefully: stops accepting requests, gives in-flight ones a grace period, and
-     * then stops the node and closes storage. Subsequent calls return immediately.
+     * then stops the node and closes storage. After a fatal error there is no grace period, and the
+     * state is not flushed. A concurrent call waits for the first. Preserves the interrupt status.
      */
     @Override
     public void close() {
-        if (!lifecycle.beginClose()) return;
-        LOG.log(INFO, "closing etcd server", ConfigLogFields.identityFields(config));
+
         try {
-            resources.close();
+            release();
+        } finally {
+            lifecycle.markClosed();
+        }
+    }
+
+    private synchronized void release() {
+        if (!lifecycle.beginClose()) return;
+        try (resources) {
+            LOG.log(INFO, "closing etcd server", ConfigLogFields.identityFields(config));
         } finally {
             LOG.log(INFO, "closed etcd server", ConfigLogFields.identityFields(config));
-            lifecycle.markClosed();
         }
     }
 
@@ -166,7 +195,7 @@ public final class EtcdServer implements Server {
                 return;
             }
             beforeServing.accept(node);
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) {
             node.fail(e);
             return;
         }

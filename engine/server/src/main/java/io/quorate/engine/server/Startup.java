@@ -24,6 +24,7 @@ import static java.lang.System.Logger.Level.INFO;
 import io.quorate.api.common.CloseStack;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.server.HttpListener;
@@ -92,7 +93,7 @@ import java.util.function.Supplier;
  * by one thread.
  */
 final class Startup {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
 
     /**
      * A checkpoint is deferred until its entries have this size, because a small flush costs as
@@ -129,6 +130,7 @@ final class Startup {
 
     /** Starts the member. Nothing is left open after a failure. */
     EtcdServer run() {
+        resources.add(MemberScope.current()).onFatalError(lifecycle::fail);
         try {
             return runSteps();
         } catch (RuntimeException | Error e) {
@@ -330,7 +332,7 @@ final class Startup {
                         plugins,
                         memory.storageBytes(),
                         new StorageMetrics(metrics)::observe,
-                        lifecycle::storageFailed);
+                        lifecycle::fail);
         resources.defer(stores::closeAll);
         DiskMetrics.register(metrics, config.storage(), directory, stores.log());
         return stores;

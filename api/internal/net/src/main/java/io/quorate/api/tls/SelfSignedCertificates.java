@@ -4,6 +4,7 @@ import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.DurableFiles;
+import io.quorate.api.common.LogFields;
 import io.quorate.api.optional.CertificateGenerator;
 import io.quorate.api.optional.OptionalModules;
 import io.quorate.api.tls.pem.Pem;
@@ -25,7 +26,7 @@ import java.util.Map;
  * key, the organization {@code etcd}, and the listen hosts as subject alternative names.
  */
 public final class SelfSignedCertificates {
-    private static final System.Logger LOG = System.getLogger("io.quorate.api.tls");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.api.tls");
 
     private static final String MODULE = "engine/auto-tls";
     private static final Duration YEAR = Duration.ofDays(365);

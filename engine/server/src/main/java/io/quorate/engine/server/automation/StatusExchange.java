@@ -8,6 +8,7 @@ import io.helidon.webserver.http.HttpService;
 import io.helidon.webserver.http.ServerRequest;
 import io.helidon.webserver.http.ServerResponse;
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.client.HttpClient;
 import io.quorate.api.http.client.Request;
@@ -45,7 +46,7 @@ import javax.crypto.spec.SecretKeySpec;
  * relayed.
  */
 public final class StatusExchange implements AutoCloseable {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
 
     private static final String PATH = "/quorate/membership";
     private static final String ASKER_HEADER = "X-Quorate-Member-ID";
@@ -187,7 +188,7 @@ public final class StatusExchange implements AutoCloseable {
             String url, StatusRequest asker, boolean logFailure) {
         return CompletableFuture.supplyAsync(
                 () -> tryFetch(url, asker, logFailure),
-                Thread.ofVirtual().name("membership-status")::start);
+                MemberScope.virtualThread().name("membership-status")::start);
     }
 
     /** Returns the values of a flag in the responses to the last {@link #ask}, by URL. */

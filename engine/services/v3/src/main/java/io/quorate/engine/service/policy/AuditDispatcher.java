@@ -3,6 +3,7 @@ package io.quorate.engine.service.policy;
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.metrics.Counter;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.spi.audit.AuditListener;
@@ -22,7 +23,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * overflowing records are dropped and counted.
  */
 final class AuditDispatcher implements AutoCloseable {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.policy");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.service.policy");
 
     static final int MAX_QUEUED_RECORDS = 65_536;
     static final long MAX_QUEUED_BYTES = 64 << 20;
@@ -60,7 +61,10 @@ final class AuditDispatcher implements AutoCloseable {
                         "listener",
                         name);
         this.thread =
-                Thread.ofPlatform().daemon().name("audit-" + name).start(this::runDeliveryLoop);
+                MemberScope.platformThread()
+                        .daemon()
+                        .name("audit-" + name)
+                        .start(this::runDeliveryLoop);
     }
 
     /** Enqueues a record, or drops it if the queue is full. Never blocks. */

@@ -6,6 +6,7 @@ import static io.quorate.engine.node.settings.ObservabilitySettings.WARNING_UNAR
 import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
 
 import io.grpc.ServerServiceDefinition;
+import io.quorate.api.common.LogFields;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.auth.Passwords;
@@ -55,7 +56,7 @@ import java.util.stream.Stream;
  * gives each call a thread that may block.
  */
 public final class V3Services {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v3");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.service.v3");
 
     private V3Services() {}
 

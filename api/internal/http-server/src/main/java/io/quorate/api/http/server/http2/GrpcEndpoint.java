@@ -3,6 +3,7 @@ package io.quorate.api.http.server.http2;
 import io.grpc.Deadline;
 import io.grpc.ServerServiceDefinition;
 import io.helidon.webserver.ListenerConfig;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.grpc.server.GrpcServer;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
@@ -26,15 +27,16 @@ public final class GrpcEndpoint implements AutoCloseable {
     private final GrpcServer server;
     private final ScheduledThreadPoolExecutor timer;
 
-    private GrpcEndpoint(List<ServerServiceDefinition> services, GrpcServerSettings settings) {
-        ThreadFactory threadFactory = Thread.ofVirtual().name("grpc").factory();
+    /** Creates an endpoint without a listener, for clients in this process. */
+    public GrpcEndpoint(List<ServerServiceDefinition> services, GrpcServerSettings settings) {
+        ThreadFactory threadFactory = MemberScope.virtualThread().name("grpc").factory();
         // Not an ExecutorService, because the final callbacks of a stopped server must never be
         // rejected.
         Executor executor = task -> threadFactory.newThread(task).start();
         this.timer =
                 new ScheduledThreadPoolExecutor(
                         1,
-                        Thread.ofPlatform().daemon().name("grpc-timer").factory(),
+                        MemberScope.platformThread().daemon().name("grpc-timer").factory(),
                         new ThreadPoolExecutor.DiscardPolicy());
         timer.setRemoveOnCancelPolicy(true);
         this.server =
@@ -78,6 +80,11 @@ public final class GrpcEndpoint implements AutoCloseable {
      */
     public CompletableFuture<Void> stop(Duration gracePeriod) {
         return server.stop(gracePeriod);
+    }
+
+    /** Returns the server, which this endpoint stops. */
+    public GrpcServer server() {
+        return server;
     }
 
     /** Returns the number of open HTTP/2 connections. */

@@ -15,6 +15,8 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.common.FairYield;
+import io.quorate.api.common.LogFields;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.http.grpc.GrpcHeaders;
 import io.quorate.api.http.grpc.GrpcMessageCodec;
 import io.quorate.api.http.grpc.MessageDeframer;
@@ -55,7 +57,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         implements Runnable, ServerStream, OutboundStream.Listener {
-    private static final System.Logger LOG = System.getLogger("io.quorate.api.http");
+    private static final System.Logger LOG = LogFields.logger("io.quorate.api.http");
 
     /** The size above which a response of known length is sent in chunks. */
     private static final int MAX_UNCHUNKED_BYTES = 64 << 10;
@@ -449,6 +451,7 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         } catch (StatusRuntimeException e) {
             closeAfterException(e.getStatus(), e.getTrailers());
         } catch (RuntimeException | Error e) {
+            MemberScope.current().failIfFatal(e);
             LOG.log(
                     System.Logger.Level.ERROR,
                     () -> "handler of " + method.getFullMethodName() + " failed",
