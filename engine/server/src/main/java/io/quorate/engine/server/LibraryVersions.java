@@ -7,6 +7,7 @@ import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.PutRequest;
 
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -36,9 +37,18 @@ public final class LibraryVersions {
                     new Library("grpc-protobuf", "io.grpc.protobuf.ProtoUtils", GRPC),
                     new Library("jackson-core", "tools.jackson.core.JsonParser", "[3.0,4)"),
                     new Library("httpcore5", "org.apache.hc.core5.http.Header", "[5.3,6)"));
-    static final Library TRACING =
+    private static final Library TRACING =
             new Library(
                     "opentelemetry-sdk-common", "io.opentelemetry.sdk.common.Clock", "[1.59,2)");
+    private static final Library JERSEY =
+            new Library("jersey-server", "org.glassfish.jersey.server.Uri", "[4.0.2,5)");
+
+    /** The libraries of optional modules, by a class of the module. */
+    static final Map<String, Library> OPTIONAL =
+            Map.of(
+                    "io.quorate.engine.tracing.OtlpTracerProvider", TRACING,
+                    "io.quorate.engine.service.v2.V2Extension", JERSEY,
+                    "io.quorate.engine.service.host.HelidonServiceHost", JERSEY);
 
     private LibraryVersions() {}
 
@@ -50,9 +60,9 @@ public final class LibraryVersions {
      */
     public static void check() {
         for (Library library : CORE) check(library, locate(library.type));
-        if (!locate("io.quorate.engine.tracing.OtlpTracerProvider").isEmpty()) {
-            check(TRACING, locate(TRACING.type));
-        }
+        OPTIONAL.forEach((user, library) -> {
+            if (!locate(user).isEmpty()) check(library, locate(library.type));
+        });
         try {
             var _ =
                     KVGrpc.getPutMethod()

@@ -54,7 +54,7 @@ class LibraryVersionsTest {
     void rangesAreDocumented() throws IOException {
         List<String> lines = Files.readAllLines(Path.of("../../docs/reference/versions.md"));
         List<Library> libraries = new ArrayList<>(LibraryVersions.CORE);
-        libraries.add(LibraryVersions.TRACING);
+        libraries.addAll(LibraryVersions.OPTIONAL.values());
         for (Library library : libraries) {
             assertTrue(
                     lines.stream()

@@ -186,13 +186,23 @@ class DependenciesIT {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "org.springframework.boot:spring-boot-dependencies:3.5.16",
                 "org.springframework.boot:spring-boot-dependencies:4.0.4 org.springframework.grpc:spring-grpc-dependencies:1.0.2",
                 "org.springframework.boot:spring-boot-dependencies:4.2.0",
                 "io.quarkus:quarkus-bom:3.33.2"
             })
     void versionsOfAFrameworkWork(String boms) throws Exception {
         build(FULL, boms, "");
+        assertServes(create(CLASS_PATH));
+    }
+
+    @Test
+    void springBoot3NeedsALaterJerseyOnlyForTheModulesThatUseIt() throws Exception {
+        String boot = "org.springframework.boot:spring-boot-dependencies:3.5.16";
+        build(FULL, boot, "");
+        assertFails(create(CLASS_PATH), "jersey-server 3.1.11 is not supported");
+        sh("cd server.d/dependency; rm quorate-engine-v2-* quorate-engine-service-host-*");
+        create(CLASS_PATH).start();
+        build(FULL, "org.glassfish.jersey:jersey-bom:4.0.2 " + boot, "");
         assertServes(create(CLASS_PATH));
     }
 
