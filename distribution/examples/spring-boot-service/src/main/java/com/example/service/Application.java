@@ -25,7 +25,7 @@ public class Application {
     QuorateServer member(Environment environment) {
         QuorateServer.Builder builder = QuorateServer.builder();
         Binder.get(environment)
-                .bind("quorate", Bindable.mapOf(String.class, String.class))
+                .bind("member", Bindable.mapOf(String.class, String.class))
                 .get()
                 .forEach(builder::set);
         QuorateServer member = builder.start();

@@ -23,7 +23,7 @@ class ElectedJob extends BackgroundTask {
     private final Client client;
     private final ByteString instance;
 
-    ElectedJob(Client client, @Value("${quorate.name:default}") String instance) {
+    ElectedJob(Client client, @Value("${member.name:default}") String instance) {
         this.client = client;
         this.instance = Keys.of(instance);
     }

@@ -55,15 +55,14 @@ class ServerExamplesIT {
               case $flag in
                 --listen-client-urls=*) properties="$properties --server.address=127.0.0.1 --server.port=${flag##*:}" ;;
                 --advertise-client-urls=*) ;;
-                *) properties="$properties --quorate.${flag#--}" ;;
+                *) properties="$properties --member.${flag#--}" ;;
               esac
             done
             """;
 
     @RegisterExtension final Members members = Members.perTest();
 
-    @AutoClose("shutdownNow")
-    private final HttpClient http = HttpClient.newHttpClient();
+    @AutoClose private final HttpClient http = HttpClient.newHttpClient();
 
     @Test
     void minimalServerOnEitherPathFormsClusterWithTarball() throws Exception {
