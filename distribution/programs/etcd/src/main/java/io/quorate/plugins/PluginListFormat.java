@@ -22,6 +22,11 @@ final class PluginListFormat {
             json.name("loader").value(plugin.loader());
             json.name("description").value(plugin.description());
             json.name("location").value(plugin.location());
+            if (!plugin.opens().isEmpty()) {
+                json.name("opens").beginArray();
+                plugin.opens().forEach(json::value);
+                json.endArray();
+            }
             json.endObject();
         }
         return json.endArray() + "\n";
@@ -43,12 +48,13 @@ final class PluginListFormat {
     }
 
     private static List<String> row(PluginInfo plugin) {
+        String opens = String.join(", ", plugin.opens());
         return List.of(
                 plugin.name(),
                 plugin.kind(),
                 plugin.version(),
                 plugin.loader(),
-                plugin.description(),
+                plugin.description() + (opens.isEmpty() ? "" : " (opens " + opens + ")"),
                 plugin.location());
     }
 

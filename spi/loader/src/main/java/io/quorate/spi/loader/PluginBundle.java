@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Driver;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
@@ -14,7 +15,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The jars of one plugin directory, with a class loader that is never closed. Thread-safe.
+ * The jars of one plugin directory, and their class loader. Thread-safe.
  *
  * <p>The jars form a module layer if each has a module descriptor and one of those provides an SPI.
  * Otherwise, they form a class path: first the jars that declare a provider, then the others by
@@ -37,9 +38,13 @@ public final class PluginBundle {
         List<SharedModule> shared = SharedModule.visibleTo(jars);
         this.api = new ApiClassLoader(shared);
         this.loader = new PluginClassLoader("plugin-" + directory.getFileName(), jars, api);
+        List<Module> modules = new ArrayList<>(List.of(loader.getUnnamedModule()));
         if (jars.stream().allMatch(jar -> jar.descriptor().isPresent())
                 && jars.stream().anyMatch(PluginJar::isPluginModule)) {
-            PluginLayer.define(jars, shared, loader);
+            modules.addAll(PluginLayer.define(jars, shared, loader));
+        }
+        for (PluginJar jar : jars) {
+            if (jar.declaresPlugin()) loader.openedPackages.addAll(JdkPackages.open(jar, modules));
         }
     }
 
@@ -157,6 +162,15 @@ public final class PluginBundle {
 
     private static List<String> fileNames(Stream<PluginJar> jars) {
         return jars.map(jar -> String.valueOf(jar.path().getFileName())).toList();
+    }
+
+    /**
+     * Returns the sorted JDK packages that are open to a class's plugin, as {@code module/package}.
+     */
+    public static List<String> openedPackages(Class<?> type) {
+        return type.getClassLoader() instanceof PluginClassLoader loader
+                ? List.copyOf(loader.openedPackages)
+                : List.of();
     }
 
     /** The jar of a class, and the version in its descriptor, manifest or file name. */

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.stream.Collectors;
 
 /**
@@ -30,6 +31,9 @@ final class PluginClassLoader extends URLClassLoader {
     static {
         registerAsParallelCapable();
     }
+
+    /** The packages of the JDK that are open to this plugin, as {@code module/package}. */
+    final Set<String> openedPackages = new ConcurrentSkipListSet<>();
 
     private final List<PluginJar> jars;
     private final Set<String> reportedModules = ConcurrentHashMap.newKeySet();

@@ -7,6 +7,8 @@ import java.lang.module.ModuleDescriptor;
 import java.lang.module.ModuleDescriptor.Provides;
 import java.nio.file.Path;
 import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.jar.Attributes;
@@ -20,6 +22,7 @@ import java.util.stream.Stream;
  * The metadata of one jar of a plugin.
  *
  * @param descriptor the explicit module descriptor, if there is a valid one
+ * @param addOpens the entries of that attribute of the manifest
  * @param serviceFiles the names of the files in {@code META-INF/services}
  * @param packages the packages that have classes
  */
@@ -27,6 +30,7 @@ record PluginJar(
         Path path,
         Optional<ModuleDescriptor> descriptor,
         Optional<String> manifestVersion,
+        List<String> addOpens,
         Set<String> serviceFiles,
         Set<String> packages) {
     static final String SERVICES = "META-INF/services/";
@@ -46,11 +50,14 @@ record PluginJar(
                         }
                         if (name.endsWith(".class")) packages.add(packageOfResource(name));
                     });
-            Optional<String> version =
-                    Optional.ofNullable(jar.getManifest())
-                            .map(Manifest::getMainAttributes)
-                            .map(main -> main.getValue(Attributes.Name.IMPLEMENTATION_VERSION));
-            return new PluginJar(path, readDescriptor(jar), version, services, packages);
+            Attributes manifest =
+                    Objects.requireNonNullElse(jar.getManifest(), new Manifest())
+                            .getMainAttributes();
+            var version =
+                    Optional.ofNullable(manifest.getValue(Attributes.Name.IMPLEMENTATION_VERSION));
+            String opens = Objects.requireNonNullElse(manifest.getValue("Add-Opens"), "").strip();
+            List<String> addOpens = opens.isEmpty() ? List.of() : List.of(opens.split(" +"));
+            return new PluginJar(path, readDescriptor(jar), version, addOpens, services, packages);
         } catch (IOException e) {
             throw new PluginLoadException(
                     "cannot read %s (%s); check its permissions, or replace it with a complete jar"

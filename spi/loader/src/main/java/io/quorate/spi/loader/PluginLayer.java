@@ -36,17 +36,18 @@ final class PluginLayer implements ModuleFinder {
     private PluginLayer() {}
 
     /**
-     * Defines the modules to a loader that has not defined any class yet.
+     * Defines the modules to a loader that has not defined any class yet, and returns them.
      *
      * @throws PluginLoadException if they do not resolve
      */
-    static void define(List<PluginJar> jars, List<SharedModule> shared, PluginClassLoader loader) {
+    static Set<Module> define(
+            List<PluginJar> jars, List<SharedModule> shared, PluginClassLoader loader) {
         var layer = new PluginLayer();
         try {
             shared.forEach(layer::addShared);
             for (PluginJar jar : jars) layer.addJar(jar.path());
             layer.checkRequires();
-            layer.define(loader);
+            return layer.define(loader);
         } catch (FindException | ResolutionException | LayerInstantiationException e) {
             throw new PluginLoadException(
                     "%s and its libraries do not form a module layer: %s; correct the modules, %s"
@@ -123,7 +124,7 @@ final class PluginLayer implements ModuleFinder {
 
     /** Also grants native access, because {@code --enable-native-access} ignores custom layers. */
     @SuppressWarnings("restricted")
-    private void define(PluginClassLoader loader) {
+    private Set<Module> define(PluginClassLoader loader) {
         Configuration configuration =
                 PARENT.configuration().resolve(this, ModuleFinder.of(), jarsByModule.keySet());
         ModuleLayer.Controller controller =
@@ -135,6 +136,7 @@ final class PluginLayer implements ModuleFinder {
             if (!HOST.isNamed()) controller.addReads(module, HOST);
             if (HOST.isNativeAccessEnabled()) controller.enableNativeAccess(module);
         }
+        return controller.layer().modules();
     }
 
     @Override

@@ -182,6 +182,22 @@ class ExternalProjectsIT {
         assertTrue(result.stdout().startsWith("installed protect 1.0.0"), result::toString);
     }
 
+    @Test
+    @Timeout(900)
+    void gradleBuildOfTheGuidePassesTheTck() throws Exception {
+        Release release = Release.staged();
+        write(
+                "gradle/build.gradle",
+                codeBlock(release.guide("extending/libraries.md"), "collectPlugin"));
+        Path project = directory.resolve("gradle");
+        String script =
+                "cp -r '%s/distribution/examples/plugin-templates/discovery/src' . && %s/bin/gradle --no-daemon build && grep -r '<testcase' build/test-results && %s plugins install --plugins-dir=plugins target/plugin && %<s plugins --plugins-dir=plugins"
+                        .formatted(
+                                SOURCES, Binaries.nightlyTool("gradle-9.3.1"), Binaries.quorate());
+        String output = VendorGuideIT.runScript(script, project, release.environment(project));
+        assertTrue(output.contains("(opens java.base/java.nio)"), output);
+    }
+
     /** Covers the TCKs and tests that no build runs on the oldest JUnit. */
     @Test
     void everyTckLinksAgainstTheOldestJUnit() throws Exception {

@@ -11,6 +11,7 @@ import io.quorate.spi.audit.AuditProvider;
 import io.quorate.spi.authentication.AuthenticationProvider;
 import io.quorate.spi.backup.BackupStoreProvider;
 import io.quorate.spi.discovery.DiscoveryProvider;
+import io.quorate.spi.loader.ContextProxy;
 import io.quorate.spi.loader.PluginBundle;
 import io.quorate.spi.loader.PluginLoadException;
 import io.quorate.spi.plugin.ClosestMatch;
@@ -408,6 +409,7 @@ public final class PluginRegistry {
      * @param version the version of the module or jar, or {@code unknown}
      * @param loader {@code built-in}, {@code class-path} or {@code module-layer}
      * @param location the path of the jar or class directory
+     * @param opens the JDK packages that were opened to it, as {@code module/package}
      */
     public record PluginInfo(
             String name,
@@ -415,7 +417,8 @@ public final class PluginRegistry {
             String version,
             String loader,
             String description,
-            String location) {
+            String location,
+            List<String> opens) {
         private static PluginInfo of(String kind, Plugin plugin) {
             PluginOrigin origin = PluginOrigin.ofInstance(plugin);
             return new PluginInfo(
@@ -424,7 +427,8 @@ public final class PluginRegistry {
                     origin.version(),
                     origin.loader(),
                     plugin.description(),
-                    origin.location());
+                    origin.location(),
+                    PluginBundle.openedPackages(ContextProxy.targetClass(plugin)));
         }
     }
 
