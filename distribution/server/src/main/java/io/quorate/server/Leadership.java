@@ -15,4 +15,10 @@ public record Leadership(long memberId, long leaderId) {
     public boolean isLeader() {
         return leaderId != 0 && leaderId == memberId;
     }
+
+    /** Shows the IDs in hexadecimal, as logs and {@code etcdctl} do. */
+    @Override
+    public String toString() {
+        return "Leadership[memberId=%x, leaderId=%x]".formatted(memberId, leaderId);
+    }
 }

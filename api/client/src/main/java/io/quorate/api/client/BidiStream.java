@@ -14,8 +14,8 @@ import java.util.Optional;
  * receives.
  */
 public final class BidiStream<ReqT, RespT> implements ResponseStream<RespT> {
-    /** The number of messages requested from the server ahead of the reader. */
-    private static final int PREFETCH_MESSAGES = 16;
+    /** The messages that are parsed ahead of the reader. Each can have megabytes. */
+    private static final int PREFETCH_MESSAGES = 2;
 
     private final ClientCall<ReqT, RespT> call;
 
@@ -23,7 +23,6 @@ public final class BidiStream<ReqT, RespT> implements ResponseStream<RespT> {
     private final ArrayDeque<RespT> receivedMessages = new ArrayDeque<>();
     private @Nullable Status finalStatus;
     private Metadata trailers = new Metadata();
-    private int consumedSinceLastRequest;
 
     BidiStream(ClientCall<ReqT, RespT> call, Metadata metadata) {
         this.call = call;
@@ -46,7 +45,7 @@ public final class BidiStream<ReqT, RespT> implements ResponseStream<RespT> {
 
     @Override
     public Optional<RespT> next() {
-        int messagesToRequest = 0;
+
         Optional<RespT> message = Optional.empty();
         synchronized (this) {
             while (receivedMessages.isEmpty() && finalStatus == null) {
@@ -54,17 +53,11 @@ public final class BidiStream<ReqT, RespT> implements ResponseStream<RespT> {
             }
             if (!receivedMessages.isEmpty()) {
                 message = Optional.of(receivedMessages.poll());
-                if (++consumedSinceLastRequest >= PREFETCH_MESSAGES / 2) {
-                    messagesToRequest = consumedSinceLastRequest;
-                    consumedSinceLastRequest = 0;
-                }
             } else if (finalStatus != null && !finalStatus.isOk()) {
                 throw finalStatus.asRuntimeException(trailers);
             }
         }
-        if (messagesToRequest > 0) {
-            call.request(messagesToRequest);
-        }
+        if (message.isPresent()) call.request(1);
         return message;
     }
 

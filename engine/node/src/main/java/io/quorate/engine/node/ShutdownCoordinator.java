@@ -91,12 +91,12 @@ final class ShutdownCoordinator implements FailureHandler {
         if (!failureReported.compareAndSet(false, true)) {
             return;
         }
+        failed = true;
+        stopping = true;
         Throwable rootCause =
                 cause instanceof CompletionException e && e.getCause() != null
                         ? e.getCause()
                         : cause;
-        failed = true;
-        stopping = true;
         try {
             halt.run();
             LOG.log(

@@ -130,7 +130,7 @@ final class Startup {
 
     /** Starts the member. Nothing is left open after a failure. */
     EtcdServer run() {
-        resources.add(MemberScope.current()).onFatalError(lifecycle::fail);
+        resources.add(MemberScope.current()).onFatalError(lifecycle::reportFailure);
         try {
             return runSteps();
         } catch (RuntimeException | Error e) {

@@ -20,7 +20,6 @@ import static io.quorate.engine.node.settings.SecuritySettings.PEER_AUTO_TLS;
 import static io.quorate.engine.server.ClusterTestBase.await;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -126,13 +125,15 @@ class EmbeddedMemberIT {
                                 })
                         .join();
             }
-            assertFalse(server.terminated().isDone());
+            assertTrue(server.scope.failure().isEmpty());
             threads.start(
                             () -> {
                                 throw error;
                             })
                     .join();
-            assertSame(error, server.terminated().exceptionNow());
+            assertSame(
+                    error,
+                    assertThrows(ExecutionException.class, server.terminated()::get).getCause());
             assertEquals(2, put(other));
         }
         try (EtcdServer server = start(single("file"))) {

@@ -1,6 +1,10 @@
 package io.quorate.api.common;
 
+import org.jspecify.annotations.Nullable;
+
 import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -21,10 +25,17 @@ public final class MemberScope implements Thread.UncaughtExceptionHandler, AutoC
     /** The wait for threads that have been told to stop, but may be blocked in a plugin. */
     private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(2);
 
+    /** The free heap that the shutdown of a failed member needs, in KiB. */
+    private static final int SHUTDOWN_KIB = 4096;
+
+    private static final long RETRY_NANOS = Duration.ofSeconds(1).toNanos();
+
     private final long heapBytes;
     private final ClassLoader contextLoader = Thread.currentThread().getContextClassLoader();
     private final CloseStack resources = new CloseStack(); // guarded by this
-    private volatile Consumer<Throwable> failureHandler = _ -> {};
+    private volatile @Nullable Thread reporter;
+    private volatile @Nullable Throwable failure;
+    private volatile boolean closed;
 
     /** Creates the scope of an embedded member with the given memory budget. */
     public MemberScope(long heapBytes) {
@@ -89,9 +100,45 @@ public final class MemberScope implements Thread.UncaughtExceptionHandler, AutoC
         }
     }
 
-    /** Sets the action that stops an embedded member. It must not block. */
+    /**
+     * Sets the action that stops an embedded member. A dedicated thread runs it once the heap has
+     * room, because a shutdown that runs out of memory would be left incomplete.
+     */
     public void onFatalError(Consumer<Throwable> handler) {
-        if (isEmbedded()) failureHandler = handler;
+        if (!isEmbedded()) return;
+        // Links this method now, because linking allocates.
+        failIfFatal(new Exception());
+
+        reporter =
+                adopt(Thread.ofPlatform())
+                        .daemon()
+                        .name("failure-reporter")
+                        .start(() -> report(handler));
+    }
+
+    private void report(Consumer<Throwable> handler) {
+        for (; !closed; LockSupport.parkNanos(RETRY_NANOS)) {
+            Throwable cause = failure;
+            if (cause == null) continue;
+            try {
+                var _ = new byte[SHUTDOWN_KIB][1 << 10];
+                handler.accept(cause);
+                return;
+            } catch (OutOfMemoryError e) {
+                // The application may yet release memory.
+            }
+        }
+    }
+
+    /** Stops an embedded member asynchronously. Does not allocate. */
+    public void fail(Throwable cause) {
+        if (isEmbedded() && failure == null) failure = cause;
+        LockSupport.unpark(reporter);
+    }
+
+    /** Returns the error that stops an embedded member, if there is one. */
+    public Optional<Throwable> failure() {
+        return Optional.ofNullable(failure);
     }
 
     /**
@@ -99,13 +146,13 @@ public final class MemberScope implements Thread.UncaughtExceptionHandler, AutoC
      * OutOfMemoryError}. Any other failure of a request or a connection affects only that one.
      */
     public void failIfFatal(Throwable e) {
-        if (e instanceof OutOfMemoryError) failureHandler.accept(e);
+        if (e instanceof OutOfMemoryError) fail(e);
     }
 
     @Override
-    public void uncaughtException(Thread thread, Throwable failure) {
-        failIfFatal(failure);
-        System.getLogger("io.quorate").log(System.Logger.Level.ERROR, thread + " failed", failure);
+    public void uncaughtException(Thread thread, Throwable e) {
+        failIfFatal(e);
+        System.getLogger("io.quorate").log(System.Logger.Level.ERROR, thread + " failed", e);
     }
 
     /** Adds a resource that an embedded member closes last, and that a process keeps. */
@@ -117,8 +164,8 @@ public final class MemberScope implements Thread.UncaughtExceptionHandler, AutoC
     @Override
     public synchronized void close() {
         if (!isEmbedded()) return;
-        // A library's shared thread may have inherited this scope, and must not retain the member.
-        failureHandler = _ -> {};
+        closed = true;
+        LockSupport.unpark(reporter);
         long deadline = System.nanoTime() + JOIN_TIMEOUT.toNanos();
         try (resources) {
             for (Thread thread : Thread.getAllStackTraces().keySet()) {

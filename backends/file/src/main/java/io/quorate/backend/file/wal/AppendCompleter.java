@@ -32,7 +32,8 @@ final class AppendCompleter {
         thread = Thread.ofPlatform().daemon().name("quorate-log-completer").unstarted(this::run);
     }
 
-    void start() {
+    void start(Thread.UncaughtExceptionHandler onFailure) {
+        thread.setUncaughtExceptionHandler(onFailure);
         thread.start();
     }
 

@@ -114,6 +114,9 @@ public final class FileRaftLog implements RaftLog {
         preallocator.prepareAsync();
         writerThread =
                 Thread.ofPlatform().daemon().name("quorate-log-writer").unstarted(this::writeLoop);
+        // Allocated now, because these threads die only if the heap is exhausted.
+        var died = new StorageException.FatalException("the raft log ran out of memory", null);
+        writerThread.setUncaughtExceptionHandler((_, _) -> markFailed(died));
     }
 
     /** Opens and recovers the log in a directory, or creates a new one. */
@@ -125,7 +128,7 @@ public final class FileRaftLog implements RaftLog {
         try {
             FileRaftLog log = openerThread.call(() -> openLocked(env, settings, directoryLock));
             log.writerThread.start();
-            log.completer.start();
+            log.completer.start(log.writerThread.getUncaughtExceptionHandler());
             opened = true;
             return log;
         } finally {

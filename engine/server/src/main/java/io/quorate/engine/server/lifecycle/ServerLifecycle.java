@@ -1,5 +1,6 @@
 package io.quorate.engine.server.lifecycle;
 
+import io.quorate.api.common.MemberScope;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.NodeListener;
 import io.quorate.engine.node.raft.LogSubscriber;
@@ -12,6 +13,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * reference to the server that owns it. Thread-safe.
  */
 public final class ServerLifecycle implements NodeListener {
+    private final MemberScope scope = MemberScope.current();
     private final CompletableFuture<Node> startedNode = new CompletableFuture<>();
     private final CompletableFuture<Void> ready = new CompletableFuture<>();
     private final CompletableFuture<Void> removed = new CompletableFuture<>();
@@ -39,6 +41,7 @@ public final class ServerLifecycle implements NodeListener {
      * failure is deferred until then.
      */
     public void fail(Throwable failure) {
+        scope.fail(failure);
         startedNode.thenAccept(node -> node.fail(failure));
     }
 
@@ -76,12 +79,20 @@ public final class ServerLifecycle implements NodeListener {
 
     /** Marks the end of shutdown. */
     public void markClosed() {
+        scope.failure().ifPresent(this::reportFailure);
         ready.cancel(false);
         terminated.complete(null);
     }
 
     @Override
     public void failed(Throwable cause) {
+        if (scope.isEmbedded()) scope.fail(cause);
+        else reportFailure(cause);
+    }
+
+    /** Stops the node unless it has failed already, and fails the futures. */
+    public void reportFailure(Throwable cause) {
+        fail(cause);
         ready.completeExceptionally(cause);
         terminated.completeExceptionally(cause);
     }
