@@ -1,6 +1,7 @@
 package io.quorate.server;
 
 import io.quorate.api.common.LogFields;
+
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;

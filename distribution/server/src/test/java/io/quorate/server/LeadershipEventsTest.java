@@ -18,8 +18,9 @@ class LeadershipEventsTest {
                         List.of(
                                 leadership -> {
                                     resumed.join();
-                                    if (leadership.isLeader())
+                                    if (leadership.isLeader()) {
                                         throw new AssertionError("thrown by the test");
+                                    }
                                 },
                                 leadership -> received.add(leadership.leaderId())))) {
             for (long leader = 1; leader <= 1000; leader++) {

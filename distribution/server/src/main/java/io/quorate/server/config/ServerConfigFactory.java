@@ -150,13 +150,8 @@ public final class ServerConfigFactory {
         values.validate(
                 SERVICE_SETTING, LISTEN_EXTENSION_URLS, SERVICE_TIMEOUT, DISCOVERY_SERVICE_PATH);
         checkSecurity();
-        var launch =
-                new Launch(
-                        commandLine,
-                        changedFlags,
-                        productName,
-                        embedded ? 0 : memoryLimitBytes(),
-                        embedded);
+        long processLimit = embedded ? 0 : memoryLimitBytes();
+        var launch = new Launch(commandLine, changedFlags, productName, processLimit, embedded);
         checkPolicies();
         values.validateAll();
         return new ServerConfig(values, launch);

@@ -104,9 +104,7 @@ public final class InboundSockets implements AutoCloseable {
             this.socket = socket;
             // A platform thread wakes up faster than a virtual one when the socket is readable.
             this.thread =
-                    MemberScope.platformThread()
-                            .daemon()
-                            .name("peer-from-" + socket.getRemoteSocketAddress())
+                    MemberScope.daemonThread("peer-from-" + socket.getRemoteSocketAddress())
                             .unstarted(() -> run(handler));
         }
 

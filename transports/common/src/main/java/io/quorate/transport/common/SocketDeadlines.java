@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 public final class SocketDeadlines implements AutoCloseable {
     private final ScheduledExecutorService timer =
             Executors.newSingleThreadScheduledExecutor(
-                    MemberScope.platformThread().daemon().name("peer-deadlines").factory());
+                    MemberScope.daemonThread("peer-deadlines").factory());
 
     /** Creates an instance. Its timer thread starts on first use. */
     public SocketDeadlines() {}

@@ -76,7 +76,7 @@ final class HttpPipeFactory implements PipeFactory {
 
     private final ScheduledExecutorService timer =
             Executors.newSingleThreadScheduledExecutor(
-                    MemberScope.platformThread().daemon().name("peer-http2-timer").factory());
+                    MemberScope.daemonThread("peer-http2-timer").factory());
     private final GrpcServer server =
             new GrpcServer(
                     List.of(service()),

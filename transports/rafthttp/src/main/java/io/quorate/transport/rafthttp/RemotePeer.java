@@ -89,10 +89,7 @@ final class RemotePeer {
     }
 
     private void startThread(String namePrefix, Runnable task) {
-        MemberScope.platformThread()
-                .daemon()
-                .name(namePrefix + Long.toHexString(peerId))
-                .start(task);
+        MemberScope.daemonThread(namePrefix + Long.toHexString(peerId)).start(task);
     }
 
     Peer peer() {

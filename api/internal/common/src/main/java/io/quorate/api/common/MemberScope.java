@@ -53,6 +53,11 @@ public final class MemberScope implements Thread.UncaughtExceptionHandler, AutoC
         return current().adopt(Thread.ofPlatform());
     }
 
+    /** Like {@link #platformThread}, for daemon threads with the given name. */
+    public static Thread.Builder.OfPlatform daemonThread(String name) {
+        return platformThread().daemon().name(name);
+    }
+
     /** Returns a builder of virtual threads that belong to the current scope. */
     public static Thread.Builder.OfVirtual virtualThread() {
         return current().adopt(Thread.ofVirtual());
@@ -109,11 +114,8 @@ public final class MemberScope implements Thread.UncaughtExceptionHandler, AutoC
         // Links this method now, because linking allocates.
         failIfFatal(new Exception());
 
-        reporter =
-                adopt(Thread.ofPlatform())
-                        .daemon()
-                        .name("failure-reporter")
-                        .start(() -> report(handler));
+        var thread = adopt(Thread.ofPlatform()).daemon().name("failure-reporter");
+        reporter = thread.start(() -> report(handler));
     }
 
     private void report(Consumer<Throwable> handler) {

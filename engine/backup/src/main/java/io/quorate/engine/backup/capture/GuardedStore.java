@@ -129,6 +129,6 @@ final class GuardedStore implements BackupStore {
         if (threads.isShutdown()) return;
         threads.shutdown();
         pendingCalls.forEach(call -> call.completeExceptionally(closedException()));
-        MemberScope.platformThread().daemon().name("backup-store-close").start(delegate::close);
+        MemberScope.daemonThread("backup-store-close").start(delegate::close);
     }
 }

@@ -19,8 +19,7 @@ import java.util.concurrent.Executors;
  */
 final class PipelinedStateStore extends ForwardingStateStore {
     private final ExecutorService committer =
-            Executors.newSingleThreadExecutor(
-                    MemberScope.platformThread().daemon().name("restore-commit").factory());
+            Executors.newSingleThreadExecutor(MemberScope.daemonThread("restore-commit").factory());
     private CompletableFuture<?> pendingCommit = CompletableFuture.completedFuture(null);
 
     PipelinedStateStore(StateStore store) {

@@ -27,7 +27,7 @@ public interface Ticker {
         return (period, tick) -> {
             ScheduledExecutorService timer =
                     Executors.newSingleThreadScheduledExecutor(
-                            MemberScope.platformThread().daemon().name("ticker").factory());
+                            MemberScope.daemonThread("ticker").factory());
             long nanos = period.toNanos();
             timer.scheduleWithFixedDelay(() -> run(tick), nanos, nanos, TimeUnit.NANOSECONDS);
             return timer::shutdown;

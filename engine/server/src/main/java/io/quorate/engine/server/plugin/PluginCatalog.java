@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.ServiceConfigurationError;
 import java.util.ServiceLoader;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 
@@ -153,22 +154,22 @@ final class PluginCatalog<P extends Plugin> {
     P find(String name) {
         P plugin = byName.get(name);
         if (plugin != null) return plugin;
+        throw unknown(kindName, name, byName.keySet(), String.join(", ", byName.keySet()));
+    }
+
+    /**
+     * Returns the error for a plugin that is not installed.
+     *
+     * @param role what the plugin was selected as
+     * @param installed the plugins for that role, which {@code summary} describes
+     */
+    ConfigException unknown(String role, String name, Set<String> installed, String summary) {
         String suggestion =
-                ClosestMatch.find(name, byName.keySet())
-                        .map(n -> "; did you mean \"" + n + "\"?")
+                ClosestMatch.find(name, installed)
+                        .map("; did you mean \"%s\"?"::formatted)
                         .orElse(".");
-        String installedSummary =
-                byName.isEmpty()
-                        ? " No such plugin is installed"
-                        : " Found: " + String.join(", ", byName.keySet());
-        throw new ConfigException(
-                "unknown "
-                        + kindName
-                        + " plugin \""
-                        + name
-                        + "\""
-                        + suggestion
-                        + installedSummary
-                        + PluginArtifacts.hint(kindName, name));
+        String found = installed.isEmpty() ? " No such plugin is installed" : " Found: " + summary;
+        String problem = "unknown " + role + " plugin \"" + name + "\"" + suggestion + found;
+        return new ConfigException(problem + PluginArtifacts.hint(kindName, name));
     }
 }

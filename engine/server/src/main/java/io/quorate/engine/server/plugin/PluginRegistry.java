@@ -14,7 +14,6 @@ import io.quorate.spi.discovery.DiscoveryProvider;
 import io.quorate.spi.loader.ContextProxy;
 import io.quorate.spi.loader.PluginBundle;
 import io.quorate.spi.loader.PluginLoadException;
-import io.quorate.spi.plugin.ClosestMatch;
 import io.quorate.spi.plugin.Plugin;
 import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.service.ServiceProvider;
@@ -253,23 +252,8 @@ public final class PluginRegistry {
             if (plugin.provider().parts().contains(part)) candidates.put(plugin.name(), plugin);
         }
         if (candidates.containsKey(name)) return candidates.get(name);
-        String suggestion =
-                ClosestMatch.find(name, candidates.keySet())
-                        .map(n -> "; did you mean \"" + n + "\"?")
-                        .orElse(".");
-        String installedSummary =
-                candidates.isEmpty()
-                        ? " No such plugin is installed"
-                        : " Found: " + describeByLocation(candidates.values());
-        throw new ConfigException(
-                "unknown "
-                        + displayName(part)
-                        + " plugin \""
-                        + name
-                        + "\""
-                        + suggestion
-                        + installedSummary
-                        + PluginArtifacts.hint("storage", name));
+        String summary = describeByLocation(candidates.values());
+        throw storageCatalog.unknown(displayName(part), name, candidates.keySet(), summary);
     }
 
     /**

@@ -78,8 +78,7 @@ public record IdentityFile(Path memberDir, String name) implements IdentityStore
     public CompletableFuture<Void> probe() {
         // On a hung disk, a virtual thread would block its carrier.
         return CompletableFuture.runAsync(
-                this::writeProbeFile,
-                MemberScope.platformThread().daemon().name("disk-probe")::start);
+                this::writeProbeFile, MemberScope.daemonThread("disk-probe")::start);
     }
 
     /** Unlike the free space, a new file also reveals quotas and a lack of inodes. */

@@ -140,9 +140,7 @@ public final class FramedTransport implements Transport {
         if (reverseConnections.putIfAbsent(peerId, reverse) != null) return;
         // Checked after the insertion, so that a concurrent removePeer() cannot miss it.
         if (!links.containsKey(peerId)) reverse.cancel();
-        MemberScope.platformThread()
-                .daemon()
-                .name("peer-from-" + Long.toHexString(peerId))
+        MemberScope.daemonThread("peer-from-" + Long.toHexString(peerId))
                 .start(() -> {
                     try {
                         reverse.run(peer, url, dialer, receiver);
@@ -238,10 +236,7 @@ public final class FramedTransport implements Transport {
         snapshots.add(snapshot);
         if (closed) snapshot.cancel();
         result.whenComplete((done, thrown) -> snapshots.remove(snapshot));
-        MemberScope.platformThread()
-                .daemon()
-                .name("snapshot-to-" + Long.toHexString(to))
-                .start(snapshot);
+        MemberScope.daemonThread("snapshot-to-" + Long.toHexString(to)).start(snapshot);
         return result.copy();
     }
 

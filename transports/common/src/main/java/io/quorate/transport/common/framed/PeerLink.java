@@ -128,11 +128,8 @@ final class PeerLink {
         this.dialer = dialer;
         this.onResponse = onResponse;
         this.queue = new MessageQueue(settings.queueBytes(), settings.queueMessages());
-        MemberScope.platformThread().daemon().name("peer-to-" + peerIdHex()).start(this::runWriter);
-        MemberScope.platformThread()
-                .daemon()
-                .name("peer-dial-" + peerIdHex())
-                .start(this::runDialer);
+        MemberScope.daemonThread("peer-to-" + peerIdHex()).start(this::runWriter);
+        MemberScope.daemonThread("peer-dial-" + peerIdHex()).start(this::runDialer);
     }
 
     Peer peer() {

@@ -60,11 +60,7 @@ final class AuditDispatcher implements AutoCloseable {
                         "The total number of audit records that were not delivered to a listener.",
                         "listener",
                         name);
-        this.thread =
-                MemberScope.platformThread()
-                        .daemon()
-                        .name("audit-" + name)
-                        .start(this::runDeliveryLoop);
+        this.thread = MemberScope.daemonThread("audit-" + name).start(this::runDeliveryLoop);
     }
 
     /** Enqueues a record, or drops it if the queue is full. Never blocks. */

@@ -38,11 +38,7 @@ public final class FileAuditListener implements AuditListener {
                         path,
                         rotation,
                         clock,
-                        task ->
-                                MemberScope.platformThread()
-                                        .daemon()
-                                        .name("audit-rotation-cleanup")
-                                        .start(task));
+                        task -> MemberScope.daemonThread("audit-rotation-cleanup").start(task));
     }
 
     @Override

@@ -24,7 +24,7 @@ public final class ReadHeaderTimeout implements Http1ConnectionListener, AutoClo
     private final Map<String, Future<?>> pendingTimeouts = new ConcurrentHashMap<>();
     private final ScheduledThreadPoolExecutor timer =
             new ScheduledThreadPoolExecutor(
-                    1, MemberScope.platformThread().daemon().name("http-head-timeout").factory());
+                    1, MemberScope.daemonThread("http-head-timeout").factory());
 
     /**
      * Creates a timeout.

@@ -36,7 +36,7 @@ public final class GrpcEndpoint implements AutoCloseable {
         this.timer =
                 new ScheduledThreadPoolExecutor(
                         1,
-                        MemberScope.platformThread().daemon().name("grpc-timer").factory(),
+                        MemberScope.daemonThread("grpc-timer").factory(),
                         new ThreadPoolExecutor.DiscardPolicy());
         timer.setRemoveOnCancelPolicy(true);
         this.server =
