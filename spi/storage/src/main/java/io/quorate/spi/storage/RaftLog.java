@@ -20,8 +20,8 @@ import java.util.concurrent.CompletableFuture;
  *   <li>After a {@link StorageException.FatalException}, every call fails until the log is
  *       reopened. An implementation may also treat a {@link StorageException.CorruptionException}
  *       during a read as fatal, and then passes it to {@link StorageEnv#reportFailure}.
- *   <li>An append by an interrupted thread either becomes durable or fails; it is never dropped
- *       silently.
+ *   <li>Appends and reads succeed on an interrupted thread, and preserve its interrupt status.
+ *   <li>The payload of an entry may have any size from 0 to 64 MiB.
  * </ul>
  *
  * <p>Thread safety: the caller serializes the mutating methods ({@link #initialize}, {@link
@@ -130,7 +130,8 @@ public interface RaftLog extends AutoCloseable {
      * below {@link #baseIndex()}.
      *
      * <p>This method does not wait for I/O: disk space is reclaimed in the background, and
-     * discarded entries may reappear after a crash.
+     * discarded entries may reappear after a crash. The space is reclaimed or reused before another
+     * 256 MiB have been appended.
      *
      * @param index at most the index of {@link StateStore#durableApplied()} (invariant I4)
      * @throws IllegalArgumentException if the index is above {@link #durableIndex()}

@@ -21,6 +21,8 @@ import java.util.concurrent.CompletableFuture;
  *       on the store fails until it is reopened. Views that are already open may continue to work.
  *       An implementation may also treat a {@link StorageException.CorruptionException} during a
  *       read as fatal, and then passes it to {@link StorageEnv#reportFailure}.
+ *   <li>Commits and reads succeed on an interrupted thread, and preserve its interrupt status.
+ *   <li>Keys and values may be empty. Keys of up to 32 KiB are ordered by all their bytes.
  * </ul>
  *
  * <p>Thread safety: one thread at a time commits; any thread may open and read views concurrently.
@@ -47,13 +49,16 @@ public interface StateStore extends AutoCloseable {
      *
      * <p>With {@link Durability#SYNC}, the future completes on an internal store thread when this
      * commit and all earlier ones are durable; dependent stages must not block. With {@link
-     * Durability#LAZY}, the future is already complete, and the backend decides when to sync.
+     * Durability#LAZY}, the future is already complete, and the backend decides when to sync, which
+     * may be at once. A backend that syncs before it returns may return a completed future in both
+     * cases.
      *
      * <p>If the future fails with {@link StorageException.NoSpaceException}, the commit remains
      * visible but is not durable, as if it had been lazy. The next synced commit retries it.
      *
      * @param batch the changes, which may be empty; the store takes ownership of their arrays
-     * @param position the last log entry that the state reflects after this batch
+     * @param position the last log entry that the state reflects after this batch; may equal the
+     *     previous position
      * @param durability whether to sync
      * @return a future that completes when the requested durability is reached
      * @throws IllegalArgumentException if the index is lower than that of the previous commit
@@ -64,14 +69,14 @@ public interface StateStore extends AutoCloseable {
 
     /**
      * Opens a point-in-time view, which the caller must close. Opening a view is cheap, and open
-     * views block neither commits nor other readers.
+     * views block neither commits nor other readers. At least 1,000 views can be open at once.
      */
     ReadView view();
 
     /**
      * Starts replacing the entire state with a snapshot. The old state remains readable and intact
      * until {@link SnapshotInstaller#commit()}. Commits are still accepted in the meantime, but are
-     * discarded with the old state.
+     * discarded with the old state. The next open frees the space of an unfinished install.
      *
      * @param position the last log entry that the snapshot includes
      * @throws IllegalStateException if another installer is open
@@ -89,6 +94,10 @@ public interface StateStore extends AutoCloseable {
      * Returns the size of the live data in bytes. This corresponds to etcd's {@code dbSizeInUse}.
      * The storage quota applies to this size, so it is read for every write and must be cheap.
      * Backends must reclaim the space of deleted data by themselves, even while they are idle.
+     *
+     * <p>The size may be an estimate: within a factor of two for incompressible records of a few
+     * KiB, plus a fixed overhead of at most 1 MiB. It reflects a change at the latest when a synced
+     * commit or an install has completed, and after the store is reopened.
      */
     long sizeInUse();
 

@@ -6,7 +6,10 @@ import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 
-/** The base class of all storage failures. The subclass determines how the engine reacts. */
+/**
+ * The base class of all storage failures. The subclass determines how the engine reacts. The
+ * wording of the message is free; it should name the file and the next step for the operator.
+ */
 @Stable(since = "1.0")
 public abstract sealed class StorageException extends RuntimeException {
     private static final long serialVersionUID = 1;

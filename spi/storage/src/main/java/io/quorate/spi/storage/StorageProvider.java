@@ -50,7 +50,11 @@ public interface StorageProvider extends Plugin {
      * Opens the Raft log in {@code env.directory()} and performs crash recovery. Creates a new log
      * if the directory is empty. Called only if {@link #parts()} contains {@link Part#LOG}.
      *
-     * @throws StorageException.CorruptionException if durable data is corrupt or missing
+     * <p>The first open writes a {@link FormatMarker}. Repeated opens do not accumulate data on
+     * disk.
+     *
+     * @throws StorageException.CorruptionException if durable data is corrupt or missing, which
+     *     includes a truncated or deleted file; the next open must then fail too
      * @throws StorageException.LockedException if another process or another open store holds the
      *     directory lock
      * @throws StorageException.IncompatibleFormatException if the directory holds data of another
