@@ -5,6 +5,7 @@ import org.jspecify.annotations.NullMarked;
 module io.quorate.spi.tck {
     requires static transitive org.jspecify;
     requires transitive io.quorate.spi.storage;
+    requires java.management;
     requires io.quorate.spi.loader;
     requires io.quorate.spi.toolkit;
     requires transitive org.junit.jupiter.api;

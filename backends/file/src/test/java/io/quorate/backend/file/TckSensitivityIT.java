@@ -91,10 +91,6 @@ class TckSensitivityIT {
                 "logRecoversPrefixAfterPowerLoss",
                 "cannot open after a power loss|corruption after a power loss|the recovered log"
                         + " matches no state"),
-        POWER_LOSS_BLACK_BOX(
-                NaiveBlackBoxSuite.class,
-                "unsyncedCommitsAreAtomicAfterPowerLoss",
-                "the recovered state matches no commit"),
         BIT_FLIPS(
                 NaiveBlackBoxSuite.class, "stateNeverReturnsCorruptedData", "expected: <> but was"),
         TORN_WRITES(NaiveFaultSuite.class, "tornCommitIsAtomic", "torn at"),

@@ -1,11 +1,13 @@
 package io.quorate.spi.plugin.tck;
 
+import io.quorate.spi.loader.ContextProxy;
 import io.quorate.spi.loader.PluginBundle;
 import io.quorate.spi.plugin.Plugin;
 
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
@@ -16,6 +18,8 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class PackagedPlugin {
     /** Each directory is loaded once, because a native library can belong to only one loader. */
     private static final Map<Path, PluginBundle> BUNDLES = new ConcurrentHashMap<>();
+
+    private static final Map<Class<?>, Path> DIRECTORIES = new ConcurrentHashMap<>();
 
     private PackagedPlugin() {}
 
@@ -40,6 +44,14 @@ public final class PackagedPlugin {
                 BUNDLES.computeIfAbsent(directory.toAbsolutePath().normalize(), PluginBundle::load);
         List<P> providers = bundle.providers(service);
         if (providers.isEmpty()) throw bundle.missingProvider(List.of(service));
+        for (P provider : providers) {
+            DIRECTORIES.put(ContextProxy.targetClass(provider), directory.toAbsolutePath());
+        }
         return providers;
+    }
+
+    /** Returns the directory from which this class loaded a provider, or empty if it did not. */
+    public static Optional<Path> directoryOf(Plugin provider) {
+        return Optional.ofNullable(DIRECTORIES.get(ContextProxy.targetClass(provider)));
     }
 }

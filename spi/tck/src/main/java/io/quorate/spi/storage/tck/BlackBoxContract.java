@@ -2,13 +2,21 @@ package io.quorate.spi.storage.tck;
 
 import static io.quorate.spi.storage.tck.DirectoryImages.capture;
 import static io.quorate.spi.storage.tck.DirectoryImages.delete;
+import static io.quorate.spi.storage.tck.RaftLogContract.await;
+import static io.quorate.spi.storage.tck.StateStoreContract.KEYS;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.RaftLog;
+import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.spi.storage.StorageException;
@@ -20,12 +28,16 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -35,8 +47,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Corruption and power-loss tests that work directly on a backend's files, so they also apply to
- * backends that do not use {@link io.quorate.spi.storage.FileIo}. They flip bits, and mix disk
- * blocks from before and after unsynced writes.
+ * backends that do not use {@link io.quorate.spi.storage.FileIo}. They flip bits, and they fill a
+ * real file system or shut it down without a flush.
+ *
+ * <p>Mounting that file system requires root on Linux. Elsewhere, those tests print {@code
+ * DURABILITY WAS NOT CHECKED} and are skipped; {@code -Dstorage.requireMount=true} fails them
+ * instead.
  */
 public abstract class BlackBoxContract {
     private static final int BLOCK_BYTES = 4096;
@@ -44,7 +60,10 @@ public abstract class BlackBoxContract {
 
     @TempDir Path directory;
 
-    /** Returns the provider under test, which must be durable. */
+    /**
+     * Returns the provider under test, which must be durable. Its class and no-argument constructor
+     * must be public, because a child process instantiates it.
+     */
     protected abstract StorageProvider provider();
 
     /** Returns settings that keep the files of the given part small. */
@@ -152,34 +171,159 @@ public abstract class BlackBoxContract {
                 lastBatchLostCount + " trials lost the last batch");
     }
 
-    // ---- power loss ----
-
-    /**
-     * Simulates a power loss by randomly taking each file, file length and block from one of the
-     * two images.
-     */
-    private static TreeMap<String, byte[]> mixImages(
-            TreeMap<String, byte[]> imageBefore,
-            TreeMap<String, byte[]> imageAfter,
-            Random random) {
-        TreeMap<String, byte[]> mixed = new TreeMap<>();
-        TreeMap<String, byte[]> allFiles = new TreeMap<>(imageBefore);
-        allFiles.putAll(imageAfter);
-        for (String name : allFiles.keySet()) {
-            byte[] oldBytes = imageBefore.get(name);
-            byte[] newBytes = imageAfter.get(name);
-            if (oldBytes == null && random.nextBoolean()) continue;
-            if (newBytes == null && random.nextBoolean()) continue;
-            mixed.put(
-                    name,
-                    mixBlocks(
-                            oldBytes == null ? new byte[0] : oldBytes,
-                            newBytes == null ? Objects.requireNonNull(oldBytes) : newBytes,
-                            random));
+    /** Random flips can miss the data in large files, and are all found by a check at startup. */
+    @Test
+    void logDetectsCorruptionWhileOpen() throws IOException {
+        assumePart(Part.LOG);
+        LogModel model = Workload.SNAPSHOTS.logAfter(12, 0);
+        try (RaftLog log = openLog(directory)) {
+            log.initialize(Workload.IDENTITY);
+            for (long n = 1; n <= 12; n++) await(Workload.SNAPSHOTS.append(log, n));
         }
-        return mixed;
+        try (RaftLog log = openLog(directory)) {
+            corrupt(model.entries().get(45).data());
+            assertIntactOrDetected(() -> assertEquals("", model.difference(log), "corrupt read"));
+        }
+        assertIntactOrDetected(() -> {
+            try (RaftLog log = openLog(directory)) {
+                assertEquals("", model.difference(log), "corrupt read");
+            }
+        });
     }
 
+    @Test
+    void stateDetectsCorruptionInReadsAndVerify() throws IOException {
+        assumePart(Part.STATE);
+        byte[] key = WriterProcess.key(10);
+        byte[] value;
+        StateModel model = Workload.SNAPSHOTS.stateAfter(1);
+        try (StateStore store = openState(directory)) {
+            await(Workload.SNAPSHOTS.commit(store, 1, Durability.SYNC));
+            store.defragment();
+            try (ReadView view = store.view()) {
+                value = Objects.requireNonNull(view.get(KEYS, key));
+            }
+        }
+        try (StateStore store = openState(directory);
+                ReadView view = store.view()) {
+            corrupt(value);
+            assertIntactOrDetected(
+                    () -> assertArrayEquals(value, view.get(KEYS, key), "corrupt read"));
+        }
+        assertIntactOrDetected(() -> {
+            try (StateStore store = openState(directory)) {
+                assertEquals("", model.difference(store), "corrupt read");
+            }
+        });
+        assertIntactOrDetected(() -> {
+            try (StateStore store = openState(directory)) {
+                store.verify();
+                assertDoesNotThrow(() -> model.difference(store), "verify missed the corruption");
+            }
+        });
+    }
+
+    private static void assertIntactOrDetected(Runnable assertIntact) {
+        try {
+            assertIntact.run();
+        } catch (StorageException.CorruptionException e) {
+            // Expected: the corruption was detected.
+        }
+    }
+
+    /** Flips a bit in each stored copy of a random value. Skips the test if there is none. */
+    private void corrupt(byte[] value) throws IOException {
+        boolean found = false;
+        for (Map.Entry<String, byte[]> file : DirectoryImages.captureLive(directory).entrySet()) {
+            String content = new String(file.getValue(), ISO_8859_1);
+            String part = new String(value, value.length / 2, 8, ISO_8859_1);
+            for (int at = content.indexOf(part); at >= 0; at = content.indexOf(part, at + 1)) {
+                try (var out =
+                        new RandomAccessFile(directory.resolve(file.getKey()).toFile(), "rw")) {
+                    out.seek(at);
+                    out.write(part.charAt(0) ^ 1);
+                }
+                found = true;
+            }
+        }
+        assumeTrue(found, "the backend does not store values verbatim");
+    }
+
+    // ---- faults of a real file system ----
+
+    private void assumePart(Part part) {
+        assumeTrue(provider().parts().contains(part), "the provider does not implement " + part);
+    }
+
+    private LoopDisk mount(Part part) throws IOException {
+        assumePart(part);
+        return LoopDisk.create(directory);
+    }
+
+    private WriterProcess start(String scenario, Part part, LoopDisk disk) throws IOException {
+        // The heap must hold a model of everything that fits on the disk.
+        return WriterProcess.start(
+                provider(), scenario, disk.directory(), smallFileSettings(part), 1536);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void acknowledgedLogWriteSurvivesPowerLoss(PowerCuts.LogCut cut) throws Exception {
+        try (LoopDisk disk = mount(Part.LOG)) {
+            start("log-cut:" + cut, Part.LOG, disk).awaitPowerCut(disk.directory());
+            disk.restart();
+            assertDoesNotThrow(
+                    () -> {
+                        try (RaftLog log = openLog(disk.directory())) {
+                            assertEquals("", PowerCuts.expected(cut).difference(log));
+                        }
+                    },
+                    "not durable after " + cut + "; check for a missing fsync");
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void durableStateSurvivesPowerLoss(PowerCuts.StateCut cut) throws Exception {
+        try (LoopDisk disk = mount(Part.STATE)) {
+            long durable =
+                    start("state-cut:" + cut, Part.STATE, disk).awaitPowerCut(disk.directory());
+            disk.restart();
+            assertDoesNotThrow(
+                    () -> assertRecovered(disk.directory(), durable),
+                    "not durable after " + cut + "; check for a missing fsync");
+        }
+    }
+
+    private void assertRecovered(Path path, long durable) {
+        try (StateStore store = openState(path)) {
+            PowerCuts.WORKLOAD.assertRecovered(store, durable);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void ioErrorIsFatal(Part part) throws Exception {
+        try (LoopDisk disk = mount(part)) {
+            start("failed-disk:" + part, part, disk).awaitPowerCut(disk.directory());
+        }
+    }
+
+    @Test
+    void logSurvivesFullDisk() throws Exception {
+        try (LoopDisk disk = mount(Part.LOG)) {
+            start("log-full", Part.LOG, disk).awaitSuccess();
+        }
+    }
+
+    @Test
+    void stateSurvivesFullDisk() throws Exception {
+        try (LoopDisk disk = mount(Part.STATE)) {
+            start("state-full", Part.STATE, disk).awaitSuccess();
+        }
+    }
+
+    /** Takes the length and each block of a file randomly from one of two versions. */
     private static byte[] mixBlocks(byte[] oldBytes, byte[] newBytes, Random random) {
         byte[] mixed =
                 Arrays.copyOf(oldBytes, random.nextBoolean() ? newBytes.length : oldBytes.length);
@@ -193,50 +337,42 @@ public abstract class BlackBoxContract {
     }
 
     /**
-     * Unsynced commits must survive a power loss completely or not at all. Xodus with its default
-     * file I/O, for example, fails this test because it returns zeros.
+     * Unsynced commits must survive a power loss completely or not at all. The kernel may write
+     * back any subset of the dirty blocks, which are those that differ between the page cache and
+     * the device.
      */
     @Test
     @Tag("T1")
-    void unsyncedCommitsAreAtomicAfterPowerLoss() throws IOException {
-        Assumptions.assumeTrue(
-                provider().parts().contains(Part.STATE), "the provider has no state store");
-        Path storeDirectory = Files.createDirectory(directory.resolve("store"));
-        StateStore store = openState(storeDirectory);
-        Random random = new Random(22);
-        List<StateModel> commits = new ArrayList<>();
-        StateModel model = StateModel.of(store);
-        for (int i = 0; i < 60; i++) model = model.randomStep(random, store);
-        LogPosition position = new LogPosition(model.applied().index() + 1, model.applied().term());
-        store.commit(new WriteBatch(), position, Durability.SYNC).join();
-        model = new StateModel(position, model.keyspaces());
-        commits.add(model);
-        TreeMap<String, byte[]> imageBefore = capture(storeDirectory);
-        for (int i = 0; i < 3; i++) {
-            WriteBatch batch = new WriteBatch();
-            byte[] value = new byte[9000];
-            random.nextBytes(value);
-            byte[] key = {(byte) i, 1};
-            batch.put(StateStoreContract.KEYS, key, value);
-            model = model.withPut(StateStoreContract.KEYS, key, value);
-            store.commit(batch, model.applied(), Durability.LAZY).join();
-            commits.add(model);
-        }
-        TreeMap<String, byte[]> imageAfter = capture(storeDirectory);
-        store.close();
-        Seeds.forEachSeed(
-                TRIALS,
-                seed -> {
-                    Path path = writeImage(mixImages(imageBefore, imageAfter, new Random(seed)));
-                    try (StateStore reopened = openState(path)) {
-                        boolean matchesCommit = false;
-                        for (StateModel commit : commits) {
-                            matchesCommit |= commit.difference(reopened).isEmpty();
+    void unsyncedCommitsAreAtomicAfterPowerLoss() throws Exception {
+        try (LoopDisk disk = mount(Part.STATE)) {
+            Path data = disk.directory();
+            long durable = start("lazy", Part.STATE, disk).awaitSuccess();
+            Map<String, byte[]> cached = new HashMap<>();
+            for (Map.Entry<String, byte[]> file : capture(data).entrySet()) {
+                cached.put(fileIdentity(data, file.getKey()), file.getValue());
+            }
+            start("cut", Part.STATE, disk).awaitPowerCut(data);
+            disk.restart();
+            Map<String, byte[]> synced = capture(data);
+            Seeds.forEachSeed(
+                    TRIALS,
+                    seed -> {
+                        Random random = new Random(seed);
+                        Map<String, byte[]> image = new TreeMap<>(synced);
+                        for (Map.Entry<String, byte[]> file : image.entrySet()) {
+                            byte[] dirty = cached.get(fileIdentity(data, file.getKey()));
+                            if (dirty == null) continue;
+                            file.setValue(mixBlocks(file.getValue(), dirty, random));
                         }
-                        assertTrue(matchesCommit, "the recovered state matches no commit");
-                        reopened.verify();
-                    }
-                    delete(path);
-                });
+                        Path path = writeImage(image);
+                        assertRecovered(path, durable);
+                        delete(path);
+                    });
+        }
+    }
+
+    /** Distinguishes a file from another that was renamed over it. */
+    private static String fileIdentity(Path parent, String name) throws IOException {
+        return name + ":" + Files.getAttribute(parent.resolve(name), "unix:ino");
     }
 }

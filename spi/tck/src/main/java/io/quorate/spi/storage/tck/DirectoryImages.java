@@ -1,7 +1,9 @@
 package io.quorate.spi.storage.tck;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
@@ -22,6 +24,15 @@ final class DirectoryImages {
             }
         }
         return image;
+    }
+
+    /** Captures the directory of an open store. The image need not be consistent. */
+    static TreeMap<String, byte[]> captureLive(Path directory) throws IOException {
+        try {
+            return capture(directory);
+        } catch (NoSuchFileException | UncheckedIOException renamedInTheBackground) {
+            return captureLive(directory);
+        }
     }
 
     /** Writes an image to a new subdirectory of {@code parent} and returns that subdirectory. */

@@ -1,6 +1,9 @@
 package io.quorate.spi.storage.tck;
 
+import static io.quorate.spi.storage.tck.RaftLogContract.await;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -29,6 +32,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -378,6 +382,47 @@ public abstract class FaultContract extends SimulatedDiskContract {
         log.compact(4);
         assertEquals(4, log.baseIndex());
         log.close();
+    }
+
+    // ---- calls that must not wait for the disk ----
+
+    @Test
+    void termPerformsNoIo() {
+        SimulatedDisk disk = new SimulatedDisk();
+        try (RaftLog log = openLog(disk)) {
+            fillLog(log, 30);
+        }
+        try (RaftLog log = openLog(disk)) {
+            AtomicInteger reads = new AtomicInteger();
+            Thread caller = Thread.currentThread();
+            disk.injectFaults((operation, path) -> {
+                if (Thread.currentThread() == caller) reads.incrementAndGet();
+            });
+            for (long i = 1; i <= 30; i++) assertEquals(1, log.term(i));
+            assertEquals(0, reads.get(), "disk operations");
+        }
+    }
+
+    @Test
+    void defragmentDoesNotBlockViews() {
+        SimulatedDisk disk = new SimulatedDisk();
+        try (StateStore store = openState(disk)) {
+            for (long n = 1; n <= 4; n++) Workload.SMALL_BATCHES.write(store, n);
+            CompletableFuture<Void> syncing = new CompletableFuture<>();
+            CompletableFuture<Void> releaseSync = new CompletableFuture<>();
+            disk.injectFaults((operation, path) -> {
+                if (operation.isSync() && syncing.complete(null)) {
+                    awaitCompletion(releaseSync);
+                }
+            });
+            CompletableFuture<Void> defragment = Races.start(store::defragment);
+            await(CompletableFuture.anyOf(syncing, defragment));
+            CompletableFuture<Void> view = Races.start(() -> store.view().close());
+            awaitCompletion(view.orTimeout(20, TimeUnit.SECONDS));
+            releaseSync.complete(null);
+            await(defragment);
+            assertFalse(view.isCompletedExceptionally(), "opening a view failed or was blocked");
+        }
     }
 
     // ---- I/O errors ----

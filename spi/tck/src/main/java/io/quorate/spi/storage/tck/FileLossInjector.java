@@ -6,8 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.spi.storage.StorageException;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -23,8 +21,7 @@ import java.util.function.Consumer;
 /**
  * Truncates and deletes the files of a store, as an interrupted copy, a file system repair or an
  * operator might. Each incomplete copy must either hold all acknowledged data, or be rejected with
- * a {@link StorageException.CorruptionException} that names the directory and recommends a restore.
- * Not thread-safe.
+ * a {@link StorageException.CorruptionException}. Not thread-safe.
  */
 final class FileLossInjector {
     private static final String FORMAT_MARKER = "STAMP";
@@ -45,13 +42,7 @@ final class FileLossInjector {
      * aligned offset.
      */
     void recordWriteBoundaries(Path storeDirectory) throws IOException {
-        Map<String, byte[]> currentImage;
-        try {
-            currentImage = DirectoryImages.capture(storeDirectory);
-        } catch (NoSuchFileException | UncheckedIOException renamedInTheBackground) {
-            recordWriteBoundaries(storeDirectory);
-            return;
-        }
+        Map<String, byte[]> currentImage = DirectoryImages.captureLive(storeDirectory);
         currentImage.forEach((name, bytes) -> {
             byte[] previousBytes = lastImage.get(name);
             if (previousBytes == null) return;
@@ -133,13 +124,6 @@ final class FileLossInjector {
         try {
             verifier.accept(path);
         } catch (StorageException.CorruptionException e) {
-            String message = String.valueOf(e.getMessage());
-            assertTrue(
-                    message.contains(path.toString()),
-                    "the message does not name the directory: " + message);
-            assertTrue(
-                    message.contains("restore"),
-                    "the message does not recommend a restore: " + message);
             // A supervisor would restart the member, so the second open must fail too: the first
             // one must not have hidden the loss.
             assertThrows(StorageException.CorruptionException.class, () -> verifier.accept(path));

@@ -166,8 +166,9 @@ record LogModel(
         if (actualBaseIndex > compactedIndex || actualBaseIndex < base) {
             return "base " + actualBaseIndex + ", not in [" + base + ", " + compactedIndex + "]";
         }
-        if (log.term(actualBaseIndex) != term(actualBaseIndex)) {
-            return "base term " + log.term(actualBaseIndex);
+        if (log.baseTerm() != term(actualBaseIndex)) return "base term " + log.baseTerm();
+        for (long i = actualBaseIndex; i <= lastIndex(); i++) {
+            if (log.term(i) != term(i)) return "term " + log.term(i) + " at index " + i;
         }
         List<LogEntry> actual = log.read(actualBaseIndex + 1, lastIndex() + 1, Long.MAX_VALUE);
         List<LogEntry> expected = entries.subList((int) (actualBaseIndex - base), entries.size());

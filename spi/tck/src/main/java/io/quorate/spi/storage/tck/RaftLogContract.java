@@ -11,12 +11,14 @@ import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.LogIdentity;
 import io.quorate.spi.storage.RaftLog;
+import io.quorate.spi.storage.StorageEnv;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
@@ -111,8 +113,10 @@ public abstract class RaftLogContract {
     @Test
     void identityIsWrittenOnce() {
         log.initialize(new LogIdentity(-5, 7));
+        log.initialize(new LogIdentity(-5, 7));
+        assertThrows(IllegalArgumentException.class, () -> log.initialize(new LogIdentity(1, 7)));
+        assertThrows(IllegalArgumentException.class, () -> log.initialize(new LogIdentity(-5, 2)));
         assertEquals(new LogIdentity(-5, 7), log.identity());
-        assertThrows(IllegalArgumentException.class, () -> log.initialize(new LogIdentity(1, 2)));
     }
 
     @Test
@@ -150,7 +154,10 @@ public abstract class RaftLogContract {
         await(log.append(entries(1, 3, 1), null));
         assertThrows(IllegalArgumentException.class, () -> log.append(entries(5, 6, 1), null));
         List<LogEntry> entriesWithGap = List.of(entry(4, 1, 1), entry(6, 1, 1));
-        assertThrows(IllegalArgumentException.class, () -> log.append(entriesWithGap, null));
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> log.append(entriesWithGap, new HardState(2, 2, 0)));
+        assertEquals(HardState.EMPTY, log.hardState());
         assertEquals(3, log.lastIndex());
     }
 
@@ -185,6 +192,8 @@ public abstract class RaftLogContract {
         assertEquals(2, log.read(1, 11, 299).size());
         assertEquals(1, log.read(1, 11, 1).size());
         assertEquals(1, log.read(4, 11, 0).size());
+        await(log.append(List.of(entry(11, 1, 900), entry(12, 1, 1)), null));
+        assertEquals(1, log.read(10, 13, 300).size());
     }
 
     @Test
@@ -201,6 +210,7 @@ public abstract class RaftLogContract {
     void compactAdvancesBaseAndKeepsLaterEntries() {
         List<LogEntry> entries = entries(1, 100, 3);
         await(log.append(entries, new HardState(3, 0, 100)));
+        assertThrows(IllegalArgumentException.class, () -> log.compact(101));
         log.compact(60);
         assertEquals(60, log.baseIndex());
         assertEquals(3, log.baseTerm());
@@ -225,6 +235,10 @@ public abstract class RaftLogContract {
         assertEquals(new HardState(5, 3, 500), log.hardState());
         await(log.append(entries(501, 503, 5), null));
         assertEntriesEqual(entries(501, 503, 5), readAll());
+        await(log.append(List.of(), new HardState(5, 3, 503)));
+        log.reset(502, 5);
+        assertEquals(502, log.lastIndex());
+        assertEquals(new HardState(5, 3, 503), log.hardState());
     }
 
     @Test
@@ -308,17 +322,7 @@ public abstract class RaftLogContract {
     }
 
     private static void runInNewThread(Runnable write) {
-        CompletableFuture<Void> done = new CompletableFuture<>();
-        Thread.ofPlatform()
-                .start(() -> {
-                    try {
-                        write.run();
-                        done.complete(null);
-                    } catch (Throwable e) {
-                        done.completeExceptionally(e);
-                    }
-                });
-        await(done);
+        await(Races.start(write));
     }
 
     /** Appends three entries. Some steps also compact the log or replace its uncommitted suffix. */
@@ -424,22 +428,35 @@ public abstract class RaftLogContract {
         assertThrows(
                 StorageException.ClosedException.class, () -> log.append(entries(1, 1, 1), null));
         assertThrows(StorageException.ClosedException.class, () -> log.read(1, 1, 1));
-        assertThrows(StorageException.ClosedException.class, () -> log.lastIndex());
+        List<Executable> calls =
+                List.of(
+                        log::identity,
+                        log::baseIndex,
+                        log::baseTerm,
+                        log::lastIndex,
+                        log::durableIndex,
+                        log::hardState,
+                        log::sizeOnDisk,
+                        () -> log.term(0),
+                        () -> log.compact(0),
+                        () -> log.reset(1, 1),
+                        () -> log.initialize(Workload.IDENTITY));
+        for (Executable call : calls) assertThrows(StorageException.ClosedException.class, call);
     }
 
     @Test
     void diskUseStaysBoundedWhileAppendingAndCompacting() {
-        for (int round = 0; round < 20; round++) appendAndCompact();
+        for (int round = 0; round < 4; round++) appendAndCompact();
         long maxDiskBytes = 3 * log.sizeOnDisk() + (1 << 20);
         // Background cleanup may lag. So may preallocation, in which case the first size was too
         // small, and the size must stop growing instead.
         for (int period = 0; ; period++) {
             long previousBytes = log.sizeOnDisk();
-            for (int round = 0; round < 40; round++) appendAndCompact();
+            for (int round = 0; round < 20; round++) appendAndCompact();
             long diskBytes = log.sizeOnDisk();
             if (diskBytes <= Math.max(maxDiskBytes, previousBytes)) return;
             assertTrue(
-                    period < 25,
+                    period < 70,
                     diskBytes + " bytes on disk exceed the bound of " + maxDiskBytes + " and grow");
         }
     }
@@ -447,7 +464,7 @@ public abstract class RaftLogContract {
     private void appendAndCompact() {
         long firstIndex = log.lastIndex() + 1;
         List<LogEntry> entries = new ArrayList<>();
-        for (long i = firstIndex; i < firstIndex + 50; i++) entries.add(entry(i, 1, 1000));
+        for (long i = firstIndex; i < firstIndex + 50; i++) entries.add(entry(i, 1, 4000));
         await(log.append(entries, new HardState(1, 0, firstIndex + 49)));
         log.compact(firstIndex + 40);
     }
@@ -463,6 +480,71 @@ public abstract class RaftLogContract {
                     for (int step = 0; step < 200; step++) {
                         model = model.randomStep(random, log);
                         model.assertMatches(log);
+                    }
+                });
+    }
+
+    @Test
+    void rejectsUnknownSetting(@TempDir Path other) {
+        StorageEnv env = TestStorageEnv.forDirectory(other).with("no-such-setting", "1");
+        assertThrows(RuntimeException.class, () -> provider().openLog(env).close());
+    }
+
+    @Test
+    void sizeOnDiskCoversEntries() {
+        await(log.append(List.of(entry(1, 1, 200_000)), null));
+        assertTrue(
+                !provider().capabilities().durable() || log.sizeOnDisk() >= 100_000,
+                "size on disk: " + log.sizeOnDisk());
+    }
+
+    /** A reentrant lock lets the callback itself append, but can deadlock with the engine's. */
+    @Test
+    void completesFuturesWithoutHoldingLock() {
+        for (int i = 1; i <= Seeds.repetitions(20); i++) {
+            await(
+                    log.append(entries(i, i, 1), null)
+                            .thenRun(() ->
+                                    Races.start(log::lastIndex)
+                                            .orTimeout(20, TimeUnit.SECONDS)
+                                            .exceptionally(e -> {
+                                                throw new AssertionError(
+                                                        "the log is locked in a callback", e);
+                                            })
+                                            .join()));
+        }
+    }
+
+    @Test
+    void pendingReplacementsAreVisibleAtOnce() {
+        log.initialize(Workload.IDENTITY);
+        for (long n = 1; n <= 30; n++) {
+            CompletableFuture<Void> pending = Workload.SMALL_BATCHES.append(log, n);
+            if (n % 10 == 0) await(pending);
+            Workload.SMALL_BATCHES.logAfter(n, 0).assertMatches(log);
+            assertTrue(log.durableIndex() <= log.lastIndex(), "durable index beyond the last");
+        }
+    }
+
+    @Test
+    void supportsConcurrentReadsDuringAppendsAndCompaction() {
+        await(log.append(entries(1, 100, 1), null));
+        Races.readWhile(
+                () -> {
+                    long first = log.baseIndex() + 1;
+                    long last = log.lastIndex();
+                    try {
+                        assertEntriesEqual(
+                                entries(first, last, 1), log.read(first, last + 1, Long.MAX_VALUE));
+                        assertEquals(1, log.term(last));
+                    } catch (IllegalArgumentException e) {
+                        if (log.baseIndex() < first) throw e;
+                    }
+                },
+                () -> {
+                    for (long i = 100; i < 100 + 20L * Seeds.repetitions(100); i += 20) {
+                        await(log.append(entries(i + 1, i + 20, 1), new HardState(1, 1, i)));
+                        log.compact(i - 90);
                     }
                 });
     }

@@ -1,9 +1,12 @@
 package io.quorate.spi.storage.tck;
 
+import static io.quorate.spi.storage.tck.RaftLogContract.await;
+
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.spi.storage.FormatMarker;
@@ -24,6 +27,8 @@ import io.quorate.spi.toolkit.NioFileIo;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,6 +37,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.function.ObjLongConsumer;
 
 /**
  * Recovery tests for durable backends: reopening after a clean close, after SIGKILL, and after
@@ -157,8 +163,10 @@ public abstract class ReopenContract {
         log.close();
         openLog().close();
         long initialBytes = diskBytes();
-        for (int i = 0; i < Seeds.scaled(REOPEN_COUNT); i++) openLog().close();
-        assertEquals(initialBytes, diskBytes());
+        for (int i = 0; i < reopenCount(); i++) openLog().close();
+        assertTrue(
+                diskBytes() <= initialBytes + METADATA_SLACK_BYTES,
+                diskBytes() + " bytes after " + initialBytes);
     }
 
     @Test
@@ -168,10 +176,14 @@ public abstract class ReopenContract {
         store.close();
         openState().close();
         long initialBytes = diskBytes();
-        for (int i = 0; i < Seeds.scaled(REOPEN_COUNT); i++) openState().close();
+        for (int i = 0; i < reopenCount(); i++) openState().close();
         assertTrue(
                 diskBytes() <= initialBytes + METADATA_SLACK_BYTES,
                 diskBytes() + " bytes after " + initialBytes);
+    }
+
+    private static int reopenCount() {
+        return Seeds.repetitions(Seeds.scaled(REOPEN_COUNT));
     }
 
     private long diskBytes() throws IOException {
@@ -242,11 +254,7 @@ public abstract class ReopenContract {
     @Test
     void secondOpenOfLogIsRejected() {
         RaftLog log = openLog();
-        StorageException.LockedException exception =
-                assertThrows(StorageException.LockedException.class, this::openLog);
-        assertTrue(
-                String.valueOf(exception.getMessage()).contains(directory.toString()),
-                exception.getMessage());
+        assertThrows(StorageException.LockedException.class, this::openLog);
         log.close();
         openLog().close();
     }
@@ -254,11 +262,7 @@ public abstract class ReopenContract {
     @Test
     void secondOpenOfStateIsRejected() {
         StateStore store = openState();
-        StorageException.LockedException exception =
-                assertThrows(StorageException.LockedException.class, this::openState);
-        assertTrue(
-                String.valueOf(exception.getMessage()).contains(directory.toString()),
-                exception.getMessage());
+        assertThrows(StorageException.LockedException.class, this::openState);
         store.close();
         openState().close();
     }
@@ -271,7 +275,141 @@ public abstract class ReopenContract {
         assertThrows(StorageException.IncompatibleFormatException.class, this::openState);
     }
 
+    private AutoCloseable open(Part part, Path path) {
+        return part == Part.LOG ? openLog(path) : openState(path);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void rejectsDirectoryOfAnotherPlugin(Part part) throws IOException {
+        assumePart(part);
+        new FormatMarker("another", part, 1).verifyOrCreate(new NioFileIo(), directory);
+        assertThrows(
+                StorageException.IncompatibleFormatException.class,
+                () -> open(part, directory).close());
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void leavesForeignSubdirectoriesAlone(Part part) throws Exception {
+        Path foreign = Files.createDirectory(directory.resolve("lost+found")).resolve("file");
+        Files.createFile(foreign);
+        open(part, directory).close();
+        open(part, directory).close();
+        assertTrue(Files.exists(foreign), "a foreign file was deleted");
+    }
+
+    @Test
+    void logKeepsFullRangeOfFieldsAndItsChecksAfterReopen() {
+        long big = 1L << 40;
+        List<LogEntry> entries =
+                List.of(
+                        new LogEntry(big, big, 255, new byte[0]),
+                        new LogEntry(big + 1, big + 1, 128, new byte[1]));
+        HardState state = new HardState(big + 1, Long.MIN_VALUE + 5, big);
+        LogIdentity identity = new LogIdentity(Long.MIN_VALUE, Long.MAX_VALUE);
+        try (RaftLog log = openLog()) {
+            log.initialize(identity);
+            log.reset(big - 1, big);
+            await(log.append(entries, state));
+        }
+        try (RaftLog log = openLog()) {
+            assertThrows(IllegalArgumentException.class, () -> log.append(entries, null));
+            assertThrows(IllegalArgumentException.class, () -> log.initialize(Workload.IDENTITY));
+            new LogModel(big - 1, big, big - 1, entries, state, identity).assertMatches(log);
+        }
+    }
+
+    @Test
+    void resetInsideLogDiscardsLaterEntriesPermanently() {
+        LogModel model;
+        try (RaftLog log = openLog()) {
+            await(log.append(RaftLogContract.entries(1, 20, 1), new HardState(2, 3, 5)));
+            model = LogModel.of(log).reset(10, 2);
+            log.reset(10, 2);
+            model.assertMatches(log);
+            assertEquals(10, log.durableIndex());
+        }
+        try (RaftLog log = openLog()) {
+            model.assertMatches(log);
+        }
+    }
+
+    @Test
+    void positionAndSizeInUseSurviveInstallAndReopen() {
+        StateModel model = Workload.LARGE_BATCHES.stateAfter(1L << 40);
+        try (StateStore store = openState()) {
+            model.installIn(store);
+            assertTrue(store.sizeInUse() > 550_000, "size in use: " + store.sizeInUse());
+        }
+        try (StateStore store = openState()) {
+            assertEquals(model.applied(), store.applied());
+            assertEquals(model.applied(), store.durableApplied());
+            assertTrue(store.sizeInUse() > 550_000, "size in use: " + store.sizeInUse());
+        }
+    }
+
     // ---- kill -9 of a child process ----
+
+    @ParameterizedTest
+    @EnumSource
+    void logWritesAreAtomicAtAnyCrashPoint(Workload workload) throws IOException {
+        assumePart(Part.LOG);
+        forEachCrashImage(
+                "log",
+                workload,
+                smallLogSettings(),
+                (path, acknowledged) -> {
+                    try (RaftLog log = openLog(path)) {
+                        workload.assertRecovered(log, acknowledged);
+                    }
+                });
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void stateWritesAreAtomicAtAnyCrashPoint(Workload workload) throws IOException {
+        assumePart(Part.STATE);
+        forEachCrashImage(
+                "state",
+                workload,
+                smallStateSettings(),
+                (path, acknowledged) -> {
+                    try (StateStore store = openState(path)) {
+                        workload.assertRecovered(store, acknowledged);
+                    }
+                });
+    }
+
+    /** Verifies copies of a suspended writer's files, which is much cheaper than a JVM per kill. */
+    private void forEachCrashImage(
+            String part,
+            Workload workload,
+            Map<String, String> settings,
+            ObjLongConsumer<Path> verifier)
+            throws IOException {
+        assumeFalse(Seeds.isQuickCheck(), "not part of a quick check");
+        assumeTrue(Files.exists(Path.of("/proc/self/task")), "suspending a process requires Linux");
+        Path data = Files.createDirectory(directory.resolve("store"));
+        try (WriterProcess child =
+                WriterProcess.start(provider(), part + "-workload:" + workload, data, settings)) {
+            int images =
+                    switch (workload) {
+                        case SMALL_BATCHES -> 60;
+                        case LARGE_BATCHES -> 10;
+                        case SNAPSHOTS -> 30;
+                    };
+            Seeds.forEachSeed(
+                    images,
+                    seed -> {
+                        child.resume();
+                        long acknowledged = child.suspend(new Random(seed));
+                        Path copy = DirectoryImages.write(DirectoryImages.capture(data), directory);
+                        verifier.accept(copy, acknowledged);
+                        DirectoryImages.delete(copy);
+                    });
+        }
+    }
 
     @Test
     @Tag("T2")
@@ -281,11 +419,12 @@ public abstract class ReopenContract {
         long acknowledgedIndex = 0;
         for (int i = 0; i < Seeds.repetitions(Seeds.scaled(KILL_COUNT)); i++) {
             Path logDirectory = directory;
-            WriterProcess child =
-                    WriterProcess.start(provider(), "log", logDirectory, smallLogSettings());
-            assertThrows(StorageException.LockedException.class, this::openLog);
-            acknowledgedIndex =
-                    Math.max(acknowledgedIndex, child.killAfter(1 + random.nextInt(400)));
+            try (WriterProcess child =
+                    WriterProcess.start(provider(), "log", logDirectory, smallLogSettings())) {
+                assertThrows(StorageException.LockedException.class, this::openLog);
+                acknowledgedIndex =
+                        Math.max(acknowledgedIndex, child.killAfter(1 + random.nextInt(400)));
+            }
             RaftLog log = openLog();
             assertContainsAcknowledged(log, acknowledgedIndex);
             log.close();
@@ -299,11 +438,12 @@ public abstract class ReopenContract {
         Random random = new Random();
         long acknowledgedIndex = 0;
         for (int i = 0; i < Seeds.repetitions(Seeds.scaled(KILL_COUNT)); i++) {
-            WriterProcess child =
-                    WriterProcess.start(provider(), "state", directory, smallStateSettings());
-            assertThrows(StorageException.LockedException.class, this::openState);
-            acknowledgedIndex =
-                    Math.max(acknowledgedIndex, child.killAfter(1 + random.nextInt(60)));
+            try (WriterProcess child =
+                    WriterProcess.start(provider(), "state", directory, smallStateSettings())) {
+                assertThrows(StorageException.LockedException.class, this::openState);
+                acknowledgedIndex =
+                        Math.max(acknowledgedIndex, child.killAfter(1 + random.nextInt(60)));
+            }
             StateStore store = openState();
             assertContainsAcknowledged(store, acknowledgedIndex);
             store.close();

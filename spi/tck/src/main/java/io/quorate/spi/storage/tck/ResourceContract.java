@@ -102,7 +102,7 @@ public abstract class ResourceContract {
         assumeOnDisk(part);
         WriterProcess child =
                 WriterProcess.start(provider(), "budget:" + part, directory, Map.of(), HEAP_MIB);
-        assertEquals(0, child.waitForExit(), "the child process failed; see its stderr");
+        child.awaitSuccess();
     }
 
     private long diskBytes() throws IOException {
@@ -123,10 +123,9 @@ public abstract class ResourceContract {
     }
 
     /** Writes the data, reopens the log or state store, and reads the data back. */
-    static void runInChild(StorageProvider provider, String mode, TestStorageEnv childEnv) {
-        System.out.println("open");
+    static void runInChild(StorageProvider provider, Part part, TestStorageEnv childEnv) {
         StorageEnv env = childEnv.withMemoryBudget(BUDGET_BYTES);
-        if (mode.equals("budget:" + Part.LOG)) exerciseLog(provider, env);
+        if (part == Part.LOG) exerciseLog(provider, env);
         else exerciseStateStore(provider, env);
     }
 

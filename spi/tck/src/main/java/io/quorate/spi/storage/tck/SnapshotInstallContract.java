@@ -1,7 +1,6 @@
 package io.quorate.spi.storage.tck;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -91,7 +90,7 @@ public abstract class SnapshotInstallContract {
     void installsSnapshotLargerThanHeap() throws Exception {
         writeOldState();
         WriterProcess child = startInstall();
-        assertEquals(0, child.waitForExit(), "the child process failed; see its stderr");
+        child.awaitSuccess();
         assertTrue(verifyAndCheckInstalled());
     }
 

@@ -155,14 +155,18 @@ record StateModel(LogPosition applied, Map<Keyspace, TreeMap<byte[], byte[]>> ke
         StateModel next = copyAt(position);
         next.applyRandomBatch(random);
         onAttempt.accept(next);
-        try (SnapshotInstaller installer = store.beginInstall(position)) {
+        next.installIn(store);
+        onSync.accept(CompletableFuture.completedFuture(null), next);
+        return next;
+    }
+
+    void installIn(StateStore store) {
+        try (SnapshotInstaller installer = store.beginInstall(applied)) {
             for (Keyspace keyspace : StateStoreContract.KEYSPACES) {
-                next.content(keyspace).forEach((k, v) -> installer.put(keyspace, k, v));
+                content(keyspace).forEach((k, v) -> installer.put(keyspace, k, v));
             }
             installer.commit();
         }
-        onSync.accept(CompletableFuture.completedFuture(null), next);
-        return next;
     }
 
     void assertMatches(StateStore store, Random random) {
@@ -192,12 +196,16 @@ record StateModel(LogPosition applied, Map<Keyspace, TreeMap<byte[], byte[]>> ke
      */
     String difference(StateStore store) {
         try (ReadView view = store.view()) {
-            if (!view.applied().equals(applied)) return view.applied() + ", not " + applied;
-            for (Keyspace keyspace : StateStoreContract.KEYSPACES) {
-                String actual =
-                        difference(content(keyspace), readRange(view, keyspace, null, null, false));
-                if (!actual.isEmpty()) return keyspace + ": " + actual;
-            }
+            return difference(view);
+        }
+    }
+
+    String difference(ReadView view) {
+        if (!view.applied().equals(applied)) return view.applied() + ", not " + applied;
+        for (Keyspace keyspace : StateStoreContract.KEYSPACES) {
+            String actual =
+                    difference(content(keyspace), readRange(view, keyspace, null, null, false));
+            if (!actual.isEmpty()) return keyspace + ": " + actual;
         }
         return "";
     }

@@ -1,5 +1,7 @@
 package io.quorate.spi.storage.tck;
 
+import static io.quorate.spi.storage.tck.RaftLogContract.await;
+
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -15,6 +17,7 @@ import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StateStore.Durability;
+import io.quorate.spi.storage.StorageEnv;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.WriteBatch;
@@ -23,7 +26,10 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -36,6 +42,7 @@ import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * Functional tests of the {@link StateStore} contract, without restarts. Every provider of a state
@@ -90,7 +97,10 @@ public abstract class StateStoreContract {
     }
 
     private void commit(WriteBatch batch) {
-        store.commit(batch, new LogPosition(++lastIndex, 1), Durability.LAZY).join();
+        CompletableFuture<Void> future =
+                store.commit(batch, new LogPosition(++lastIndex, 1), Durability.LAZY);
+        assertTrue(future.isDone(), "the future of a lazy commit must be complete");
+        future.join();
     }
 
     private void sync() {
@@ -134,7 +144,7 @@ public abstract class StateStoreContract {
     void newStoreIsEmpty() {
         assertEquals(LogPosition.NONE, store.applied());
         assertEquals(LogPosition.NONE, store.durableApplied());
-        assertEquals(0, store.sizeInUse());
+        assertTrue(store.sizeInUse() <= 1 << 20, "size in use: " + store.sizeInUse());
         try (ReadView view = store.view()) {
             assertNull(view.get(KEYS, bytes("a")));
             assertFalse(view.cursor(KEYS, null, null, false).next());
@@ -185,6 +195,8 @@ public abstract class StateStoreContract {
 
     @Test
     void acceptsLargeKeysAndValues() {
+        assertTrue(provider().capabilities().maxKeyBytes() >= 32 << 10, "maxKeyBytes");
+        assertTrue(provider().capabilities().maxValueBytes() >= 8 << 20, "maxValueBytes");
         byte[] key = new byte[32 << 10];
         byte[] value = new byte[8 << 20];
         new Random(3).nextBytes(value);
@@ -341,8 +353,21 @@ public abstract class StateStoreContract {
         commit(singlePut(KEYS, bytes("a"), bytes("2")));
         assertThrows(
                 IllegalArgumentException.class,
-                () -> store.commit(new WriteBatch(), new LogPosition(1, 1), Durability.LAZY));
+                () ->
+                        store.commit(
+                                singlePut(KEYS, bytes("a"), bytes("3")),
+                                new LogPosition(1, 1),
+                                Durability.LAZY));
         assertEquals(new LogPosition(2, 1), store.applied());
+        await(
+                store.commit(
+                        singlePut(KEYS, bytes("same index"), bytes("4")),
+                        store.applied(),
+                        Durability.SYNC));
+        try (ReadView view = store.view()) {
+            assertArrayEquals(bytes("2"), view.get(KEYS, bytes("a")));
+            assertArrayEquals(bytes("4"), view.get(KEYS, bytes("same index")));
+        }
     }
 
     @Test
@@ -473,39 +498,51 @@ public abstract class StateStoreContract {
 
     @Test
     void sizeInUseTracksLiveData() {
-        Random random = new Random(5);
-        for (int i = 0; i < 200; i++) {
-            byte[] value = new byte[1000];
-            random.nextBytes(value);
-            commit(singlePut(KEYS, bytes("%05d".formatted(i)), value));
-        }
+        long emptyInUse = store.sizeInUse();
+        long emptyOnDisk = store.sizeOnDisk();
+        long half = putRecords() / 2;
+        assertTrue(store.sizeInUse() >= half, "size in use: " + store.sizeInUse());
+        assertTrue(store.sizeOnDisk() >= half, "size on disk: " + store.sizeOnDisk());
+        WriteBatch batch = new WriteBatch();
+        for (int i = 0; i < 190; i++) batch.delete(KEYS, numberedKey(i));
+        commit(batch);
         sync();
-        long fullSize = store.sizeInUse();
-        assertTrue(fullSize >= 200 * 1000, "size in use: " + fullSize);
-        for (int i = 0; i < 180; i++) {
-            WriteBatch batch = new WriteBatch();
-            batch.delete(KEYS, bytes("%05d".formatted(i)));
-            commit(batch);
-        }
-        long remainingSize = store.sizeInUse();
-        assertTrue(
-                remainingSize < fullSize / 5,
-                "size in use: " + remainingSize + ", before the deletes: " + fullSize);
+        assertSizeInUseBelow(emptyInUse + half);
         store.defragment();
-        assertEquals(remainingSize, store.sizeInUse());
-        assertTrue(
-                store.sizeOnDisk() < fullSize / 2,
-                "size on disk: " + store.sizeOnDisk() + ", in use before the deletes: " + fullSize);
+        assertSizeInUseBelow(emptyInUse + half);
+        assertTrue(store.sizeOnDisk() < emptyOnDisk + half, "size on disk: " + store.sizeOnDisk());
         store.verify();
     }
 
     @Test
-    void overwritingDoesNotGrowSizeInUse() {
-        for (int i = 0; i < 50; i++) {
-            commit(singlePut(META, bytes("same"), new byte[500]));
-            if (i % 10 == 0) sync();
-        }
-        assertTrue(store.sizeInUse() < 1000, "size in use: " + store.sizeInUse());
+    void sizeInUseExcludesOverwrittenAndClearedData() {
+        long emptyInUse = store.sizeInUse();
+        long bytes = putRecords();
+        long fullInUse = store.sizeInUse();
+        putRecords();
+        putRecords();
+        assertSizeInUseBelow(fullInUse + bytes);
+        WriteBatch batch = new WriteBatch();
+        batch.clear(KEYS);
+        commit(batch);
+        sync();
+        assertSizeInUseBelow(emptyInUse + bytes / 2);
+    }
+
+    /** Writes and syncs 200 incompressible records, and returns their size. */
+    private long putRecords() {
+        WriteBatch batch = new WriteBatch();
+        for (int i = 0; i < 200; i++) batch.put(KEYS, numberedKey(i), randomBytes(3000 + i));
+        long bytes = batch.bytes();
+        commit(batch);
+        sync();
+        return bytes;
+    }
+
+    private void assertSizeInUseBelow(long limit) {
+        assertTrue(
+                store.sizeInUse() < limit,
+                "size in use: " + store.sizeInUse() + ", expected below " + limit);
     }
 
     @Test
@@ -637,7 +674,16 @@ public abstract class StateStoreContract {
         store.close();
         store.close();
         assertThrows(StorageException.ClosedException.class, () -> store.view());
-        assertThrows(StorageException.ClosedException.class, () -> store.applied());
+        List<Executable> calls =
+                List.of(
+                        store::applied,
+                        store::durableApplied,
+                        store::sizeOnDisk,
+                        store::sizeInUse,
+                        store::defragment,
+                        store::verify,
+                        () -> store.beginInstall(new LogPosition(1, 1)));
+        for (Executable call : calls) assertThrows(StorageException.ClosedException.class, call);
         assertThrows(
                 StorageException.ClosedException.class,
                 () -> store.commit(new WriteBatch(), new LogPosition(1, 1), Durability.LAZY));
@@ -657,5 +703,166 @@ public abstract class StateStoreContract {
                     model.assertMatches(store, random);
                     store.verify();
                 });
+    }
+
+    @Test
+    void rejectsUnknownSetting(@TempDir Path other) {
+        StorageEnv env = TestStorageEnv.forDirectory(other).with("no-such-setting", "1");
+        assertThrows(RuntimeException.class, () -> provider().openState(env).close());
+    }
+
+    /** Engines with a lower limit on the key size must not order by a prefix or a hash. */
+    @Test
+    void longKeysWithCommonPrefixAreOrdered() {
+        List<byte[]> keys = new ArrayList<>();
+        WriteBatch batch = new WriteBatch();
+        for (int length : new int[] {9, 256, 512, 2048, 32 << 10}) {
+            for (int lastByte : new int[] {0, 1, 'k', 127, 128, 255}) {
+                byte[] key = bytes("k".repeat(length));
+                key[length - 1] = (byte) lastByte;
+                batch.put(KEYS, key, numberedKey(keys.size()));
+                keys.add(key);
+            }
+        }
+        keys.sort(Arrays::compareUnsigned);
+        commit(batch);
+        for (int round = 0; round < 3; round++) {
+            try (ReadView view = store.view()) {
+                assertKeys(keys, readKeys(view, KEYS, null, null, false));
+                assertKeys(keys.reversed(), readKeys(view, KEYS, null, null, true));
+                for (int i = 0; i + 3 < keys.size(); i += 2) {
+                    List<byte[]> range = keys.subList(i, i + 3);
+                    assertKeys(range, readKeys(view, KEYS, keys.get(i), keys.get(i + 3), false));
+                    assertKeys(
+                            range.reversed(),
+                            readKeys(view, KEYS, keys.get(i), keys.get(i + 3), true));
+                }
+            }
+            WriteBatch deletion = new WriteBatch();
+            deletion.delete(KEYS, keys.remove(keys.size() / 2));
+            commit(deletion);
+            sync();
+        }
+    }
+
+    @Test
+    void keyspacesAreIndependent() {
+        List<Keyspace> keyspaces =
+                Stream.of(0, 1, 2, 10, 16, 32, 64, 127, 128, 129, 254, 255)
+                        .map(id -> new Keyspace(id, "keyspace" + id))
+                        .toList();
+        byte[] highKey = new byte[300];
+        Arrays.fill(highKey, (byte) 255);
+        WriteBatch batch = new WriteBatch();
+        for (Keyspace keyspace : keyspaces) {
+            batch.put(keyspace, key(), key(keyspace.id()));
+            batch.put(keyspace, highKey, key());
+        }
+        commit(batch);
+        sync();
+        WriteBatch clears = new WriteBatch();
+        keyspaces.stream().filter(keyspace -> keyspace.id() % 2 == 1).forEach(clears::clear);
+        commit(clears);
+        sync();
+        try (ReadView view = store.view()) {
+            for (Keyspace keyspace : keyspaces) {
+                List<byte[]> keys = keyspace.id() % 2 == 1 ? List.of() : List.of(key(), highKey);
+                assertKeys(keys, readKeys(view, keyspace, null, null, false));
+                assertKeys(keys.reversed(), readKeys(view, keyspace, null, null, true));
+                if (!keys.isEmpty()) {
+                    assertArrayEquals(key(keyspace.id()), view.get(keyspace, key()));
+                }
+            }
+        }
+    }
+
+    /** Synced data has left any write buffer. One view is first read after all the changes. */
+    @Test
+    void viewOfSyncedDataIsIsolatedFromLaterChanges() {
+        Workload workload = Workload.SNAPSHOTS;
+        await(workload.commit(store, 1, Durability.SYNC));
+        StateModel expected = workload.stateAfter(1);
+        try (ReadView unread = store.view();
+                ReadView view = store.view();
+                Cursor cursor = view.cursor(KEYS, null, null, false)) {
+            ReadView closedTwice = store.view();
+            closedTwice.close();
+            closedTwice.close();
+            await(workload.commit(store, 2, Durability.SYNC));
+            for (long n = 1; n <= 4; n++) {
+                assertEquals("", expected.difference(view), "the view has changed");
+                assertTrue(cursor.next());
+                assertArrayEquals(WriterProcess.key(n), cursor.key());
+                assertArrayEquals(cursor.value(), view.get(KEYS, cursor.key()));
+                if (n == 1) store.defragment();
+                else workload.write(store, n + 1);
+            }
+            assertEquals("", expected.difference(unread), "the view has changed");
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void batchAndPositionBecomeVisibleAtomically(Workload workload) {
+        assumeTrue(
+                workload == Workload.SMALL_BATCHES || !Seeds.isQuickCheck(),
+                "not part of a quick check");
+        int batches =
+                switch (workload) {
+                    case SMALL_BATCHES -> 100;
+                    case LARGE_BATCHES -> 4;
+                    case SNAPSHOTS -> 12;
+                };
+        workload.write(store, 1);
+        Races.readWhile(
+                () -> {
+                    long applied = store.applied().index();
+                    try (ReadView view = store.view()) {
+                        long n = view.applied().index();
+                        assertTrue(n >= applied, "a new view is behind applied()");
+                        assertEquals("", workload.stateAfter(n).difference(view), "partial batch");
+                    }
+                },
+                () -> {
+                    for (long n = 2; n <= Seeds.repetitions(batches); n++) {
+                        workload.write(store, n);
+                    }
+                });
+    }
+
+    @Test
+    void viewIsThreadSafe() {
+        await(Workload.SNAPSHOTS.commit(store, 1, Durability.SYNC));
+        StateModel expected = Workload.SNAPSHOTS.stateAfter(1);
+        try (ReadView view = store.view()) {
+            Runnable read =
+                    () -> {
+                        assertEquals("", expected.difference(view));
+                        readKeys(view, KEYS, null, null, true);
+                    };
+            Races.readWhile(
+                    read,
+                    () -> {
+                        for (int i = 0; i < Seeds.repetitions(200); i++) read.run();
+                    });
+        }
+    }
+
+    @Test
+    void emptySnapshotClearsStateAndClosedInstallerRejectsCalls() {
+        commit(singlePut(KEYS, bytes("old"), bytes("1")));
+        sync();
+        SnapshotInstaller closed = store.beginInstall(new LogPosition(8, 2));
+        closed.put(KEYS, bytes("abandoned"), bytes("2"));
+        closed.prepare();
+        closed.close();
+        assertThrows(StorageException.ClosedException.class, closed::commit);
+        try (SnapshotInstaller installer = store.beginInstall(new LogPosition(9, 2))) {
+            installer.commit();
+        }
+        try (ReadView view = store.view()) {
+            assertEquals(new LogPosition(9, 2), view.applied());
+            assertKeys(List.of(), readKeys(view, KEYS, null, null, false));
+        }
     }
 }

@@ -1,6 +1,12 @@
 package io.quorate.spi.storage.tck;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import io.quorate.spi.loader.ContextProxy;
+import io.quorate.spi.plugin.tck.PackagedPlugin;
 import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.LogPosition;
@@ -9,28 +15,46 @@ import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.spi.storage.StorageProvider;
+import io.quorate.spi.storage.StorageProvider.Part;
 import io.quorate.spi.storage.WriteBatch;
 
 import java.io.BufferedReader;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
 import java.io.File;
 import java.io.IOException;
-import java.io.PrintStream;
+import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 
 /**
- * A child process that writes to a store as fast as it can and prints the index of each
- * acknowledged write, until the parent kills it.
+ * A child process that runs a scenario on a store and reports the index of each acknowledged write,
+ * until the scenario ends or the parent kills it.
  */
-final class WriterProcess {
+final class WriterProcess implements AutoCloseable {
+    /** Distinguishes reports from the output of the plugin and the JVM. */
+    private static final String REPORT = "tck-report:";
+
+    private static final String FAILURE = "tck-failure:";
+
+    /** The exit status of a JVM that aborts on a signal. */
+    private static final int ABORTED = 134;
+
     private static final int COMPACT_INTERVAL = 500;
     private static final int SYNC_INTERVAL = 7;
 
@@ -41,13 +65,17 @@ final class WriterProcess {
 
     private final Process process;
     private final BufferedReader output;
+    private final Path temporary;
+    private long acknowledged;
+    private String failure = "see its stderr";
 
-    private WriterProcess(Process process, BufferedReader output) {
+    private WriterProcess(Process process, Path temporary) {
         this.process = process;
-        this.output = output;
+        this.output = process.inputReader();
+        this.temporary = temporary;
     }
 
-    /** Starts the child and waits until it has opened the store. */
+    /** Starts the child and waits for its first report. */
     static WriterProcess start(
             StorageProvider provider, String part, Path directory, Map<String, String> settings)
             throws IOException {
@@ -63,6 +91,11 @@ final class WriterProcess {
             throws IOException {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.addAll(
+                ChildOptions.inherit(ManagementFactory.getRuntimeMXBean().getInputArguments()));
+        // A killed JVM does not delete the native libraries that it has unpacked.
+        Path temporary = Files.createTempDirectory("tck-child");
+        command.add("-Djava.io.tmpdir=" + temporary);
         String heapOption = "-Xmx" + heapMib + "m";
         command.addAll(
                 List.of(
@@ -73,15 +106,23 @@ final class WriterProcess {
         command.addAll(List.of("-cp", classPath(), WriterProcess.class.getName()));
         command.addAll(
                 List.of(ContextProxy.targetClass(provider).getName(), part, directory.toString()));
+        command.add(PackagedPlugin.directoryOf(provider).map(Path::toString).orElse(""));
         settings.forEach((key, value) -> command.add(key + "=" + value));
         Process process =
                 new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
-        BufferedReader output = process.inputReader();
-        if (!"open".equals(output.readLine())) {
-            process.destroyForcibly();
-            throw new AssertionError("the child process did not start; see its stderr");
-        }
-        return new WriterProcess(process, output);
+        // Surefire sets system properties at run time, so they are not among the options.
+        ByteArrayOutputStream properties = new ByteArrayOutputStream();
+        Properties strings = new Properties();
+        System.getProperties()
+                .forEach((key, value) -> strings.setProperty(key.toString(), value.toString()));
+        strings.store(properties, "");
+        DataOutputStream input = new DataOutputStream(process.getOutputStream());
+        input.writeInt(properties.size());
+        properties.writeTo(input);
+        input.flush();
+        WriterProcess child = new WriterProcess(process, temporary);
+        child.awaitReports(1);
+        return child;
     }
 
     /** Returns this JVM's module path and class path, combined into one class path. */
@@ -101,44 +142,139 @@ final class WriterProcess {
      * index.
      */
     long killAfter(int acknowledgements) throws IOException, InterruptedException {
-        long lastAcknowledgedIndex = 0;
-        for (int i = 0; i < acknowledgements; i++) {
-            lastAcknowledgedIndex = maxAcknowledgedIndex(output.readLine(), lastAcknowledgedIndex);
-        }
-        // Process.destroyForcibly would also close the pipe and lose the last acknowledgements.
-        process.toHandle().destroyForcibly();
-        for (String line = output.readLine(); line != null; line = output.readLine()) {
-            lastAcknowledgedIndex = maxAcknowledgedIndex(line, lastAcknowledgedIndex);
-        }
-        process.waitFor();
-        return lastAcknowledgedIndex;
+        awaitReports(acknowledgements);
+        // Right after an acknowledgement, a backend is between two writes.
+        LockSupport.parkNanos(ThreadLocalRandom.current().nextLong(5_000_000));
+        killAfterLines(0);
+        return acknowledged;
     }
 
-    /** Kills the child after it has printed the given number of lines, unless it exits first. */
+    /** Kills the child after the given number of reports, unless it exits first. */
     void killAfterLines(int lines) throws IOException, InterruptedException {
-        for (int i = 0; i < lines && output.readLine() != null; i++) continue;
+        for (int i = 0; i < lines && readReport(); i++) continue;
+        // Process.destroyForcibly would also close the pipe and lose the last acknowledgements.
         process.toHandle().destroyForcibly();
-        while (output.readLine() != null) continue;
-        process.waitFor();
+        waitForExit();
     }
 
     /** Waits for the child to exit and returns its exit code. */
-    int waitForExit() throws IOException, InterruptedException {
-        while (output.readLine() != null) continue;
-        return process.waitFor();
+    private int waitForExit() throws IOException, InterruptedException {
+        while (readReport()) continue;
+        int status = process.waitFor();
+        close();
+        return status;
+    }
+
+    /** Asserts that the scenario succeeds, and returns the last acknowledged index. */
+    long awaitSuccess() throws IOException, InterruptedException {
+        int status = waitForExit();
+        assertEquals(0, status, "the child process failed: " + failure);
+        return acknowledged;
+    }
+
+    /** Like {@link #awaitSuccess}, but accepts a crash once the directory's disk has failed. */
+    long awaitPowerCut(Path directory) throws IOException, InterruptedException {
+        if (waitForExit() != ABORTED) awaitSuccess();
+        assertThrows(
+                IOException.class,
+                () -> Files.createFile(directory.resolveSibling("probe")),
+                "the child process ended before the power cut");
+        return acknowledged;
     }
 
     /**
-     * Returns the larger of {@code lastAcknowledgedIndex} and the index on the line. The kill may
-     * truncate the last line, but a truncated number is smaller, so taking the maximum is safe.
+     * Suspends the child at a random point of its next writes, when its files are as SIGKILL would
+     * leave them, and returns the last acknowledged index. Requires Linux.
      */
-    private static long maxAcknowledgedIndex(String line, long lastAcknowledgedIndex) {
-        if (line == null) {
-            throw new AssertionError("the child process exited unexpectedly; see its stderr");
+    long suspend(Random random) throws IOException, InterruptedException {
+        long startNanos = System.nanoTime();
+        awaitReports(1);
+        long writeNanos = Math.clamp(System.nanoTime() - startNanos, 1_000_000, 100_000_000);
+        LockSupport.parkNanos(random.nextLong(2 * writeNanos));
+        signal("STOP");
+        while (hasRunningThread()) LockSupport.parkNanos(200_000);
+        while (hasCompleteLine()) parse(output.readLine());
+        return acknowledged;
+    }
+
+    void resume() throws IOException, InterruptedException {
+        signal("CONT");
+    }
+
+    private void signal(String name) throws IOException, InterruptedException {
+        String command = "kill -" + name + " " + process.pid();
+        assertEquals(
+                0,
+                new ProcessBuilder("sh", "-c", command).start().waitFor(),
+                "the child process failed; see its stderr");
+    }
+
+    private boolean hasRunningThread() throws IOException {
+        try (Stream<Path> threads = Files.list(Path.of("/proc/" + process.pid() + "/task"))) {
+            return threads.anyMatch(thread -> {
+                try {
+                    String status = Files.readString(thread.resolve("stat"), ISO_8859_1);
+                    return status.charAt(status.lastIndexOf(')') + 2) != 'T';
+                } catch (IOException exitedMeanwhile) {
+                    return true;
+                }
+            });
         }
-        return line.isEmpty()
-                ? lastAcknowledgedIndex
-                : Math.max(lastAcknowledgedIndex, Long.parseLong(line));
+    }
+
+    /** Returns whether a line can be read without blocking. */
+    private boolean hasCompleteLine() throws IOException {
+        int limit = 1 << 16;
+        output.mark(limit + 1);
+        boolean complete = false;
+        for (int i = 0; i < limit && !complete && output.ready(); i++) {
+            complete = output.read() == '\n';
+        }
+        output.reset();
+        return complete;
+    }
+
+    private void awaitReports(int count) throws IOException {
+        for (int i = 0; i < count; i++) {
+            if (readReport()) continue;
+            close();
+            throw new AssertionError("the child process failed: " + failure);
+        }
+    }
+
+    /** Reads up to the next report, and returns false if the child has exited instead. */
+    private boolean readReport() throws IOException {
+        for (String line = output.readLine(); line != null; line = output.readLine()) {
+            if (parse(line)) return true;
+        }
+        return false;
+    }
+
+    /** Returns whether the line is a report. Each report is one atomic write to the pipe. */
+    private boolean parse(String line) {
+        int start = line.indexOf(REPORT);
+        if (start >= 0) {
+            long index = Long.parseLong(line.substring(start + REPORT.length()));
+            acknowledged = Math.max(acknowledged, index);
+        } else if (line.startsWith(FAILURE)) {
+            failure = line.substring(FAILURE.length());
+        } else {
+            System.out.println(line);
+        }
+        return start >= 0;
+    }
+
+    @Override
+    public void close() throws IOException {
+        process.toHandle().destroyForcibly();
+        process.onExit().join();
+        if (Files.exists(temporary)) DirectoryImages.delete(temporary);
+    }
+
+    /** Sends an acknowledged index to the parent, or 0 for other progress. */
+    static void report(long index) {
+        System.out.print(REPORT + index + "\n");
+        System.out.flush();
     }
 
     static byte[] data(long number) {
@@ -151,20 +287,81 @@ final class WriterProcess {
         return ByteBuffer.allocate(8).putLong(number).array();
     }
 
-    public static void main(String[] args) throws Exception {
-        StorageProvider provider =
-                (StorageProvider) Class.forName(args[0]).getConstructor().newInstance();
+    public static void main(String[] args) {
+        int status = 1;
+        try {
+            attachToParent();
+            run(args);
+            status = 0;
+        } catch (Throwable e) {
+            System.out.println(FAILURE + e);
+            e.printStackTrace(System.out);
+        } finally {
+            // Shutdown hooks could sync, and threads of the backend could keep the JVM alive.
+            Runtime.getRuntime().halt(status);
+        }
+    }
+
+    /** Takes over the parent's system properties, and arranges to end when the parent does. */
+    private static void attachToParent() throws IOException {
+        DataInputStream input = new DataInputStream(System.in);
+        Properties properties = new Properties();
+        properties.load(new ByteArrayInputStream(input.readNBytes(input.readInt())));
+        properties.keySet().removeIf(key -> key.toString().startsWith("jdk.module."));
+        properties.forEach(System.getProperties()::putIfAbsent);
+        ProcessHandle.current()
+                .parent()
+                .ifPresent(parent -> parent.onExit().thenRun(() -> Runtime.getRuntime().halt(1)));
+    }
+
+    private static StorageProvider load(String className, String pluginDirectory)
+            throws ReflectiveOperationException {
+        if (pluginDirectory.isEmpty()) {
+            return Class.forName(className)
+                    .asSubclass(StorageProvider.class)
+                    .getConstructor()
+                    .newInstance();
+        }
+        return PackagedPlugin.loadAll(Path.of(pluginDirectory), StorageProvider.class).stream()
+                .filter(provider -> ContextProxy.targetClass(provider).getName().equals(className))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private static void run(String[] args) throws Exception {
+        StorageProvider provider = load(args[0], args[3]);
         TestStorageEnv env = TestStorageEnv.forDirectory(Path.of(args[2]));
-        for (String setting : Arrays.asList(args).subList(3, args.length)) {
+        for (String setting : Arrays.asList(args).subList(4, args.length)) {
             int separator = setting.indexOf('=');
             env = env.with(setting.substring(0, separator), setting.substring(separator + 1));
         }
-        if (args[1].startsWith("budget:")) ResourceContract.runInChild(provider, args[1], env);
-        else if (args[1].equals("log")) appendForever(provider.openLog(env));
-        else if (args[1].equals("state")) commitForever(provider.openState(env));
-        else {
-            installSnapshot(
-                    provider.openState(env), Long.parseLong(args[1].replace("install:", "")));
+        String[] mode = args[1].split(":", 2);
+        switch (mode[0]) {
+            case "log" -> appendForever(provider.openLog(env));
+            case "state" -> commitForever(provider.openState(env));
+            case "install" -> installSnapshot(provider.openState(env), Long.parseLong(mode[1]));
+            case "log-workload" -> Workload.valueOf(mode[1]).writeForever(provider.openLog(env));
+            case "state-workload" ->
+                    Workload.valueOf(mode[1]).writeForever(provider.openState(env));
+            default -> {
+                report(0);
+                runToCompletion(mode, provider, env);
+            }
+        }
+    }
+
+    private static void runToCompletion(String[] mode, StorageProvider provider, TestStorageEnv env)
+            throws IOException {
+        switch (mode[0]) {
+            case "budget" -> ResourceContract.runInChild(provider, Part.valueOf(mode[1]), env);
+            case "log-cut" -> PowerCuts.run(PowerCuts.LogCut.valueOf(mode[1]), provider, env);
+            case "state-cut" -> PowerCuts.run(PowerCuts.StateCut.valueOf(mode[1]), provider, env);
+            case "lazy" -> PowerCuts.commitWithLazyTail(provider.openState(env));
+            case "cut" -> LoopDisk.powerSwitch(env.directory()).run();
+            case "failed-disk" -> PowerCuts.writeToFailedDisk(Part.valueOf(mode[1]), provider, env);
+            case "log-full" -> FullDisks.runLog(provider, env);
+            case "state-full" -> FullDisks.runState(provider, env);
+            default -> throw new IllegalArgumentException("unknown scenario " + mode[0]);
         }
     }
 
@@ -173,8 +370,7 @@ final class WriterProcess {
      * appear in the new state.
      */
     private static void installSnapshot(StateStore store, long recordCount) {
-        PrintStream out = System.out;
-        out.println("open");
+        report(0);
         try (SnapshotInstaller installer =
                 store.beginInstall(new LogPosition(SnapshotInstallContract.NEW_INDEX, 2))) {
             for (long i = 1; i <= recordCount; i++) {
@@ -183,18 +379,17 @@ final class WriterProcess {
                 WriteBatch concurrentBatch = new WriteBatch();
                 concurrentBatch.put(StateStoreContract.META, key(i), data(i));
                 store.commit(concurrentBatch, store.applied(), Durability.LAZY);
-                out.println(i);
+                report(i);
             }
-            out.println("committing");
+            report(0);
             installer.commit();
         }
-        out.println("installed");
+        report(0);
         store.close();
     }
 
     private static void appendForever(RaftLog log) throws InterruptedException {
-        PrintStream out = System.out;
-        out.println("open");
+        report(0);
         Semaphore inFlight = new Semaphore(MAX_IN_FLIGHT);
         for (long i = log.lastIndex() + 1; ; i++) {
             long index = i;
@@ -202,7 +397,7 @@ final class WriterProcess {
             HardState state = new HardState(1, index, log.durableIndex());
             log.append(List.of(new LogEntry(index, 1, 0, data(index))), state)
                     .whenComplete((done, failure) -> {
-                        if (failure == null) out.println(index);
+                        if (failure == null) report(index);
                         inFlight.release(); // a failure is thrown by the next append
                     });
             if (index % COMPACT_INTERVAL == 0) log.compact(Math.max(0, log.durableIndex() - 100));
@@ -210,8 +405,7 @@ final class WriterProcess {
     }
 
     private static void commitForever(StateStore store) {
-        PrintStream out = System.out;
-        out.println("open");
+        report(0);
         for (long i = store.applied().index() + 1; ; i++) {
             WriteBatch batch = new WriteBatch();
             batch.put(StateStoreContract.KEYS, key(i), data(i));
@@ -220,7 +414,7 @@ final class WriterProcess {
             var commitFuture = store.commit(batch, new LogPosition(i, 1), durability);
             if (!sync) continue;
             commitFuture.join();
-            out.println(i);
+            report(i);
         }
     }
 }

@@ -4,10 +4,10 @@
  *
  * <p>{@link RaftLogContract} and {@link StateStoreContract} apply to every backend. {@link
  * ReopenContract}, {@link InterruptContract}, {@link SnapshotInstallContract} and {@link
- * BlackBoxContract} apply to durable backends. {@link FaultContract}, {@link FullDiskContract} and
- * {@link CompositionContract} run on a {@link SimulatedDisk}, so they require that all file access
- * goes through {@link io.quorate.spi.storage.FileIo}. Tests of a part that the provider does not
- * implement are skipped.
+ * BlackBoxContract} apply to durable backends; the last needs root on Linux to check fsync and a
+ * full disk. {@link FaultContract}, {@link FullDiskContract} and {@link CompositionContract} run on
+ * a {@link SimulatedDisk}, so they require that all file access goes through {@link
+ * io.quorate.spi.storage.FileIo}. Tests of a part that the provider does not implement are skipped.
  *
  * <p>{@link StorageDecoratorContract} applies to storage decorators.
  *

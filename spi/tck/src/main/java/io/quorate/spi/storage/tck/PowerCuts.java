@@ -1,0 +1,171 @@
+package io.quorate.spi.storage.tck;
+
+import static io.quorate.spi.storage.tck.RaftLogContract.await;
+
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.quorate.spi.storage.HardState;
+import io.quorate.spi.storage.LogEntry;
+import io.quorate.spi.storage.RaftLog;
+import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.storage.StateStore.Durability;
+import io.quorate.spi.storage.StorageEnv;
+import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.storage.StorageProvider;
+import io.quorate.spi.storage.StorageProvider.Part;
+import io.quorate.spi.storage.WriteBatch;
+
+import org.junit.jupiter.api.function.Executable;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+
+/**
+ * Scenarios for a child process on a {@link LoopDisk}. Each cuts the power as soon as one kind of
+ * write is acknowledged, because the fsync of a later write would hide a missing one.
+ */
+final class PowerCuts {
+    static final Workload WORKLOAD = Workload.SNAPSHOTS;
+
+    /** The number of batches before the last write. The next batch replaces a suffix of the log. */
+    private static final long BATCHES = 31;
+
+    private static final long LAST_INDEX = WORKLOAD.lastIndex(BATCHES);
+    private static final long COMMIT_INDEX = WORKLOAD.hardState(BATCHES).commit();
+    private static final HardState NEW_VOTE = new HardState(BATCHES, 7, COMMIT_INDEX);
+
+    private PowerCuts() {}
+
+    /** The last operation on a log before the cut. */
+    enum LogCut {
+        INITIALIZE,
+        GROUP_COMMIT,
+        ENTRIES_ONLY,
+        VOTE_ONLY,
+        REPLACE_SUFFIX,
+        DURABLE_INDEX,
+        COMPACT,
+        RESET
+    }
+
+    /** The last operation on a state store before the cut. */
+    enum StateCut {
+        SYNC,
+        EMPTY_SYNC,
+        DURABLE_APPLIED,
+        INSTALL,
+        DEFRAGMENT,
+        REOPEN
+    }
+
+    private static List<LogEntry> newEntries() {
+        return RaftLogContract.entries(LAST_INDEX + 1, LAST_INDEX + 2, BATCHES);
+    }
+
+    static void run(LogCut cut, StorageProvider provider, StorageEnv env) throws IOException {
+        Runnable powerOff = LoopDisk.powerSwitch(env.directory());
+        RaftLog log = provider.openLog(env);
+        log.initialize(Workload.IDENTITY);
+        CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
+        if (cut != LogCut.INITIALIZE) {
+            for (long n = 1; n <= BATCHES; n++) last = WORKLOAD.append(log, n);
+        }
+        if (cut != LogCut.GROUP_COMMIT) await(last);
+        switch (cut) {
+            case INITIALIZE, GROUP_COMMIT -> {}
+            case ENTRIES_ONLY -> last = log.append(newEntries(), null);
+            case VOTE_ONLY -> last = log.append(List.of(), NEW_VOTE);
+            case REPLACE_SUFFIX -> last = WORKLOAD.append(log, BATCHES + 1);
+            case DURABLE_INDEX -> {
+                CompletableFuture<Void> pending = WORKLOAD.append(log, BATCHES + 1);
+                while (!pending.isDone() && log.durableIndex() < log.lastIndex()) {
+                    Thread.onSpinWait();
+                }
+            }
+            case COMPACT -> log.compact(COMMIT_INDEX);
+            case RESET -> log.reset(LAST_INDEX + 9, BATCHES);
+        }
+        await(last.thenRun(powerOff));
+    }
+
+    static LogModel expected(LogCut cut) {
+        LogModel before = WORKLOAD.logAfter(BATCHES, 0);
+        return switch (cut) {
+            case INITIALIZE -> new LogModel(0, 0, 0, List.of(), HardState.EMPTY, Workload.IDENTITY);
+            case GROUP_COMMIT -> before;
+            case ENTRIES_ONLY -> before.append(newEntries(), null);
+            case VOTE_ONLY -> before.append(List.of(), NEW_VOTE);
+            case REPLACE_SUFFIX, DURABLE_INDEX -> WORKLOAD.logAfter(BATCHES + 1, 0);
+            case COMPACT -> before.compact(COMMIT_INDEX);
+            case RESET -> before.reset(LAST_INDEX + 9, BATCHES);
+        };
+    }
+
+    /** Reports the number of the last batch that must survive. */
+    static void run(StateCut cut, StorageProvider provider, StorageEnv env) throws IOException {
+        Runnable powerOff = LoopDisk.powerSwitch(env.directory());
+        StateStore store = provider.openState(env);
+        commitWithLazyTail(store);
+        CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
+        switch (cut) {
+            case SYNC -> {
+                WriterProcess.report(BATCHES + 1);
+                last = WORKLOAD.commit(store, BATCHES + 1, Durability.SYNC);
+            }
+            case EMPTY_SYNC -> {
+                WriterProcess.report(BATCHES);
+                last = store.commit(new WriteBatch(), store.applied(), Durability.SYNC);
+            }
+            case INSTALL -> {
+                WriterProcess.report(2 * BATCHES);
+                WORKLOAD.stateAfter(2 * BATCHES).installIn(store);
+            }
+            case DURABLE_APPLIED -> {}
+            case DEFRAGMENT -> store.defragment();
+            case REOPEN -> {
+                store.close();
+                store = provider.openState(env);
+            }
+        }
+        if (last.isDone()) WriterProcess.report(store.durableApplied().index());
+        await(last.thenRun(powerOff));
+    }
+
+    static void commitWithLazyTail(StateStore store) {
+        long synced = BATCHES - 3;
+        for (long n = 1; n <= BATCHES; n++) {
+            await(WORKLOAD.commit(store, n, n == synced ? Durability.SYNC : Durability.LAZY));
+        }
+        WriterProcess.report(synced);
+    }
+
+    /** Writes after the cut, when every write and fsync fails with an I/O error. */
+    static void writeToFailedDisk(Part part, StorageProvider provider, StorageEnv env)
+            throws IOException {
+        Runnable powerOff = LoopDisk.powerSwitch(env.directory());
+        if (part == Part.LOG) {
+            RaftLog log = provider.openLog(env);
+            await(WORKLOAD.append(log, 1));
+            powerOff.run();
+            assertFatal(() -> await(WORKLOAD.append(log, 2)), log::lastIndex);
+        } else {
+            StateStore store = provider.openState(env);
+            await(WORKLOAD.commit(store, 1, Durability.SYNC));
+            powerOff.run();
+            assertFatal(() -> await(WORKLOAD.commit(store, 2, Durability.SYNC)), store::applied);
+        }
+    }
+
+    private static void assertFatal(Executable write, Executable laterCall) {
+        Throwable thrown = assertThrows(Throwable.class, write, "a failed write was acknowledged");
+        Throwable failure = thrown instanceof CompletionException ? thrown.getCause() : thrown;
+        // This is how the JVM reports SIGBUS on a mapped file.
+        if (failure instanceof InternalError) return;
+        if (failure instanceof StorageException.CorruptionException) return;
+        assertInstanceOf(StorageException.FatalException.class, failure, "an I/O error is fatal");
+        assertThrows(StorageException.class, laterCall, "usable after a FatalException");
+    }
+}
