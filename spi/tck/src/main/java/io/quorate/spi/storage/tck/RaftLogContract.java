@@ -446,6 +446,7 @@ public abstract class RaftLogContract {
 
     @Test
     void diskUseStaysBoundedWhileAppendingAndCompacting() {
+        Seeds.assumeFullRun();
         for (int round = 0; round < 4; round++) appendAndCompact();
         long maxDiskBytes = 3 * log.sizeOnDisk() + (1 << 20);
         // Background cleanup may lag. So may preallocation, in which case the first size was too
@@ -528,6 +529,7 @@ public abstract class RaftLogContract {
 
     @Test
     void supportsConcurrentReadsDuringAppendsAndCompaction() {
+        Seeds.assumeFullRun();
         await(log.append(entries(1, 100, 1), null));
         Races.readWhile(
                 () -> {

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.spi.storage.FormatMarker;
@@ -388,7 +387,7 @@ public abstract class ReopenContract {
             Map<String, String> settings,
             ObjLongConsumer<Path> verifier)
             throws IOException {
-        assumeFalse(Seeds.isQuickCheck(), "not part of a quick check");
+        Seeds.assumeFullRun();
         assumeTrue(Files.exists(Path.of("/proc/self/task")), "suspending a process requires Linux");
         Path data = Files.createDirectory(directory.resolve("store"));
         try (WriterProcess child =

@@ -516,6 +516,7 @@ public abstract class StateStoreContract {
 
     @Test
     void sizeInUseExcludesOverwrittenAndClearedData() {
+        Seeds.assumeFullRun();
         long emptyInUse = store.sizeInUse();
         long bytes = putRecords();
         long fullInUse = store.sizeInUse();
@@ -714,6 +715,7 @@ public abstract class StateStoreContract {
     /** Engines with a lower limit on the key size must not order by a prefix or a hash. */
     @Test
     void longKeysWithCommonPrefixAreOrdered() {
+        Seeds.assumeFullRun();
         List<byte[]> keys = new ArrayList<>();
         WriteBatch batch = new WriteBatch();
         for (int length : new int[] {9, 256, 512, 2048, 32 << 10}) {
@@ -804,9 +806,7 @@ public abstract class StateStoreContract {
     @ParameterizedTest
     @EnumSource
     void batchAndPositionBecomeVisibleAtomically(Workload workload) {
-        assumeTrue(
-                workload == Workload.SMALL_BATCHES || !Seeds.isQuickCheck(),
-                "not part of a quick check");
+        Seeds.assumeFullRun();
         int batches =
                 switch (workload) {
                     case SMALL_BATCHES -> 100;
@@ -832,6 +832,7 @@ public abstract class StateStoreContract {
 
     @Test
     void viewIsThreadSafe() {
+        Seeds.assumeFullRun();
         await(Workload.SNAPSHOTS.commit(store, 1, Durability.SYNC));
         StateModel expected = Workload.SNAPSHOTS.stateAfter(1);
         try (ReadView view = store.view()) {
