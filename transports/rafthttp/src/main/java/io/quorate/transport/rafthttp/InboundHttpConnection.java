@@ -23,6 +23,7 @@ import io.quorate.transport.common.SocketDeadlines;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetAddress;
 import java.net.ProtocolException;
 import java.net.Socket;
 import java.time.Instant;
@@ -106,7 +107,8 @@ final class InboundHttpConnection {
         try {
             requestLine = REQUEST_LINE.matcher(HttpMessageHead.readLine(in));
         } catch (ProtocolException e) {
-            String client = rawSocket.getInetAddress().getHostAddress();
+            InetAddress address = rawSocket.getInetAddress();
+            String client = address == null ? "an unknown address" : address.getHostAddress();
             context.handler()
                     .onRejected(
                             0,

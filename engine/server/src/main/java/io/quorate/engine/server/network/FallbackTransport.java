@@ -27,6 +27,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadFactory;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.IntConsumer;
@@ -73,8 +74,6 @@ final class FallbackTransport implements Transport {
      *
      * @param openPreferred opens the preferred transport with the given handlers
      * @param openFallback opens the fallback, without listeners
-     * @param endpoints serves HTTP connections that the preferred transport provides only as
-     *     streams
      * @param admitsUnknownPeer whether to pass a request in etcd's protocol to {@link
      *     TransportHandler#admit} although its sender is not a peer
      * @param onFallbackPeerCount receives the number of peers of the fallback when it changes
@@ -83,7 +82,6 @@ final class FallbackTransport implements Transport {
             BiFunction<TransportHandler, HttpFallback, Transport> openPreferred,
             Function<TransportHandler, Transport> openFallback,
             TransportHandler handler,
-            HttpFallback endpoints,
             LongPredicate admitsUnknownPeer,
             IntConsumer onFallbackPeerCount) {
         this.handler = handler;
@@ -91,7 +89,8 @@ final class FallbackTransport implements Transport {
         this.onFallbackPeerCount = onFallbackPeerCount;
         // The preferred transport opens first, so that its settings apply to shared limits. Its
         // handler uses the transports only for known peers, and there are none yet.
-        var handover = new Handover(new CompletableFuture<>(), endpoints);
+        ThreadFactory threads = MemberScope.platformThread().daemon().name("peer-http").factory();
+        var handover = new Handover(new CompletableFuture<>(), threads);
         this.preferred = openPreferred.apply(new PreferredHandler(), handover);
         try {
             this.fallback = openFallback.apply(new FallbackHandler());
@@ -193,7 +192,7 @@ final class FallbackTransport implements Transport {
     }
 
     /** Passes HTTP connections to the fallback, which passes on all but its own requests. */
-    private record Handover(CompletableFuture<Transport> fallback, HttpFallback endpoints)
+    private record Handover(CompletableFuture<Transport> fallback, ThreadFactory threads)
             implements HttpFallback {
         @Override
         public void serve(HttpConnection connection) throws IOException {
@@ -202,7 +201,7 @@ final class FallbackTransport implements Transport {
 
         @Override
         public void serve(InputStream in, OutputStream out) throws IOException {
-            endpoints.serve(in, out);
+            StreamSocket.serve(in, out, this, threads);
         }
     }
 

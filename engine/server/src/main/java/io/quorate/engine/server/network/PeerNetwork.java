@@ -144,7 +144,6 @@ public final class PeerNetwork implements TransportFactory {
                                 opener::openPreferred,
                                 opener::openFallback,
                                 handler,
-                                httpFallback,
                                 this::admitsUnknownPeer,
                                 peerMetrics::setFallbackPeers);
         boundAddresses = openedTransport.addresses();

@@ -203,7 +203,10 @@ final class InboundConnection implements AutoCloseable {
     private boolean isAnotherTransport(byte[] prefix) {
         return prefix.length == PipeFactory.PREFIX_BYTES
                 && !pipeFactory.matchesPrefix(prefix)
-                && (FrameCodec.isPrefacePrefix(prefix) || Arrays.equals(prefix, HTTP2_PREFIX));
+                && prefix[0] != TLS_HANDSHAKE
+                && (!isHttp1Prefix(prefix)
+                        || FrameCodec.isPrefacePrefix(prefix)
+                        || Arrays.equals(prefix, HTTP2_PREFIX));
     }
 
     private static boolean isHttp1Prefix(byte[] prefix) {
