@@ -18,7 +18,8 @@ import java.util.Optional;
  *       The member IDs, the cluster ID and the first Raft log entries are derived from it.
  *   <li>The result contains all initial members; otherwise the call blocks or fails. A member that
  *       started with a partial list would form a separate cluster.
- *   <li>Discovery is idempotent: it can be repeated after a crash or a failure.
+ *   <li>Discovery is idempotent: it can be repeated after a crash or a failure. A member gets the
+ *       same result if it repeats discovery alone, or after a surplus member has tried to join.
  *   <li>Values read with {@link io.quorate.spi.plugin.Settings#getSecret} never appear in error
  *       messages or logs.
  * </ul>
@@ -52,7 +53,7 @@ public interface DiscoveryProvider extends Plugin {
      * @param env the bootstrapping member and the plugin's settings
      * @throws DiscoveryException if the membership cannot be resolved, or if the thread is
      *     interrupted while it waits; the message must tell the operator what to do next
-     * @throws IllegalArgumentException if a setting is unknown or invalid
+     * @throws IllegalArgumentException if a setting is unknown or invalid; the message names it
      */
     InitialCluster discover(DiscoveryEnv env);
 

@@ -2,6 +2,7 @@ package io.quorate.spi.discovery.tck;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -90,7 +91,7 @@ public abstract class MembershipSourceContract {
         MembershipSource source = open(0);
         DesiredMembership before = source.desired();
         makeUnavailable();
-        assertThrows(DiscoveryException.class, source::desired);
+        for (int i = 0; i < 10; i++) assertThrows(DiscoveryException.class, source::desired);
         setDesiredSize(3);
         assertEquals(before, source.desired());
     }
@@ -100,6 +101,7 @@ public abstract class MembershipSourceContract {
         setDesiredSize(3);
         makeUnavailable();
         MembershipSource source = assertDoesNotThrow(() -> open(0));
+        assertThrows(DiscoveryException.class, source::desired);
         setDesiredSize(3);
         assertEquals(3, source.desired().size());
     }
@@ -111,5 +113,49 @@ public abstract class MembershipSourceContract {
         settings.put("no-such-setting", "x");
         DiscoveryEnv env = member(0, settings);
         assertThrows(IllegalArgumentException.class, () -> provider().openMembershipSource(env));
+    }
+
+    @Test
+    final void restartedMemberAgreesWithRunningMember() throws Exception {
+        setDesiredSize(1);
+        MembershipSource running = open(0);
+        for (int size : new int[] {1, 3, 2, 3}) {
+            setDesiredSize(size);
+            assertEquals(size, running.desired().size());
+            assertEquals(running.desired().desiredUrls(), open(2).desired().desiredUrls());
+            assertEquals(running.desired().restore(), open(2).desired().restore());
+        }
+    }
+
+    @Test
+    final void localUrlIsNeverGuessed() throws Exception {
+        setDesiredSize(3);
+        String url = open(2).localPeerUrl();
+        setDesiredSize(1);
+        assertSameOrUnknown(url, open(2));
+        makeUnavailable();
+        assertSameOrUnknown(url, open(2));
+    }
+
+    private static void assertSameOrUnknown(String url, MembershipSource source) {
+        try {
+            assertEquals(url, source.localPeerUrl());
+        } catch (DiscoveryException notKnownYet) {
+            // The server asks again.
+        }
+    }
+
+    @Test
+    final void replicaUrlIsListedOrUnsupported() throws Exception {
+        setDesiredSize(3);
+        MembershipSource source = open(0);
+        DesiredMembership desired = source.desired();
+        try {
+            String url = source.localReplicaUrl();
+            assertFalse(desired.peerUrls().contains(url), "a replica must not have a voter's URL");
+            assertTrue(desired.replicas() == 0 || desired.replicaUrls().contains(url), url);
+        } catch (IllegalArgumentException | DiscoveryException e) {
+            // Not configured for replicas, or this member is not one.
+        }
     }
 }

@@ -5,6 +5,7 @@ import io.quorate.spi.discovery.DiscoveryException;
 import io.quorate.spi.discovery.DiscoveryProvider;
 import io.quorate.spi.discovery.InitialCluster;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -21,6 +22,10 @@ class InMemoryDiscoveryProvider implements DiscoveryProvider {
         String token = "t" + CLUSTERS.size();
         CLUSTERS.put(token, new Cluster(size, new TreeMap<>()));
         return Map.of("token", token, "password", "open-sesame");
+    }
+
+    static void loseClusters() {
+        CLUSTERS.clear();
     }
 
     record Cluster(int size, TreeMap<String, List<String>> members) {}
@@ -44,22 +49,32 @@ class InMemoryDiscoveryProvider implements DiscoveryProvider {
     public InitialCluster discover(DiscoveryEnv env) {
         String token = env.settings().getString("token", "");
         String password = readPassword(env);
+        Duration max = Duration.ofMinutes(1);
+        long deadline =
+                System.nanoTime()
+                        + env.settings().getDuration("timeout", max, Duration.ZERO, max).toNanos();
         rejectUnknownSettings(env);
         if (!password.equals("open-sesame")) throw authenticationFailure(password);
         Cluster cluster = CLUSTERS.get(token);
+        if (cluster == null) return giveUp(env, "the registry is unavailable");
         synchronized (cluster) {
             register(cluster, env);
             cluster.notifyAll();
             while (cluster.members.size() < cluster.size && waitsForAllMembers()) {
+                if (System.nanoTime() - deadline > 0) return giveUp(env, "timed out");
                 awaitRegistration(cluster);
             }
             return buildInitialCluster(cluster, env, token);
         }
     }
 
+    InitialCluster giveUp(DiscoveryEnv env, String reason) {
+        throw new DiscoveryException(reason);
+    }
+
     void awaitRegistration(Cluster cluster) {
         try {
-            cluster.wait();
+            cluster.wait(50);
         } catch (InterruptedException e) {
             throw new DiscoveryException("interrupted while waiting for members", e);
         }
@@ -78,6 +93,7 @@ class InMemoryDiscoveryProvider implements DiscoveryProvider {
     }
 
     void register(Cluster cluster, DiscoveryEnv env) {
+        if (cluster.members.size() == cluster.size) return;
         cluster.members.put(env.name(), env.peerUrls());
     }
 

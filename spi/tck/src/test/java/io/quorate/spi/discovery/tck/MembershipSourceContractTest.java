@@ -33,6 +33,9 @@ class MembershipSourceContractTest extends MembershipSourceContract {
         READS_ONCE,
         GUESSES,
         FAILS_TO_OPEN,
+        ONLY_SHRINKS,
+        GUESSES_LOCAL_URL,
+        REPLICA_IS_VOTER,
         IGNORES_SETTINGS
     }
 
@@ -45,6 +48,9 @@ class MembershipSourceContractTest extends MembershipSourceContract {
         assertDetects(Defect.GUESSES, this::outageIsReportedUntilItEnds);
         assertDetects(Defect.FAILS_TO_OPEN, this::sourceOpensDuringOutage);
         assertDetects(Defect.IGNORES_SETTINGS, this::unknownSettingIsRejected);
+        assertDetects(Defect.ONLY_SHRINKS, this::restartedMemberAgreesWithRunningMember);
+        assertDetects(Defect.GUESSES_LOCAL_URL, this::localUrlIsNeverGuessed);
+        assertDetects(Defect.REPLICA_IS_VOTER, this::replicaUrlIsListedOrUnsupported);
     }
 
     private void assertDetects(Defect injected, Executable test) {
@@ -94,13 +100,22 @@ class MembershipSourceContractTest extends MembershipSourceContract {
         }
 
         @Override
+        public String localReplicaUrl() {
+            return defect == Defect.REPLICA_IS_VOTER
+                    ? url
+                    : MembershipSource.super.localReplicaUrl();
+        }
+
+        @Override
         public String localPeerUrl() {
+            if (defect == Defect.GUESSES_LOCAL_URL && desiredSize == 0) return URLS.getFirst();
             return defect == Defect.OTHER_SPELLING ? url + "/" : url;
         }
 
         @Override
         public DesiredMembership desired() {
             int size = defect == Defect.READS_ONCE ? initialSize : desiredSize;
+            if (defect == Defect.ONLY_SHRINKS) size = Math.min(size, initialSize);
             if (size == 0 && defect != Defect.GUESSES) throw new DiscoveryException("unavailable");
             boolean reverse = defect == Defect.ORDER_PER_MEMBER && url.equals(URLS.getLast());
             return new DesiredMembership(
