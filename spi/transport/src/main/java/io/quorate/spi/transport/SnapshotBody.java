@@ -11,7 +11,8 @@ public interface SnapshotBody extends AutoCloseable {
     /**
      * Writes the entire snapshot. Called at most once.
      *
-     * @param out blocks while the receiver applies backpressure
+     * @param out blocks while the receiver applies backpressure. It does not retain the arrays that
+     *     are written
      * @throws IOException if {@code out} fails or the snapshot cannot be produced; the receiver is
      *     notified and discards what it has received
      */

@@ -17,14 +17,20 @@ import java.util.concurrent.CompletableFuture;
  *   <li>{@link #send} never blocks and never throws, regardless of the peer's behavior, because the
  *       Raft event loop calls it. Raft tolerates lost, duplicated and reordered messages, so a
  *       transport drops messages that it cannot deliver promptly and reports this through {@link
- *       TransportHandler#onUnreachable}.
+ *       TransportHandler#onUnreachable}. A failed dial alone need not be reported.
  *   <li>A delivered message is complete, unmodified, and was sent by a member of the same cluster.
  *   <li>Memory use is bounded per peer. A stalled peer does not affect other peers.
  *   <li>The transport reconnects to an unreachable peer, with increasing but bounded backoff, until
  *       the peer is removed.
+ *   <li>A connection times out if its peer stops responding or never completes the handshake. A
+ *       snapshot does not time out because its receiver takes long to install it.
+ *   <li>A member can send to a peer that has not added it, if {@link TransportHandler#admit}
+ *       accepts it.
  *   <li>Snapshots are transferred concurrently with messages and never delay them.
- *   <li>A connection to a member of another cluster, with another transport or with an incompatible
- *       version is rejected on both sides, with a message that tells the operator what to do.
+ *   <li>A connection to a member of another cluster or with an incompatible version is rejected on
+ *       both sides, with a message that tells the operator what to do.
+ *   <li>A peer that responds to a dial in another protocol is reported as {@link
+ *       RejectionReason#OTHER_TRANSPORT}, with its member ID.
  * </ul>
  */
 @Stable(since = "1.0")
@@ -32,7 +38,11 @@ public interface Transport extends AutoCloseable {
     /** Adds a peer and starts connecting to it. If the peer is already known, replaces its URLs. */
     void putPeer(Peer peer);
 
-    /** Removes a peer and discards everything queued for it. Unknown IDs are ignored. */
+    /**
+     * Removes a peer and discards everything queued for it. Also ends its admission, even if it was
+     * never added: its inbound connections are closed, or pass {@link TransportHandler#admit}
+     * again. A removed member learns of its removal in this way. Unknown IDs are not an error.
+     */
     void removePeer(long memberId);
 
     /**
@@ -61,7 +71,9 @@ public interface Transport extends AutoCloseable {
      * @param header a small header, which the receiver gets before the body
      * @param body closed by the transport once it has been written or the transfer has failed
      * @return a future that completes when the receiver has acknowledged the entire snapshot. It
-     *     fails with a {@link TransportException} otherwise, including when the body throws
+     *     fails with a {@link TransportException} otherwise, including when the body throws, the
+     *     peer is unknown or the transport is closed. The transfer dials the peer if it is not
+     *     connected yet
      */
     CompletableFuture<Void> sendSnapshot(long to, byte[] header, SnapshotBody body);
 

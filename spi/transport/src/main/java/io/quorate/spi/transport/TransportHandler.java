@@ -16,8 +16,8 @@ import java.util.Optional;
 @Stable(since = "1.0")
 public interface TransportHandler {
     /**
-     * Decides whether to accept an inbound connection. Called once per connection, after the
-     * cluster ID and the version have been verified.
+     * Decides whether to accept an inbound connection. Called at least once per connection, after
+     * the cluster ID and the version have been verified.
      *
      * @param from the peer as it identified itself, including its URLs, so that the member can
      *     respond to a peer that it does not know yet
@@ -48,7 +48,8 @@ public interface TransportHandler {
      * @param header the header passed to {@link Transport#sendSnapshot}
      * @param body the snapshot content. Each read verifies the data and throws if the sender
      *     aborted or disconnected, so end of stream always means that the snapshot is complete
-     * @throws IOException if the snapshot cannot be accepted; the reason is reported to the sender
+     * @throws IOException if the snapshot cannot be accepted; its message becomes part of the
+     *     message of the sender's exception
      */
     void onSnapshot(long from, byte[] header, InputStream body) throws IOException;
 

@@ -2,7 +2,10 @@ package io.quorate.spi.transport;
 
 import io.quorate.spi.plugin.Stable;
 
-/** Receives the metrics of a transport. Implementations must be thread-safe and must not block. */
+/**
+ * Receives the metrics of a transport. Implementations must be thread-safe and must not block. A
+ * transport must record all of them, except that {@link #receiveFailed} is optional.
+ */
 @Stable(since = "1.0")
 public interface TransportMetrics {
     /** Discards all metrics. */

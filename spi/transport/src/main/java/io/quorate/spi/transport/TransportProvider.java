@@ -48,7 +48,8 @@ public interface TransportProvider extends Plugin {
      * connections. The handler may be called before this method returns. If it throws, no address
      * remains bound and no thread remains running.
      *
-     * @throws TransportException if an address cannot be bound
+     * @throws TransportException if an address cannot be bound, or if TLS is configured and the
+     *     transport does not support it
      * @throws IllegalArgumentException if a setting is unknown or invalid
      */
     Transport open(TransportEnv env, TransportHandler handler);

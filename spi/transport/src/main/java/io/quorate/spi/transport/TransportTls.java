@@ -15,7 +15,9 @@ import javax.net.ssl.SSLParameters;
  * <p>The server's contexts are safe without further configuration. Each engine, socket and server
  * socket starts with the parameters below, and resumes no session. No parameter turns off a check
  * of the peer: if the member requires client certificates and a connection does not, its handshake
- * fails. A transport must not enable other protocol versions or cipher suites.
+ * fails. Other implementations, such as {@link #of}, rely on the parameters, so a transport must
+ * apply them to each connection. It must not weaken them, or enable other protocol versions or
+ * cipher suites.
  */
 @Stable(since = "1.0")
 public interface TransportTls {

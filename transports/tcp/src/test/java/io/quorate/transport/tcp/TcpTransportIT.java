@@ -5,7 +5,7 @@ import io.quorate.spi.transport.tck.TransportContract;
 
 import java.util.Map;
 
-final class TcpTransportIT extends TransportContract {
+class TcpTransportIT extends TransportContract {
     @Override
     protected TransportProvider provider() {
         return new TcpTransportProvider();

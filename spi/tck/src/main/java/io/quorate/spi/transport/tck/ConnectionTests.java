@@ -6,8 +6,10 @@ import static io.quorate.spi.transport.tck.TestSockets.url;
 import static io.quorate.spi.transport.tck.TransportAssertions.assertSnapshotFails;
 import static io.quorate.spi.transport.tck.TransportAssertions.awaitNext;
 import static io.quorate.spi.transport.tck.TransportAssertions.awaitTrue;
+import static io.quorate.spi.transport.tck.TransportAssertions.awaitUnreachable;
 import static io.quorate.spi.transport.tck.TransportAssertions.encode;
 import static io.quorate.spi.transport.tck.TransportAssertions.exchangeMessages;
+import static io.quorate.spi.transport.tck.TransportAssertions.observeFor;
 import static io.quorate.spi.transport.tck.TransportAssertions.sendUntilDelivered;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -19,21 +21,18 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.tck.TestPeer.Options;
-import io.quorate.spi.transport.tck.TestPeer.ReceivedPayload;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.api.io.TempDir;
 
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Tests dialing, reconnection, changes of URLs, and the reports about peers. */
 @ExtendWith(TestNetwork.Resolver.class)
@@ -61,9 +60,9 @@ interface ConnectionTests {
 
     @Test
     default void messagesFlowInBothDirectionsOverTlsIfOneAddressBelongsToAnotherMember(
-            TestNetwork network, @TempDir Path directory) throws Exception {
+            TestNetwork network) throws Exception {
         assumeTrue(network.plugin.needsOnlyOneDialer() && network.plugin.supportsTls());
-        TestKeyPair keyPair = TestKeyPair.generate(directory, "all");
+        TestKeyPair keyPair = TestKeyPair.named("all");
         var tls = keyPair.createTlsConfig(true, keyPair);
         assertOneDialerSuffices(
                 network.openPeer(Options.of(1).with(tls)),
@@ -119,7 +118,7 @@ interface ConnectionTests {
         var address = (InetSocketAddress) reservation.getLocalSocketAddress();
         a.transport.putPeer(new Peer(2, List.of(url(address))));
         a.transport.send(2, new byte[] {1});
-        assertEquals(2, awaitNext(a.unreachableIds));
+        awaitUnreachable(a, 2);
         TestPeer b = network.openPeer(2);
         reservation.close();
         FaultyLink link = network.openLinkAt(address, b);
@@ -136,7 +135,6 @@ interface ConnectionTests {
         for (int i = 0; i < 5; i++) {
             sendUntilDelivered(a, b, encode(i));
             link.dropConnections();
-            assertEquals(2, awaitNext(a.unreachableIds));
         }
         sendUntilDelivered(a, b, encode(5));
     }
@@ -149,8 +147,9 @@ interface ConnectionTests {
         a.transport.putPeer(b.asPeerAt(link.address()));
         sendUntilDelivered(a, b, encode(1));
         link.down();
-        for (int i = 0; i < 3; i++) assertEquals(2, awaitNext(a.unreachableIds));
-        assertTrue(a.transport.connectedSince(2).isEmpty());
+        awaitUnreachable(a, 2);
+        for (int i = 0; i < 12; i++) awaitDial(link);
+        awaitTrue(() -> a.transport.connectedSince(2).isEmpty(), "a must be disconnected");
         link.up();
         sendUntilDelivered(a, b, encode(2));
         awaitTrue(() -> a.transport.connectedSince(2).isPresent(), "a must be connected");
@@ -170,7 +169,6 @@ interface ConnectionTests {
 
     @Test
     default void peerThatAcceptsConnectionsIsNotReportedDown(TestNetwork network) throws Exception {
-        assumeTrue(network.plugin.reportsPeerDown());
         TestPeer a = network.openPeer(1);
         TestPeer b = network.openPeer(2);
         FaultyLink linkToA = network.openLink(a);
@@ -189,7 +187,6 @@ interface ConnectionTests {
 
     @Test
     default void peerWhoseMessagesArriveIsNotReportedDown(TestNetwork network) throws Exception {
-        assumeTrue(network.plugin.reportsPeerDown());
         TestPeer a = network.openPeer(1);
         TestPeer b = network.openPeer(2);
         FaultyLink linkToB = network.openLink(b);
@@ -199,10 +196,10 @@ interface ConnectionTests {
         exchangeMessages(a, b);
         while (b.roundTrips.get() == 0) exchangeMessages(a, b);
         linkToB.close();
-        a.unreachableIds.clear();
+
         for (int i = 0; i < 3; i++) {
             if (network.plugin.needsOnlyOneDialer()) exchangeMessages(a, b);
-            else assertEquals(2, awaitNext(a.unreachableIds));
+            else observeFor(100);
         }
         sendUntilDelivered(b, a, encode(1));
         assertNull(a.downIds.poll());
@@ -216,8 +213,15 @@ interface ConnectionTests {
         a.transport.putPeer(b.asPeerAt(link.address()));
         sendUntilDelivered(a, b, encode(1));
         link.stall();
-        a.transport.send(2, encode(2));
-        assertEquals(2, awaitNext(a.unreachableIds));
+        awaitTrue(
+                () -> {
+                    a.transport.send(2, encode(2));
+                    return a.transport.connectedSince(2).isEmpty();
+                },
+                "a silent connection must time out");
+        awaitDial(link);
+        awaitUnreachable(a, 2);
+        assertNull(a.downIds.poll(), "a silent peer must not be reported down");
         // Drops the stalled connections; new ones are healthy.
         link.dropConnections();
         link.resume();
@@ -264,16 +268,14 @@ interface ConnectionTests {
         TestPeer a = network.openPeer(1);
         a.transport.putPeer(new Peer(2, INVALID_URLS));
         a.transport.putPeer(new Peer(3, List.of()));
-        Set<Long> pendingIds = new HashSet<>(Set.of(2L, 3L));
-        for (long id : pendingIds) {
-            a.transport.send(id, encode(0));
+        for (long id : new long[] {2, 3}) {
+            awaitUnreachable(a, id);
             assertSnapshotFails(
                     a.transport.sendSnapshot(
-                            id, new byte[0], new TestSnapshotBody(out -> out.write(1))),
-                    "");
+                            id, new byte[0], new TestSnapshotBody(out -> out.write(1))));
             assertTrue(a.transport.connectedSince(id).isEmpty());
         }
-        while (!pendingIds.isEmpty()) pendingIds.remove(awaitNext(a.unreachableIds));
+
         TestPeer b = network.openPeer(2);
         a.transport.putPeer(b.asPeer());
         sendUntilDelivered(a, b, encode(1));
@@ -286,14 +288,16 @@ interface ConnectionTests {
         a.transport.putPeer(b.asPeer());
         sendUntilDelivered(a, b, encode(1));
         a.transport.removePeer(2);
-        b.messages.clear();
+        var delivered = new AtomicBoolean();
+        b.messageObserver =
+                message -> {
+                    if (Arrays.equals(encode(2), message)) delivered.set(true);
+                };
         a.transport.send(2, encode(2));
         assertTrue(a.transport.connectedSince(2).isEmpty());
         a.transport.putPeer(b.asPeer());
         sendUntilDelivered(a, b, encode(3));
-        for (ReceivedPayload received : b.messages) {
-            assertFalse(Arrays.equals(encode(2), received.body()));
-        }
+        assertFalse(delivered.get(), "a message to a removed peer must be dropped");
     }
 
     @Test
@@ -302,6 +306,83 @@ interface ConnectionTests {
         TestPeer a = network.openPeer(1);
         TestPeer b = network.openPeer(2);
         a.transport.putPeer(b.asPeer());
-        while (a.roundTrips.get() < 2) sendUntilDelivered(a, b, encode(1));
+        awaitTrue(
+                () -> {
+                    a.transport.send(2, encode(1));
+                    return a.roundTrips.get() >= 2;
+                },
+                "round trips must be recorded");
+    }
+
+    @Test
+    default void urlsAreTriedInOrder(TestNetwork network) throws Exception {
+        assumeTrue(network.plugin.usesTcp());
+        TestPeer a = network.openPatientPeer(Options.of(1));
+        TestPeer b = network.openPatientPeer(Options.of(2));
+        List<String> urls = new ArrayList<>(b.asPeer().urls());
+        urls.addAll(network.openPeer(2).asPeer().urls());
+        a.transport.putPeer(new Peer(2, urls));
+        sendUntilDelivered(a, b, encode(1));
+    }
+
+    @Test
+    default void reconnectionBacksOff(TestNetwork network) throws Exception {
+        TestPeer a = network.openPatientPeer(Options.of(1));
+        TestPeer b = network.openPatientPeer(Options.of(2));
+        FaultyLink link = network.openLink(b);
+        link.down();
+        long start = System.nanoTime();
+        a.transport.putPeer(b.asPeerAt(link.address()));
+        awaitDial(link);
+        for (int i = 0; i < 400; i++) {
+            a.transport.send(2, encode(i));
+            observeFor(1);
+        }
+        int dials = link.acceptedConnections();
+        long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
+        assertTrue(
+                dials < 30 + millis / 50, "no backoff: " + dials + " dials in " + millis + " ms");
+    }
+
+    @Test
+    default void removedPeerIsNoLongerDialed(TestNetwork network) throws Exception {
+        TestPeer a = network.openPeer(1);
+        TestPeer b = network.openPeer(2);
+        FaultyLink link = network.connectThroughLink(a, b);
+        a.transport.removePeer(2);
+        link.down();
+        awaitTrue(
+                () -> {
+                    int dials = link.acceptedConnections();
+                    observeFor(300);
+                    return dials == link.acceptedConnections();
+                },
+                "a removed peer must not be dialed");
+    }
+
+    @Test
+    default void connectionStateIsReported(TestNetwork network) throws Exception {
+        TestPeer a = network.openPatientPeer(Options.of(1));
+        TestPeer b = network.openPatientPeer(Options.of(2));
+        long start = System.nanoTime();
+        a.transport.putPeer(b.asPeer());
+        sendUntilDelivered(a, b, encode(1));
+        awaitTrue(() -> a.transport.connectedSince(2).isPresent(), "a must be connected");
+        long connected = System.nanoTime();
+        sendUntilDelivered(a, b, encode(2));
+        long since = a.transport.connectedSince(2).orElseThrow();
+        assertTrue(
+                since - start >= 0 && connected - since >= 0,
+                "connectedSince must be the System.nanoTime of the connection");
+        awaitTrue(() -> a.connectedPeers.get() == 1, "connected must be recorded once");
+        b.close();
+        awaitTrue(() -> a.transport.connectedSince(2).isEmpty(), "a must be disconnected");
+        a.transport.removePeer(2);
+        awaitTrue(() -> a.connectedPeers.get() == 0, "disconnected must be recorded once");
+    }
+
+    private static void awaitDial(FaultyLink link) {
+        int dials = link.acceptedConnections();
+        awaitTrue(() -> link.acceptedConnections() > dials, "the peer must be dialed again");
     }
 }

@@ -10,6 +10,8 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
@@ -23,6 +25,8 @@ public final class FaultyLink implements AutoCloseable {
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition stallChanged = lock.newCondition();
+    private final AtomicInteger acceptedConnections = new AtomicInteger();
+    private final AtomicLong bytesUntilFlip = new AtomicLong(-1);
     // Guarded by lock.
     private boolean stalled;
     private volatile boolean down;
@@ -104,11 +108,25 @@ public final class FaultyLink implements AutoCloseable {
         corrupting = enabled;
     }
 
+    /** Flips a single bit, once this many more bytes have been forwarded to the target. */
+    void flipBitAfter(long bytes) {
+        bytesUntilFlip.set(bytes);
+    }
+
+    boolean hasFlippedBit() {
+        return bytesUntilFlip.get() < 0;
+    }
+
+    int acceptedConnections() {
+        return acceptedConnections.get();
+    }
+
     private void acceptLoop() {
         while (!closed) {
             try {
                 Socket clientSocket = serverSocket.accept();
                 sockets.add(clientSocket);
+                acceptedConnections.incrementAndGet();
                 if (down || closed) {
                     close(clientSocket);
                     continue;
@@ -127,11 +145,14 @@ public final class FaultyLink implements AutoCloseable {
     private void relay(Socket from, Socket to, boolean towardsTarget) {
         byte[] buffer = new byte[16 << 10];
         try {
+            to.setTcpNoDelay(true);
             InputStream in = from.getInputStream();
             OutputStream out = to.getOutputStream();
             for (int bytesRead = in.read(buffer); bytesRead >= 0; bytesRead = in.read(buffer)) {
                 awaitResume();
                 if (corrupting && towardsTarget) buffer[bytesRead / 2] ^= 0x10;
+                long flipAt = towardsTarget ? bytesUntilFlip.getAndAdd(-bytesRead) : -1;
+                if (flipAt >= 0 && flipAt < bytesRead) buffer[(int) flipAt] ^= 0x10;
                 out.write(buffer, 0, bytesRead);
             }
         } catch (IOException e) {

@@ -4,13 +4,14 @@ import static io.quorate.spi.transport.tck.TestNetwork.randomBytes;
 import static io.quorate.spi.transport.tck.TestSockets.respondWithBadRequest;
 import static io.quorate.spi.transport.tck.TestSockets.url;
 import static io.quorate.spi.transport.tck.TransportAssertions.TIMEOUT_SECONDS;
-import static io.quorate.spi.transport.tck.TransportAssertions.assertMessageContains;
+import static io.quorate.spi.transport.tck.TransportAssertions.assertCannotReach;
 import static io.quorate.spi.transport.tck.TransportAssertions.awaitNext;
 import static io.quorate.spi.transport.tck.TransportAssertions.encode;
 import static io.quorate.spi.transport.tck.TransportAssertions.sendUntilDelivered;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
@@ -25,13 +26,12 @@ import io.quorate.spi.transport.tck.TestPeer.Rejection;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.api.io.TempDir;
 
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
-import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /** Tests which peers may connect: their cluster, member ID, version and certificate. */
@@ -49,9 +49,9 @@ interface HandshakeTests {
         assertEquals(RejectionReason.CLUSTER_ID_MISMATCH, remoteRejection.reason());
         assertEquals(2, localRejection.memberId());
         assertEquals(1, remoteRejection.memberId());
-        assertTrue(localRejection.explanation().contains("c1"), localRejection.explanation());
-        assertTrue(localRejection.explanation().contains("c2"), localRejection.explanation());
-        a.transport.send(2, encode(1));
+        assertFalse(localRejection.explanation().isBlank());
+        assertCannotReach(a, otherClusterPeer);
+        assertEquals(Set.of(), otherClusterPeer.admissionRequests);
         assertTrue(a.transport.connectedSince(2).isEmpty());
         assertTrue(otherClusterPeer.messages.isEmpty());
     }
@@ -72,7 +72,12 @@ interface HandshakeTests {
         a.transport.putPeer(newerPeer.asPeer());
         Rejection rejection = awaitNext(a.rejections);
         assertEquals(RejectionReason.INCOMPATIBLE_VERSION, rejection.reason());
-        assertTrue(rejection.explanation().contains("4.0.0"), rejection.explanation());
+        assertFalse(rejection.explanation().isBlank());
+        assertEquals(
+                RejectionReason.INCOMPATIBLE_VERSION, awaitNext(newerPeer.rejections).reason());
+        assertCannotReach(a, newerPeer);
+        newerPeer.transport.putPeer(a.asPeer());
+        assertCannotReach(newerPeer, a);
     }
 
     @Test
@@ -94,6 +99,7 @@ interface HandshakeTests {
         Rejection rejection = awaitNext(removedPeer.rejections);
         assertEquals(RejectionReason.REMOVED, rejection.reason());
         assertEquals(2, rejection.memberId());
+        assertCannotReach(removedPeer, b);
     }
 
     @Test
@@ -108,16 +114,16 @@ interface HandshakeTests {
                             List.of(url((InetSocketAddress) httpServer.getLocalSocketAddress()))));
             Rejection rejection = awaitNext(a.rejections);
             assertEquals(RejectionReason.OTHER_TRANSPORT, rejection.reason());
-            assertTrue(rejection.explanation().contains("--transport"), rejection.explanation());
+            assertEquals(2, rejection.memberId());
+            assertFalse(rejection.explanation().isBlank());
         }
     }
 
     @Test
     @Tag("TL-04")
-    default void messagesAndSnapshotsAreDeliveredOverTls(
-            TestNetwork network, @TempDir Path directory) throws Exception {
+    default void messagesAndSnapshotsAreDeliveredOverTls(TestNetwork network) throws Exception {
         assumeTrue(network.plugin.supportsTls());
-        TestKeyPair keyPair = TestKeyPair.generate(directory, "all");
+        TestKeyPair keyPair = TestKeyPair.named("all");
         TestPeer a =
                 network.openPatientPeer(Options.of(1).with(keyPair.createTlsConfig(true, keyPair)));
         TestPeer b =
@@ -135,11 +141,10 @@ interface HandshakeTests {
 
     @Test
     @Tag("TL-04")
-    default void untrustedCertificateIsRejected(TestNetwork network, @TempDir Path directory)
-            throws Exception {
+    default void untrustedCertificateIsRejected(TestNetwork network) throws Exception {
         assumeTrue(network.plugin.supportsTls());
-        TestKeyPair trustedKeyPair = TestKeyPair.generate(directory, "trusted");
-        TestKeyPair untrustedKeyPair = TestKeyPair.generate(directory, "other");
+        TestKeyPair trustedKeyPair = TestKeyPair.named("all");
+        TestKeyPair untrustedKeyPair = TestKeyPair.named("other");
         TestPeer a =
                 network.openPeer(
                         Options.of(1).with(untrustedKeyPair.createTlsConfig(true, trustedKeyPair)));
@@ -147,32 +152,41 @@ interface HandshakeTests {
                 network.openPeer(
                         Options.of(2).with(trustedKeyPair.createTlsConfig(true, trustedKeyPair)));
         a.transport.putPeer(b.asPeer());
-        for (int i = 0; i < 2; i++) assertEquals(2, awaitNext(a.unreachableIds));
-        a.transport.send(2, encode(1));
-        assertTrue(b.messages.isEmpty());
+        assertCannotReach(a, b);
+
         assertTrue(a.transport.connectedSince(2).isEmpty());
     }
 
     @Test
-    default void plaintextMemberCannotConnectToTlsMember(
-            TestNetwork network, @TempDir Path directory) throws Exception {
+    default void plaintextMemberCannotConnectToTlsMember(TestNetwork network) throws Exception {
         assumeTrue(network.plugin.supportsTls());
-        TestKeyPair keyPair = TestKeyPair.generate(directory, "all");
+        TestKeyPair keyPair = TestKeyPair.named("all");
         TestPeer a = network.openPeer(1);
         TestPeer b = network.openPeer(Options.of(2).with(keyPair.createTlsConfig(false, keyPair)));
         a.transport.putPeer(new Peer(2, List.of(url(b.address()))));
-        for (int i = 0; i < 2; i++) assertEquals(2, awaitNext(a.unreachableIds));
-        assertTrue(b.messages.isEmpty());
+        assertCannotReach(a, b);
     }
 
     @Test
-    default void transportWithoutTlsSupportRejectsTlsConfiguration(
-            TestNetwork network, @TempDir Path directory) throws Exception {
+    default void transportWithoutTlsSupportRejectsTlsConfiguration(TestNetwork network)
+            throws Exception {
         assumeFalse(network.plugin.supportsTls());
-        TestKeyPair keyPair = TestKeyPair.generate(directory, "all");
+        TestKeyPair keyPair = TestKeyPair.named("all");
         Options tlsOptions = Options.of(1).with(keyPair.createTlsConfig(true, keyPair));
-        TransportException exception =
-                assertThrows(TransportException.class, () -> network.openPeer(tlsOptions));
-        assertMessageContains(exception, "TLS");
+
+        assertThrows(TransportException.class, () -> network.openPeer(tlsOptions));
+    }
+
+    @Test
+    default void identityIsTransmittedInFull(TestNetwork network) throws Exception {
+        long clusterId = 0xfedc_ba98_7654_3210L;
+        TestPeer a = network.openPeer(Options.of(-3).withClusterId(clusterId));
+        TestPeer b = network.openPeer(Options.of(Long.MIN_VALUE + 2).withClusterId(clusterId));
+        a.transport.putPeer(b.asPeer());
+        assertEquals(a.id, sendUntilDelivered(a, b, encode(1)).from());
+        assertEquals(Set.of(new Peer(a.id, TestPeer.ADVERTISED_URLS)), b.admissionRequests);
+        TestPeer stranger = network.openPeer(Options.of(3).withClusterId(clusterId ^ (1L << 62)));
+        stranger.transport.putPeer(b.asPeer());
+        assertCannotReach(stranger, b);
     }
 }

@@ -1,37 +1,54 @@
 package io.quorate.spi.transport.tck;
 
 import static io.quorate.spi.transport.tck.TestSockets.isClosedByPeer;
+import static io.quorate.spi.transport.tck.TestSockets.isEchoed;
 import static io.quorate.spi.transport.tck.TestSockets.write;
 import static io.quorate.spi.transport.tck.TransportAssertions.TIMEOUT_SECONDS;
+import static io.quorate.spi.transport.tck.TransportAssertions.assertCannotReach;
 import static io.quorate.spi.transport.tck.TransportAssertions.assertMessageContains;
-import static io.quorate.spi.transport.tck.TransportAssertions.awaitNext;
+import static io.quorate.spi.transport.tck.TransportAssertions.await;
+import static io.quorate.spi.transport.tck.TransportAssertions.awaitTrue;
+import static io.quorate.spi.transport.tck.TransportAssertions.awaitUnreachable;
 import static io.quorate.spi.transport.tck.TransportAssertions.encode;
+import static io.quorate.spi.transport.tck.TransportAssertions.observeFor;
 import static io.quorate.spi.transport.tck.TransportAssertions.sendUntilDelivered;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.quorate.spi.transport.HttpFallback;
+import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.Transport;
 import io.quorate.spi.transport.TransportException;
 import io.quorate.spi.transport.tck.TestPeer.Options;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
 
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 
 /** Tests binding, sharing and closing the peer port. */
 @ExtendWith(TestNetwork.Resolver.class)
@@ -138,7 +155,8 @@ interface ListenerTests {
             socket.setReuseAddress(true);
             socket.bind(address);
         }
-        assertEquals(2, awaitNext(a.unreachableIds));
+        awaitUnreachable(a, 2);
+        assertCannotReach(a, b);
         assertNull(b.messages.poll());
         assertNull(b.unreachableIds.poll());
         assertInstanceOf(
@@ -153,5 +171,107 @@ interface ListenerTests {
                                                         new TestSnapshotBody(out -> {}))
                                                 .get(TIMEOUT_SECONDS, TimeUnit.SECONDS))
                         .getCause());
+    }
+
+    @Test
+    default void handlerIsNotCalledAfterCloseUnderLoad(TestNetwork network) throws Exception {
+        TestPeer a = network.openPeer(1);
+        TestPeer b = network.openPeer(2);
+        a.transport.putPeer(b.asPeer());
+        sendUntilDelivered(a, b, encode(0));
+        var calls = new AtomicInteger();
+        b.messageObserver =
+                message -> {
+                    calls.incrementAndGet();
+                    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
+                };
+        awaitTrue(
+                () -> {
+                    for (int i = 0; i < 20; i++) a.transport.send(2, encode(i));
+                    return calls.get() > 10;
+                },
+                "messages must arrive");
+        b.close();
+        int callsAtClose = calls.get();
+        observeFor(100);
+        assertEquals(callsAtClose, calls.get(), "the handler was called after close");
+    }
+
+    @Test
+    default void closeEndsHttpConnections(TestNetwork network) throws Exception {
+        TestPeer a = network.openPatientPeer(Options.of(1).with(TestSockets::echo));
+        Socket socket = network.openSocket(a);
+        assertTrue(isEchoed(socket, TIMEOUT_SECONDS), "the request must reach the fallback");
+        a.close();
+        assertFalse(isEchoed(socket, TIMEOUT_SECONDS), "the connection must be closed");
+    }
+
+    /** This is how the server aborts a connection that it has only as streams. */
+    @Test
+    default void returnFromHttpFallbackEndsConnectionAndPendingRead(TestNetwork network)
+            throws Exception {
+        CountDownLatch finish = network.newLatch();
+        CountDownLatch readEnded = network.newLatch();
+        HttpFallback fallback =
+                (in, out) -> {
+                    Thread.ofPlatform()
+                            .daemon()
+                            .start(() -> {
+                                try {
+                                    TestSockets.echo(in, out);
+                                } catch (IOException e) {
+                                    // Equivalent to the end of the stream.
+                                }
+                                readEnded.countDown();
+                            });
+                    await(finish);
+                };
+        Socket socket = network.openSocket(network.openPatientPeer(Options.of(1).with(fallback)));
+        assertTrue(isEchoed(socket, TIMEOUT_SECONDS), "the request must reach the fallback");
+        finish.countDown();
+        awaitTrue(() -> readEnded.getCount() == 0, "the pending read must end");
+        assertTrue(isClosedByPeer(socket), "the connection must be closed");
+    }
+
+    @Test
+    default void failedOpenReleasesAddressesAndThreads(TestNetwork network) throws Exception {
+        InetSocketAddress taken = network.openPeer(2).address();
+        InetSocketAddress free;
+        try (Socket reservation = TestSockets.reservePort()) {
+            free = (InetSocketAddress) reservation.getLocalSocketAddress();
+        }
+        Options options =
+                Options.of(1).with(new TestPeer.Listeners(List.of(free, taken), List.of()));
+        var threads = new ThreadGroup("failed-open");
+        int attempts = 8;
+        Runnable open =
+                () -> assertThrows(TransportException.class, () -> network.openPeer(options));
+        for (int i = 0; i < attempts; i++) {
+            CompletableFuture.runAsync(open, Thread.ofPlatform().group(threads)::start).join();
+        }
+        // A library may start a few threads once per JVM.
+        awaitTrue(() -> threads.activeCount() < attempts, "a failed open must stop its threads");
+        try (ServerSocket socket = new ServerSocket()) {
+            socket.setReuseAddress(true);
+            assertDoesNotThrow(() -> socket.bind(free), "a failed open must unbind its addresses");
+        }
+    }
+
+    @Test
+    default void unknownSettingIsRejected(TestNetwork network) throws Exception {
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> network.openPeer(Options.of(1), Map.of("no-such-setting", "1")));
+    }
+
+    @Test
+    default void messagesArriveOverUnixSocket(TestNetwork network, @TempDir Path directory)
+            throws Exception {
+        assumeTrue(network.plugin.provider().supportsUnixSockets());
+        List<String> urls = List.of("unix://" + directory.resolve("b:1"));
+        TestPeer a = network.openPeer(1);
+        TestPeer b = network.openPeer(Options.of(2).with(new TestPeer.Listeners(List.of(), urls)));
+        a.transport.putPeer(new Peer(2, urls));
+        sendUntilDelivered(a, b, encode(1));
     }
 }

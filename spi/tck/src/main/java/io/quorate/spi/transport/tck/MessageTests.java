@@ -4,10 +4,12 @@ import static io.quorate.spi.transport.tck.TestNetwork.randomBytes;
 import static io.quorate.spi.transport.tck.TransportAssertions.awaitNext;
 import static io.quorate.spi.transport.tck.TransportAssertions.awaitTrue;
 import static io.quorate.spi.transport.tck.TransportAssertions.encode;
+import static io.quorate.spi.transport.tck.TransportAssertions.observeFor;
 import static io.quorate.spi.transport.tck.TransportAssertions.sendUntilDelivered;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -16,14 +18,17 @@ import io.quorate.spi.transport.tck.TestPeer.ReceivedPayload;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** Tests the delivery of messages, and the bounds of their queues. */
 @ExtendWith(TestNetwork.Resolver.class)
@@ -84,6 +89,8 @@ interface MessageTests {
     default void sendToUnknownPeerIsIgnored(TestNetwork network) {
         TestPeer a = network.openPeer(1);
         a.transport.send(99, new byte[10]);
+        a.transport.sendAll(99, List.of(new byte[10]));
+        a.transport.removePeer(99);
         assertTrue(a.transport.connectedSince(99).isEmpty());
     }
 
@@ -118,10 +125,10 @@ interface MessageTests {
     }
 
     @Test
-    default void batchedMessagesToStalledTlsPeerAreNeverTruncated(
-            TestNetwork network, @TempDir Path directory) throws Exception {
+    default void batchedMessagesToStalledTlsPeerAreNeverTruncated(TestNetwork network)
+            throws Exception {
         assumeTrue(network.plugin.supportsTls());
-        TestKeyPair keyPair = TestKeyPair.generate(directory, "all");
+        TestKeyPair keyPair = TestKeyPair.named("all");
         assertBatchesToStalledPeerAreNotTruncated(
                 network,
                 Options.of(1).with(keyPair.createTlsConfig(true, keyPair)),
@@ -151,20 +158,94 @@ interface MessageTests {
 
     @Test
     default void corruptedMessagesAreNeverDelivered(TestNetwork network) throws Exception {
-        assumeTrue(network.plugin.usesTcp() && network.plugin.hasChecksums());
+        assumeTrue(network.plugin.hasChecksums());
         TestPeer a = network.openPeer(1);
         TestPeer b = network.openPeer(2);
-        FaultyLink link = network.openLink(b);
-        a.transport.putPeer(b.asPeerAt(link.address()));
-        byte[] message = randomBytes(100_000);
-        sendUntilDelivered(a, b, message);
-        link.setCorrupting(true);
-        do {
-            a.transport.send(2, message);
-        } while (a.unreachableIds.poll(20, TimeUnit.MILLISECONDS) == null);
-        link.setCorrupting(false);
-        sendUntilDelivered(a, b, message);
-        for (ReceivedPayload received : b.messages) assertArrayEquals(message, received.body());
+        FaultyLink link = network.connectThroughLink(a, b);
+        Set<ByteBuffer> sent = new HashSet<>(Set.of(ByteBuffer.wrap(encode(0))));
+        Set<ByteBuffer> delivered = ConcurrentHashMap.newKeySet();
+        b.messageObserver = message -> delivered.add(ByteBuffer.wrap(message));
+        // One bit at a time, because a damaged frame header would hide a missing checksum.
+        for (int size : new int[] {200, 5_000, 300_000}) {
+            for (int offset : new int[] {size / 5, size / 2, size - 1}) {
+                byte[] message = randomBytes(size);
+                sent.add(ByteBuffer.wrap(message));
+                sent.add(ByteBuffer.wrap(encode(offset)));
+                link.flipBitAfter(offset);
+                awaitTrue(
+                        () -> {
+                            a.transport.send(2, message.clone());
+                            observeFor(10);
+                            return link.hasFlippedBit();
+                        },
+                        "the messages must pass the link");
+                sendUntilDelivered(a, b, encode(offset));
+                assertTrue(sent.containsAll(delivered), "a corrupt message was delivered");
+            }
+        }
+    }
+
+    @Test
+    default void concurrentMessagesArriveIntactAndAtMostOnce(TestNetwork network) throws Exception {
+        TestPeer a = network.openPeer(1);
+        TestPeer b = network.openPeer(2);
+        Runnable disconnect = () -> b.transport.removePeer(1);
+        if (network.plugin.usesTcp()) {
+            disconnect = network.connectThroughLink(a, b)::dropConnections;
+        } else {
+            a.transport.putPeer(b.asPeer());
+        }
+        List<byte[]> delivered = new CopyOnWriteArrayList<>();
+        b.messageObserver =
+                message -> {
+                    if (message.length != Long.BYTES) delivered.add(message);
+                };
+        // The size of a message is unique, and determines its content.
+        var nextSize = new AtomicInteger(100);
+        Runnable sender =
+                () -> {
+                    for (int i = 0; i < 200; i++) {
+                        a.transport.send(2, randomBytes(nextSize.getAndIncrement()));
+                    }
+                };
+        for (int round = 1; round <= 3; round++) {
+            sendUntilDelivered(a, b, encode(round));
+            List<CompletableFuture<Void>> senders = new ArrayList<>();
+            for (int i = 0; i < 4; i++) {
+                senders.add(
+                        CompletableFuture.runAsync(sender, Thread.ofPlatform().daemon()::start));
+            }
+            senders.forEach(CompletableFuture::join);
+            if (round > 1) disconnect.run();
+        }
+        sendUntilDelivered(a, b, encode(4));
+        assertFalse(delivered.isEmpty(), "no message arrived");
+        Set<Integer> sizes = new HashSet<>();
+        for (byte[] message : delivered) {
+            assertArrayEquals(randomBytes(message.length), message, "a message was modified");
+            assertTrue(sizes.add(message.length), "a message was delivered twice");
+        }
+    }
+
+    @Test
+    default void wholeBatchArrivesAlthoughCallerReusesList(TestNetwork network) throws Exception {
+        TestPeer a = network.openPatientPeer(Options.of(1));
+        TestPeer b = network.openPatientPeer(Options.of(2));
+        a.transport.putPeer(b.asPeer());
+        awaitTrue(
+                () -> {
+                    List<byte[]> batch = new ArrayList<>(List.of(encode(1), encode(2), encode(3)));
+                    a.transport.sendAll(2, batch);
+                    assertEquals(3, batch.size(), "the list belongs to the caller");
+                    batch.replaceAll(message -> encode(-1));
+                    // Also fails if the transport reuses the array of a delivered message.
+                    Set<Long> numbers = new HashSet<>();
+                    b.messages.forEach(next -> numbers.add(ByteBuffer.wrap(next.body()).getLong()));
+                    assertFalse(numbers.contains(-1L), "the list belongs to the caller");
+                    observeFor(10);
+                    return numbers.size() == 3;
+                },
+                "each message of a batch must arrive");
     }
 
     private static void drainReceivedNumbers(TestPeer peer, Set<Long> receivedNumbers) {

@@ -23,9 +23,16 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 
 /** A member under test: its transport, and a record of all callbacks to its handler. */
 final class TestPeer implements AutoCloseable {
+    static final int SMALL_LIMIT_BYTES = 1 << 20;
+    static final int SMALL_LIMIT_CONNECTIONS = 8;
+    static final InetSocketAddress ANY_PORT =
+            new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    static final List<String> ADVERTISED_URLS = List.of("http://localhost:1", "http://localhost:2");
+
     final long id;
     final Transport transport;
     final BlockingQueue<ReceivedPayload> messages = new LinkedBlockingQueue<>();
@@ -39,6 +46,12 @@ final class TestPeer implements AutoCloseable {
     final AtomicLong sentBytes = new AtomicLong();
     final AtomicLong receivedBytes = new AtomicLong();
     final AtomicLong sendFailures = new AtomicLong();
+    final AtomicLong connectedPeers = new AtomicLong();
+    final Set<Peer> admissionRequests = ConcurrentHashMap.newKeySet();
+
+    /** Sees every message before it is queued, including those that a test skips while it waits. */
+    volatile Consumer<byte[]> messageObserver = message -> {};
+
     private final boolean secure;
     private volatile SnapshotReader snapshotReader = InputStream::readAllBytes;
 
@@ -86,31 +99,53 @@ final class TestPeer implements AutoCloseable {
 
     record Rejection(long memberId, RejectionReason reason, String explanation) {}
 
+    /** Where a member listens. Only the first address uses TLS, if that is configured. */
+    record Listeners(List<InetSocketAddress> addresses, List<String> unixUrls) {}
+
     /** The identity and configuration of a test member. */
     record Options(
             long id,
             long clusterId,
             String version,
             Optional<TransportTls> tls,
-            Optional<HttpFallback> http) {
+            Optional<HttpFallback> http,
+            boolean smallLimits,
+            Listeners listeners) {
         static Options of(long id) {
-            return new Options(id, 0xc1, "3.7.1", Optional.empty(), Optional.empty());
+            return new Options(
+                    id,
+                    0xc1,
+                    "3.7.1",
+                    Optional.empty(),
+                    Optional.empty(),
+                    false,
+                    new Listeners(List.of(ANY_PORT), List.of()));
         }
 
         Options withClusterId(long newClusterId) {
-            return new Options(id, newClusterId, version, tls, http);
+            return new Options(id, newClusterId, version, tls, http, smallLimits, listeners);
         }
 
         Options withVersion(String newVersion) {
-            return new Options(id, clusterId, newVersion, tls, http);
+            return new Options(id, clusterId, newVersion, tls, http, smallLimits, listeners);
         }
 
         Options with(TransportTls tlsConfig) {
-            return new Options(id, clusterId, version, Optional.of(tlsConfig), http);
+            return new Options(
+                    id, clusterId, version, Optional.of(tlsConfig), http, smallLimits, listeners);
         }
 
         Options with(HttpFallback httpFallback) {
-            return new Options(id, clusterId, version, tls, Optional.of(httpFallback));
+            return new Options(
+                    id, clusterId, version, tls, Optional.of(httpFallback), smallLimits, listeners);
+        }
+
+        Options with(Listeners newListeners) {
+            return new Options(id, clusterId, version, tls, http, smallLimits, newListeners);
+        }
+
+        Options withSmallLimits() {
+            return new Options(id, clusterId, version, tls, http, true, listeners);
         }
     }
 
@@ -130,7 +165,7 @@ final class TestPeer implements AutoCloseable {
 
         @Override
         public Peer self() {
-            return new Peer(options.id, List.of("http://localhost:1"));
+            return new Peer(options.id, ADVERTISED_URLS);
         }
 
         @Override
@@ -140,7 +175,34 @@ final class TestPeer implements AutoCloseable {
 
         @Override
         public List<InetSocketAddress> listenAddresses() {
-            return List.of(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+            return options.listeners.addresses;
+        }
+
+        @Override
+        public List<String> unixListenUrls() {
+            return options.listeners.unixUrls;
+        }
+
+        @Override
+        public boolean secure(int index) {
+            return options.tls.isPresent() && index == 0;
+        }
+
+        @Override
+        public long sendQueueBytes() {
+            return options.smallLimits ? SMALL_LIMIT_BYTES : TransportEnv.super.sendQueueBytes();
+        }
+
+        @Override
+        public int maxReceiveBytes() {
+            return options.smallLimits ? SMALL_LIMIT_BYTES : TransportEnv.super.maxReceiveBytes();
+        }
+
+        @Override
+        public int maxInboundConnections() {
+            return options.smallLimits
+                    ? SMALL_LIMIT_CONNECTIONS
+                    : TransportEnv.super.maxInboundConnections();
         }
 
         @Override
@@ -161,6 +223,16 @@ final class TestPeer implements AutoCloseable {
         @Override
         public TransportMetrics metrics() {
             return new TransportMetrics() {
+                @Override
+                public void connected(long to) {
+                    connectedPeers.incrementAndGet();
+                }
+
+                @Override
+                public void disconnected(long to) {
+                    connectedPeers.decrementAndGet();
+                }
+
                 @Override
                 public void roundTrip(long to, long nanos) {
                     roundTrips.incrementAndGet();
@@ -189,6 +261,7 @@ final class TestPeer implements AutoCloseable {
 
         @Override
         public Optional<RejectionReason> admit(Peer from) {
+            admissionRequests.add(from);
             return removedIds.contains(from.memberId())
                     ? Optional.of(RejectionReason.REMOVED)
                     : Optional.empty();
@@ -196,6 +269,7 @@ final class TestPeer implements AutoCloseable {
 
         @Override
         public void onMessage(long from, byte[] message) {
+            messageObserver.accept(message);
             messages.add(new ReceivedPayload(from, EMPTY_HEADER, message));
         }
 

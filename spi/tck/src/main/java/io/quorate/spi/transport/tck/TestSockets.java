@@ -9,6 +9,8 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.concurrent.TimeUnit;
 
 /** Plain loopback sockets, for the tests in which the other side is not a transport. */
 final class TestSockets {
@@ -54,5 +56,29 @@ final class TestSockets {
 
     static String url(InetSocketAddress address) {
         return "http://localhost:" + address.getPort();
+    }
+
+    /** An HTTP fallback that returns its input. */
+    static void echo(InputStream in, OutputStream out) throws IOException {
+        byte[] buffer = new byte[256];
+        for (int length = in.read(buffer); length >= 0; length = in.read(buffer)) {
+            out.write(buffer, 0, length);
+            out.flush();
+        }
+    }
+
+    /** Sends an HTTP request, and returns whether {@link #echo} has served it in time. */
+    static boolean isEchoed(Socket socket, long timeoutSeconds) {
+        byte[] request =
+                "GET /version HTTP/1.1\r\nHost: localhost\r\n\r\n"
+                        .getBytes(StandardCharsets.US_ASCII);
+        try {
+            socket.setTcpNoDelay(true);
+            socket.setSoTimeout((int) TimeUnit.SECONDS.toMillis(timeoutSeconds));
+            write(socket, request);
+            return Arrays.equals(request, socket.getInputStream().readNBytes(request.length));
+        } catch (IOException e) {
+            return false;
+        }
     }
 }

@@ -29,8 +29,9 @@ final class TransportAssertions {
             throws InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         while (System.nanoTime() - deadline < 0) {
-            from.transport.send(to.id, message);
             long pollMillis = message.length > 1 << 20 ? 2000 : 200;
+            if (from.transport.connectedSince(to.id).isEmpty()) pollMillis /= 20;
+            from.transport.send(to.id, message);
             for (ReceivedPayload received = to.messages.poll(pollMillis, TimeUnit.MILLISECONDS);
                     received != null;
                     received = to.messages.poll()) {
@@ -45,6 +46,46 @@ final class TransportAssertions {
         byte[] message = encode(System.nanoTime());
         sendUntilDelivered(a, b, message);
         sendUntilDelivered(b, a, message);
+    }
+
+    /**
+     * Sends messages until one is reported as dropped. A failed dial alone need not be reported.
+     */
+    static void awaitUnreachable(TestPeer from, long to) {
+        awaitTrue(
+                () -> {
+                    from.transport.send(to, encode(0));
+                    return from.unreachableIds.remove(to);
+                },
+                "dropped messages must be reported with onUnreachable");
+    }
+
+    /** Asserts that neither a snapshot nor a message arrives. */
+    static void assertCannotReach(TestPeer from, TestPeer to) {
+        var snapshot =
+                from.transport.sendSnapshot(
+                        to.id, new byte[0], new TestSnapshotBody(out -> out.write(1)));
+        awaitTrue(snapshot::isDone, "the snapshot must fail");
+        byte[] message = encode(System.nanoTime());
+        for (int i = 0; i < 10; i++) {
+            from.transport.send(to.id, message);
+            observeFor(10);
+        }
+        assertTrue(
+                to.snapshots.isEmpty()
+                        && to.messages.stream()
+                                .noneMatch(next -> Arrays.equals(message, next.body())),
+                "data arrived on a connection that must be rejected");
+        assertSnapshotFails(snapshot);
+    }
+
+    /** Leaves time for a forbidden event. A slow host can hide the event, but cannot cause it. */
+    static void observeFor(long millis) {
+        try {
+            Thread.sleep(millis);
+        } catch (InterruptedException e) {
+            throw new AssertionError(e);
+        }
     }
 
     static <T> T awaitNext(BlockingQueue<T> queue) throws InterruptedException {
@@ -62,14 +103,12 @@ final class TransportAssertions {
         }
     }
 
-    static void assertSnapshotFails(
-            CompletableFuture<Void> sendFuture, String expectedMessagePart) {
+    static TransportException assertSnapshotFails(CompletableFuture<Void> sendFuture) {
         ExecutionException thrown =
                 assertThrows(
                         ExecutionException.class,
                         () -> sendFuture.get(TIMEOUT_SECONDS, TimeUnit.SECONDS));
-        assertMessageContains(
-                assertInstanceOf(TransportException.class, thrown.getCause()), expectedMessagePart);
+        return assertInstanceOf(TransportException.class, thrown.getCause());
     }
 
     static void assertMessageContains(Throwable error, String expectedMessagePart) {

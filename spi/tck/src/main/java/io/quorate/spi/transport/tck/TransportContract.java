@@ -9,14 +9,20 @@ import org.junit.jupiter.api.Timeout;
 import java.util.Map;
 
 /**
- * The TCK for {@link io.quorate.spi.transport.Transport}: one test per clause of its contract. A
- * plugin's test class extends this class. Peers connect over TCP on the loopback interface;
- * override {@link #usesTcp()} for other kinds of network.
+ * The TCK for {@link io.quorate.spi.transport.Transport}. A plugin's test class extends this class.
+ * Peers connect over TCP on the loopback interface; override {@link #usesTcp()} for other kinds of
+ * network.
  */
 @Timeout(120)
 @DisplayNameGeneration(DisplayNameGenerator.Standard.class)
 public abstract class TransportContract
-        implements MessageTests, ConnectionTests, HandshakeTests, SnapshotTests, ListenerTests {
+        implements MessageTests,
+                ConnectionTests,
+                HandshakeTests,
+                TlsTests,
+                LimitTests,
+                SnapshotTests,
+                ListenerTests {
     /** Returns the plugin under test. */
     protected abstract TransportProvider provider();
 
