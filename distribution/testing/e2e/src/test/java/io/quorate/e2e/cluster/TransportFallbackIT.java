@@ -96,6 +96,7 @@ final class TransportFallbackIT {
     }
 
     @Test
+    @Tag("nightly")
     void clusterChangesToAndFromTransportWithoutSocketsOverMutualTls() throws Exception {
         Certificates ca = new Certificates(members.newDirectory("ca"));
         ca.issue("peer");
