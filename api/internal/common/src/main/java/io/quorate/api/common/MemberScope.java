@@ -168,6 +168,8 @@ public final class MemberScope implements Thread.UncaughtExceptionHandler, AutoC
         if (!isEmbedded()) return;
         closed = true;
         LockSupport.unpark(reporter);
+        // A library's shared thread may have inherited this scope, and must not retain the member.
+        reporter = null;
         long deadline = System.nanoTime() + JOIN_TIMEOUT.toNanos();
         try (resources) {
             for (Thread thread : Thread.getAllStackTraces().keySet()) {
