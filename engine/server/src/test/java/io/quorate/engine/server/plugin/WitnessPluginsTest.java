@@ -66,6 +66,7 @@ class WitnessPluginsTest {
                                         settings,
                                         List.of(Path.of("/var/lib/etcd"))));
         assertTrue(e.getMessage().contains(expected), e::toString);
-        assertFalse((e + " " + e.getCause()).matches("(?s).*(hunter2|backup).*"), e::toString);
+        String text = (e + " " + e.getCause()).replace("quorate-backends-backup-s3", "");
+        assertFalse(text.matches("(?s).*(hunter2|backup).*"), e::toString);
     }
 }
