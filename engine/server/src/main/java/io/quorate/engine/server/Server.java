@@ -24,7 +24,7 @@ public sealed interface Server extends AutoCloseable permits EtcdServer, Managed
      */
     InProcessChannel channel();
 
-    /** Shuts down gracefully. Subsequent calls return immediately. */
+    /** Shuts down gracefully. Idempotent; {@link #terminated} reports the end. */
     @Override
     void close();
 }

@@ -111,7 +111,7 @@ public final class MemberScope implements Thread.UncaughtExceptionHandler, AutoC
      */
     public void onFatalError(Consumer<Throwable> handler) {
         if (!isEmbedded()) return;
-        // Links this method now, because linking allocates.
+        // Links failIfFatal now, because linking allocates.
         failIfFatal(new Exception());
 
         var thread = adopt(Thread.ofPlatform()).daemon().name("failure-reporter");
@@ -123,6 +123,7 @@ public final class MemberScope implements Thread.UncaughtExceptionHandler, AutoC
             Throwable cause = failure;
             if (cause == null) continue;
             try {
+                // Throws while the heap has no room.
                 var _ = new byte[SHUTDOWN_KIB][1 << 10];
                 handler.accept(cause);
                 return;
