@@ -91,6 +91,10 @@
     <json-schema-validator.version>3.0.9</json-schema-validator.version>
     <lz4.version>1.14.1</lz4.version>
     <nimbus.version>10.10</nimbus.version>
+    <conscrypt.version>2.9.0</conscrypt.version>
+    <bc-fips.version>2.1.3</bc-fips.version>
+    <bctls-fips.version>2.1.25</bctls-fips.version>
+    <bcutil-fips.version>2.1.8</bcutil-fips.version>
     <unboundid.version>7.0.6</unboundid.version>
     <awssdk.version>2.59.7</awssdk.version>
     <opentelemetry.version>1.68.0</opentelemetry.version>
@@ -468,6 +472,26 @@
         <groupId>com.nimbusds</groupId>
         <artifactId>nimbus-jose-jwt</artifactId>
         <version>${nimbus.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.conscrypt</groupId>
+        <artifactId>conscrypt-openjdk-uber</artifactId>
+        <version>${conscrypt.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bc-fips</artifactId>
+        <version>${bc-fips.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bctls-fips</artifactId>
+        <version>${bctls-fips.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bcutil-fips</artifactId>
+        <version>${bcutil-fips.version}</version>
       </dependency>
       <dependency>
         <groupId>com.unboundid</groupId>
@@ -1182,6 +1206,8 @@
         <module>distribution/bom</module>
         <module>distribution/embedded</module>
         <module>distribution/examples/service-registry</module>
+        <module>distribution/plugins/conscrypt</module>
+        <module>distribution/plugins/fips</module>
         <module>distribution/plugins/ldap</module>
         <module>distribution/plugins/oidc</module>
         <module>distribution/plugins/schema</module>

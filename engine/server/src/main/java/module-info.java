@@ -45,5 +45,6 @@ module io.quorate.engine.server {
     uses io.quorate.spi.storage.StorageDecoratorProvider;
     uses io.quorate.spi.storage.StorageProvider;
     uses io.quorate.spi.transport.TransportProvider;
+    uses io.quorate.spi.crypto.CryptoProvider;
     uses io.quorate.spi.witness.WitnessStoreProvider;
 }

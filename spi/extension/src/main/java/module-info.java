@@ -1,6 +1,6 @@
 import org.jspecify.annotations.NullMarked;
 
-/** The admission, audit, authentication, backup and witness SPIs. */
+/** The admission, audit, authentication, backup, cryptography and witness SPIs. */
 @NullMarked
 module io.quorate.spi.extension {
     requires static transitive org.jspecify;
@@ -12,5 +12,6 @@ module io.quorate.spi.extension {
     exports io.quorate.spi.audit;
     exports io.quorate.spi.authentication;
     exports io.quorate.spi.backup;
+    exports io.quorate.spi.crypto;
     exports io.quorate.spi.witness;
 }

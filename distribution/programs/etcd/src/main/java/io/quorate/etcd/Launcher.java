@@ -6,6 +6,7 @@ import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static io.quorate.engine.node.settings.MemberSettings.VERSION;
+import static io.quorate.engine.node.settings.PluginSettings.CRYPTO_PLUGIN;
 import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_SERVICE_PATH;
 import static io.quorate.engine.node.settings.PolicySettings.ENABLE_CONSOLE;
 
@@ -22,6 +23,7 @@ import io.quorate.cli.terminal.Terminal;
 import io.quorate.engine.node.settings.Setting;
 import io.quorate.engine.server.StartException;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.plugin.CryptoPlugins;
 import io.quorate.engine.server.process.SignalExit;
 import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.engine.server.storage.Ownership;
@@ -123,11 +125,27 @@ public final class Launcher {
     private int runProxy(List<String> arguments) {
         try {
             return OptionalModules.load(ProxyProvider.class, ProxyProvider.MODULE, "grpc-proxy")
-                    .run(arguments, new Terminal(System.in, out, err), this::notifySystemd);
+                    .run(
+                            arguments,
+                            new Terminal(System.in, out, err),
+                            this::installCryptography,
+                            this::notifySystemd);
         } catch (ConfigException e) {
             err.println(e.getMessage());
             return EXIT_FAILURE;
         }
+    }
+
+    /** Installs the proxy's plugin; that of the distribution if the name is empty. */
+    private void installCryptography(String name) {
+        DistributionConfig defaults = DistributionDefaults.read(home);
+        CryptoPlugins.install(
+                name.isEmpty()
+                        ? defaults.value(CRYPTO_PLUGIN.name()).orElse(CryptoPlugins.JDK)
+                        : name,
+                defaults.value("plugins-dir")
+                        .map(Path::of)
+                        .or(() -> home.map(directory -> directory.resolve("plugins"))));
     }
 
     /**
@@ -230,7 +248,9 @@ public final class Launcher {
         hookAdded.complete(null);
         try {
             server.ready().thenRun(this::notifySystemd);
-            if (usesTls(config)) server.ready().thenRun(this::startCipherWarmup);
+            if (usesTls(config) && config.get(CRYPTO_PLUGIN).equals(CryptoPlugins.JDK)) {
+                server.ready().thenRun(this::startCipherWarmup);
+            }
             server.terminated().join();
             return EXIT_OK;
         } catch (CancellationException | CompletionException e) {

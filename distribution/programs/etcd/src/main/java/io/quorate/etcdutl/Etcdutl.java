@@ -9,6 +9,7 @@ import io.quorate.cli.flag.FlagType;
 import io.quorate.cli.terminal.ExitException;
 import io.quorate.cli.terminal.Terminal;
 import io.quorate.engine.node.config.ServerVersion;
+import io.quorate.engine.server.plugin.CryptoPlugins;
 
 import java.util.List;
 import java.util.Map;
@@ -20,6 +21,9 @@ final class Etcdutl {
 
     /** Name of the file lock timeout flag. */
     static final String TIMEOUT_FLAG = "timeout";
+
+    /** Name of the flag that selects the cryptography plugin. */
+    static final String CRYPTO_PLUGIN_FLAG = "crypto-plugin";
 
     private final Program program;
 
@@ -41,7 +45,20 @@ final class Etcdutl {
                                         "version",
                                         "Prints the version of etcdutl",
                                         invocation -> printVersion(invocation.terminal())))
+                        .mapActions(action ->
+                                invocation -> {
+                                    StorageFlags.installCryptography(invocation, installation);
+                                    action.run(invocation);
+                                })
                         .withPersistentFlags(
+                                Flag.of(
+                                        CRYPTO_PLUGIN_FLAG,
+                                        FlagType.STRING,
+                                        installation
+                                                .distribution()
+                                                .value(CRYPTO_PLUGIN_FLAG)
+                                                .orElse(CryptoPlugins.JDK),
+                                        "plugin that supplies the JCA and JSSE providers"),
                                 Flag.of(
                                         TIMEOUT_FLAG,
                                         FlagType.DURATION,

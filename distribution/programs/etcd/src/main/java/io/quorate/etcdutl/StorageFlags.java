@@ -9,6 +9,7 @@ import io.quorate.cli.terminal.ExitException;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.offline.OfflineState;
 import io.quorate.engine.server.offline.UnappliedEntries;
+import io.quorate.engine.server.plugin.CryptoPlugins;
 import io.quorate.engine.server.storage.MemberDescriptor;
 import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.privilege.RootGuard;
@@ -182,10 +183,23 @@ final class StorageFlags {
         return groupByPlugin(settings);
     }
 
+    /** Installs the selected cryptography plugin, or exits. */
+    static void installCryptography(Invocation invocation, Installation installation) {
+        String name = invocation.flags().getString(Etcdutl.CRYPTO_PLUGIN_FLAG);
+        if (name.equals(CryptoPlugins.JDK)) return;
+Optional<Path> plugins = invocation.command().flags().contains(PLUGINS_DIR) ? pluginsDirectory(invocation.flags(), installation) : installation.pluginsDirectory();
+checkPlugins(plugins, invocation, installation);
+        OfflineErrors.runAndTranslate(() ->
+                CryptoPlugins.install(name, plugins));
+    }
+
     /** Exits if root would run plugins that another user controls. */
     static void checkPlugins(Invocation invocation, Installation installation) {
-        var guard = new RootGuard("etcdutl", installation.home(), invocation);
-        pluginsDirectory(invocation.flags(), installation)
+        checkPlugins(pluginsDirectory(invocation.flags(), installation), invocation, installation);
+}
+
+private static void checkPlugins(Optional<Path> plugins, Invocation invocation, Installation installation) {
+var guard = new RootGuard("etcdutl", installation.home(), invocation); plugins
                 .ifPresent(
                         directory -> OfflineErrors.runCheck(() -> guard.checkPlugins(directory)));
     }

@@ -165,7 +165,7 @@ public final class Warmup {
     }
 
     private static Socket withTls(Socket plainSocket, TlsContexts contexts) throws IOException {
-        SSLSocketFactory socketFactory = contexts.newServerContext().getSocketFactory();
+        SSLSocketFactory socketFactory = contexts.serverContext().getSocketFactory();
         SSLSocket socket = (SSLSocket) socketFactory.createSocket(plainSocket, null, true);
         SSLParameters parameters = contexts.serverParameters();
         parameters.setApplicationProtocols(new String[] {"h2"});

@@ -4,12 +4,17 @@ import io.quorate.cli.ProxyProvider;
 import io.quorate.cli.terminal.Terminal;
 
 import java.util.List;
+import java.util.function.Consumer;
 
 /** Provides the proxy to {@code etcd}. */
 public final class GrpcProxyProvider implements ProxyProvider {
     @Override
-    public int run(List<String> arguments, Terminal terminal, Runnable onReady) {
-        return new ProxyCommand(terminal, onReady).run(arguments);
+    public int run(
+            List<String> arguments,
+            Terminal terminal,
+            Consumer<String> cryptography,
+            Runnable onReady) {
+        return new ProxyCommand(terminal, cryptography, onReady).run(arguments);
     }
 
     @Override

@@ -11,18 +11,22 @@ import io.quorate.cli.terminal.Terminal;
 
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 
 /** The {@code etcd grpc-proxy} command. */
 public final class ProxyCommand {
     private final Terminal terminal;
+    private final Consumer<String> cryptography;
     private final Runnable onReady;
 
     /**
      * Creates the command.
      *
+     * @param cryptography installs the plugin of a name, or the default for an empty name
      * @param onReady called once, when the proxy accepts clients
      */
-    public ProxyCommand(Terminal terminal, Runnable onReady) {
+    public ProxyCommand(Terminal terminal, Consumer<String> cryptography, Runnable onReady) {
+        this.cryptography = cryptography;
         this.terminal = terminal;
         this.onReady = onReady;
     }
@@ -50,8 +54,13 @@ public final class ProxyCommand {
         return program.run(arguments.stream().map(Latin1Strings::encodeUtf8).toList());
     }
 
+    private ProxyConfig configure(Invocation invocation) {
+        cryptography.accept(invocation.flags().getString("crypto-plugin"));
+        return ProxyFlags.toConfig(invocation.flags());
+    }
+
     private void start(Invocation invocation) {
-        try (GrpcProxy proxy = GrpcProxy.start(ProxyFlags.toConfig(invocation.flags()))) {
+        try (GrpcProxy proxy = GrpcProxy.start(configure(invocation))) {
             Thread shutdownHook = new Thread(proxy::close, "shutdown");
             Runtime.getRuntime().addShutdownHook(shutdownHook);
             onReady.run();

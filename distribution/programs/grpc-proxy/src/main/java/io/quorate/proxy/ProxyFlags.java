@@ -165,6 +165,9 @@ final class ProxyFlags {
         Flag.of("resolver-ttl", FlagType.INT, "0", "TTL of the proxy's registration, in seconds"),
         Flag.bool("experimental-enable-grpc-logging", "log every RPC"),
         Flag.bool(PPROF_FLAG, "ignored; profile the proxy with JDK Flight Recorder instead"),
+        Flag.string(
+                "crypto-plugin",
+                "plugin that supplies the JCA and JSSE providers, such as conscrypt or fips"),
         Flag.bool("debug", "log at debug level"),
     };
 

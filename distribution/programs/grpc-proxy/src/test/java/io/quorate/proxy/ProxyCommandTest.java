@@ -60,7 +60,7 @@ final class ProxyCommandTest {
                 new Terminal(InputStream.nullInputStream(), new ByteArrayOutputStream(), err);
         List<String> args = new ArrayList<>(List.of("grpc-proxy", "start"));
         args.addAll(List.of(flags));
-        assertEquals(1, new ProxyCommand(terminal, () -> {}).run(args));
+        assertEquals(1, new ProxyCommand(terminal, _ -> {}, () -> {}).run(args));
         return err.toString(StandardCharsets.UTF_8).lines().findFirst().orElse("");
     }
 

@@ -28,6 +28,7 @@ import static io.quorate.engine.node.settings.PluginSettings.ADMISSION_TIMEOUT;
 import static io.quorate.engine.node.settings.PluginSettings.AUTHENTICATION_SESSION_TTL;
 import static io.quorate.engine.node.settings.PluginSettings.AUTHENTICATION_SETTING;
 import static io.quorate.engine.node.settings.PluginSettings.AUTHENTICATION_TIMEOUT;
+import static io.quorate.engine.node.settings.PluginSettings.CRYPTO_PLUGIN;
 import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_PLUGIN;
 import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_SERVICE_PATH;
 import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_SERVICE_URL;
@@ -59,6 +60,7 @@ import io.quorate.engine.node.settings.SettingType;
 import io.quorate.engine.server.config.DiscoverySelection;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.config.ServerConfig.Launch;
+import io.quorate.engine.server.plugin.CryptoPlugins;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -141,6 +143,7 @@ public final class ServerConfigFactory {
         values.validate(
                 MAX_REQUEST_BYTES, MAX_TXN_OPS, AUTO_COMPACTION_RETENTION, COMPACTION_BATCH_LIMIT);
         selectPluginsDirectory(home);
+        installCryptography(embedded);
         values.validate(TRANSPORT_SETTING, MAX_LEARNERS);
         String productName =
                 DistributionDefaults.read(home)
@@ -309,6 +312,15 @@ public final class ServerConfigFactory {
             throw new ConfigException(
                     "--plugins-dir=" + explicitPath.get() + " is not a directory");
         }
+    }
+
+    /** Must precede {@link #checkSecurity}, which parses the keys for tokens. */
+    private void installCryptography(boolean embedded) {
+        if (embedded && isChanged(CRYPTO_PLUGIN)) {
+            throw new ConfigException(
+                    "an embedded member uses the security providers of its application; remove --crypto-plugin, and register them with Security.insertProviderAt");
+        }
+        CryptoPlugins.install(values.get(CRYPTO_PLUGIN), values.get(PLUGINS_DIR));
     }
 
     private void checkSecurity() {

@@ -55,6 +55,7 @@ import io.quorate.engine.server.offline.BackendChange;
 import io.quorate.engine.server.plugin.AdmissionChainFactory;
 import io.quorate.engine.server.plugin.AuthenticationPluginsFactory;
 import io.quorate.engine.server.plugin.ContinuousBackupFactory;
+import io.quorate.engine.server.plugin.CryptoPlugins;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.plugin.PluginRegistry.StoragePlugin;
 import io.quorate.engine.server.plugin.WitnessPlugins;
@@ -152,6 +153,7 @@ final class Startup {
 
         // 2. Open the plugins, which may still reject their settings.
         registerFeatureGauges();
+        CryptoPlugins.report(config, tls.client().or(tls::peer).isPresent(), metrics);
         mode.register(metrics);
         metrics.include(plugins.metrics());
         long auxiliaryBytes = memory.auxiliaryBytes();

@@ -26,6 +26,7 @@ record SharedModule(String name, List<String> members) {
                             "io.quorate.spi.audit",
                             "io.quorate.spi.authentication",
                             "io.quorate.spi.backup",
+                            "io.quorate.spi.crypto",
                             "io.quorate.spi.witness"),
                     of(
                             "io.quorate.transport.common",

@@ -18,6 +18,10 @@ import javax.net.ssl.SSLParameters;
  * fails. Other implementations, such as {@link #of}, rely on the parameters, so a transport must
  * apply them to each connection. It must not weaken them, or enable other protocol versions or
  * cipher suites.
+ *
+ * <p>The contexts come from the member's JSSE provider. It may compute handshakes without delegated
+ * tasks, and may throw {@link UnsupportedOperationException} if a socket is created with consumed
+ * input other than null. Close both directions of an engine, which can hold native memory.
  */
 @Stable(since = "1.0")
 public interface TransportTls {

@@ -5,14 +5,13 @@ import static java.lang.System.Logger.Level.WARNING;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.tls.ServerNames;
+import io.quorate.api.tls.TlsProvider;
 import io.quorate.spi.transport.TransportEnv;
 import io.quorate.spi.transport.TransportTls;
 
 import java.io.BufferedInputStream;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.SequenceInputStream;
 import java.net.Socket;
 import java.net.SocketException;
 import java.nio.ByteBuffer;
@@ -69,7 +68,9 @@ public final class PeerTls {
     static void startClientHandshake(SSLSocket tlsSocket) throws IOException {
         try {
             tlsSocket.startHandshake();
-        } catch (SSLException e) {
+        } catch (IOException e) {
+            String reason = TlsProvider.describe(e);
+            if (!reason.equals(String.valueOf(e.getMessage()))) throw new SSLException(reason, e);
             if (!(e.getCause() instanceof IOException cause) || cause instanceof SSLException) {
                 throw e;
             }
@@ -91,13 +92,11 @@ public final class PeerTls {
         if (e instanceof SocketException) {
             try {
                 tlsSocket.getInputStream().read();
-            } catch (SSLException alertException) {
+            } catch (IOException alertException) {
                 alert = String.valueOf(alertException.getMessage());
-            } catch (IOException ignored) {
-                return e;
             }
         }
-        if (!alert.contains("certificate") && !alert.contains("unknown_ca")) return e;
+        if (!alert.matches("(?is).*(certificate|unknown_ca).*")) return e;
         return new SSLException(
                 "the peer rejected this member's certificate; see its log for the reason (%s)"
                         .formatted(alert),
@@ -113,11 +112,17 @@ public final class PeerTls {
         parameters.setApplicationProtocols(alpnProtocols);
         byte[] clientHello = {};
         try {
-            clientHello = ServerNames.readFirstRecord(rawSocket.getInputStream());
-            SSLSocket tlsSocket =
-                    (SSLSocket)
-                            socketFactory.createSocket(
-                                    rawSocket, bufferedInput(clientHello, rawSocket), true);
+            SSLSocket tlsSocket;
+            try {
+                InputStream in = bufferedInput(rawSocket);
+                tlsSocket = (SSLSocket) socketFactory.createSocket(rawSocket, in, true);
+                in.mark(READ_BUFFER_BYTES);
+                clientHello = ServerNames.readFirstRecord(in);
+                in.reset();
+            } catch (UnsupportedOperationException e) {
+                // Conscrypt reads only from the socket, so the server name is not logged.
+                tlsSocket = (SSLSocket) socketFactory.createSocket(rawSocket, null, true);
+            }
             tlsSocket.setSSLParameters(parameters);
             tlsSocket.startHandshake();
             return tlsSocket;
@@ -126,25 +131,23 @@ public final class PeerTls {
             Map<String, Object> fields = new LinkedHashMap<>();
             fields.put("remote-addr", remoteAddress(rawSocket));
             fields.put("server-name", ServerNames.fromClientHello(ByteBuffer.wrap(clientHello)));
-            fields.put("error", String.valueOf(e.getMessage()));
+            fields.put("error", TlsProvider.describe(e));
             LOG.log(WARNING, "rejected connection on peer endpoint", fields);
             throw e;
         }
     }
 
     /**
-     * Returns all input of a socket, including what has been read. The JDK would otherwise make two
-     * system calls per TLS record: one for its header and one for its body.
+     * Returns the input of a socket with a buffer. The JDK would otherwise make two system calls
+     * per TLS record: one for its header and one for its body.
      */
-    private static InputStream bufferedInput(byte[] consumed, Socket rawSocket) throws IOException {
-        InputStream rest =
-                new BufferedInputStream(rawSocket.getInputStream(), READ_BUFFER_BYTES) {
-                    @Override
-                    public void close() {
-                        // Called at the end of the input. The output may still be in use.
-                    }
-                };
-        return new SequenceInputStream(new ByteArrayInputStream(consumed), rest);
+    private static InputStream bufferedInput(Socket rawSocket) throws IOException {
+        return new BufferedInputStream(rawSocket.getInputStream(), READ_BUFFER_BYTES) {
+            @Override
+            public void close() {
+                // Called at the end of the input. The output may still be in use.
+            }
+        };
     }
 
     /** Formats the remote address as Go does. */

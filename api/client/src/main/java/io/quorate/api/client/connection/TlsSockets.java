@@ -40,7 +40,11 @@ final class TlsSockets {
         SSLSocket tlsSocket =
                 (SSLSocket)
                         context.getSocketFactory()
-                                .createSocket(socket, serverName, endpoint.port(), true);
+                                .createSocket(
+                                        socket,
+                                        ServerNames.peerHost(serverName),
+                                        endpoint.port(),
+                                        true);
         SSLParameters parameters = tlsSocket.getSSLParameters();
         parameters.setApplicationProtocols(new String[] {"h2"});
         preferP384ToP256(parameters);

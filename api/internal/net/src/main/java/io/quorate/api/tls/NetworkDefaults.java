@@ -9,7 +9,13 @@ import java.security.Security;
 public final class NetworkDefaults {
     private static final String DISABLED_EXTENSIONS_PROPERTY = "jdk.tls.server.disableExtensions";
 
+    private static final String TICKETS_PROPERTY = "jdk.tls.server.enableSessionTicketExtension";
+
     private NetworkDefaults() {}
+
+    static boolean issuesSessionTickets() {
+        return !"false".equalsIgnoreCase(System.getProperty(TICKETS_PROPERTY));
+    }
 
     /**
      * Applies the settings. Call it first in {@code main}: the JDK reads each of them once.
@@ -24,9 +30,12 @@ public final class NetworkDefaults {
      *   <li>TLS 1.3 connections start no key update, unless the system property {@code
      *       quorate.tls.keyUpdates} is true. JDK 25 repeats the request until Go clients disconnect
      *       (JDK-8329548). On JDK 27 too, an update can end a busy peer connection.
+     *   <li>TLS servers issue no stateless session tickets, so that {@link TlsContexts} can share a
+     *       context without resuming sessions.
      * </ul>
      */
     public static void apply() {
+        System.setProperty(TICKETS_PROPERTY, "false");
         Security.setProperty(
                 "networkaddress.cache.ttl", System.getProperty("sun.net.inetaddr.ttl", "0"));
         Security.setProperty(

@@ -20,6 +20,8 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLSession;
+import javax.net.ssl.SSLSocket;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
@@ -32,6 +34,7 @@ final class PeerCertificatePolicy extends X509ExtendedTrustManager {
     private final X509ExtendedTrustManager delegate;
     private final TlsConfig config;
     private final AddressCheck addressCheck;
+    private final boolean sharedContext;
 
     /** The engines whose client's address is checked. That of a socket always is. */
     enum AddressCheck {
@@ -45,9 +48,14 @@ final class PeerCertificatePolicy extends X509ExtendedTrustManager {
      * Creates a policy.
      *
      * @param delegate validates certificate chains and the host names of servers
+     * @param sharedContext whether other connections could resume the sessions
      */
     PeerCertificatePolicy(
-            X509ExtendedTrustManager delegate, TlsConfig config, AddressCheck addressCheck) {
+            X509ExtendedTrustManager delegate,
+            TlsConfig config,
+            AddressCheck addressCheck,
+            boolean sharedContext) {
+        this.sharedContext = sharedContext;
         this.delegate = delegate;
         this.config = config;
         this.addressCheck = addressCheck;
@@ -57,6 +65,7 @@ final class PeerCertificatePolicy extends X509ExtendedTrustManager {
     public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
             throws CertificateException {
         delegate.checkClientTrusted(chain, authType, socket);
+        preventResumption(((SSLSocket) socket).getHandshakeSession());
         checkAllowedNames(chain[0]);
         checkClientAddress(chain[0], socket.getInetAddress());
         checkRevocation(chain);
@@ -66,6 +75,7 @@ final class PeerCertificatePolicy extends X509ExtendedTrustManager {
     public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
             throws CertificateException {
         delegate.checkClientTrusted(chain, authType, engine);
+        preventResumption(engine.getHandshakeSession());
         checkAllowedNames(chain[0]);
         if (addressCheck == AddressCheck.ALL
                 || (addressCheck == AddressCheck.TCP && engine.getPeerPort() >= 0)) {
@@ -90,6 +100,7 @@ final class PeerCertificatePolicy extends X509ExtendedTrustManager {
     public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
             throws CertificateException {
         delegate.checkServerTrusted(chain, authType, socket);
+        preventResumption(((SSLSocket) socket).getHandshakeSession());
         checkAllowedNames(chain[0]);
     }
 
@@ -97,6 +108,7 @@ final class PeerCertificatePolicy extends X509ExtendedTrustManager {
     public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
             throws CertificateException {
         delegate.checkServerTrusted(chain, authType, engine);
+        preventResumption(engine.getHandshakeSession());
         checkAllowedNames(chain[0]);
     }
 
@@ -109,6 +121,15 @@ final class PeerCertificatePolicy extends X509ExtendedTrustManager {
     @Override
     public X509Certificate[] getAcceptedIssuers() {
         return delegate.getAcceptedIssuers();
+    }
+
+    /** A resumed session would skip all checks of this class. */
+    private void preventResumption(SSLSession session) throws CertificateException {
+        if (!sharedContext) return;
+        session.invalidate();
+        if (session.isValid()) {
+            throw new CertificateException("the TLS provider cannot invalidate a session");
+        }
     }
 
     private void checkAllowedNames(X509Certificate certificate) throws CertificateException {

@@ -1,64 +1,53 @@
 package io.quorate.api.tls;
 
-import io.quorate.api.common.PlatformThreadPool;
+import io.quorate.api.tls.ReloadingSslSocketFactory.ContextFactory;
 
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.security.KeyManagementException;
-import java.security.NoSuchAlgorithmException;
-import java.security.Provider;
 import java.security.SecureRandom;
-import java.time.Duration;
+import java.util.function.UnaryOperator;
 
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLContextSpi;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLServerSocketFactory;
 import javax.net.ssl.SSLSessionContext;
 import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
 
 /**
- * An {@link SSLContext} that creates each engine from a new context. See {@link
- * TlsContexts#listenerContext}.
+ * A long-lived context. Each engine and socket comes from the context for the current certificates,
+ * and starts with the member's parameters. Thread-safe.
  */
 final class ReloadingSslContext extends SSLContext {
-    private ReloadingSslContext(SSLContextSpi spi, Provider provider) {
-        super(spi, provider, "TLS");
+    private ReloadingSslContext(Spi spi) {
+        super(spi, TlsProvider.current(), "TLS");
     }
 
-    static SSLContext of(TlsContexts contexts, String rejectionMessage, Duration handshakeTimeout) {
-        try {
-            SSLContext defaultContext = SSLContext.getDefault();
-            return new ReloadingSslContext(
-                    new Spi(contexts, rejectionMessage, handshakeTimeout, defaultContext),
-                    defaultContext.getProvider());
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("this JVM does not support TLS", e);
-        }
+    /**
+     * Creates a context.
+     *
+     * @param decorator wraps each engine
+     */
+    static SSLContext of(
+            ContextFactory contexts, SSLParameters parameters, UnaryOperator<SSLEngine> decorator) {
+        return new ReloadingSslContext(new Spi(contexts, parameters, decorator));
     }
 
     private static final class Spi extends SSLContextSpi {
-        private final TlsContexts contexts;
-        private final String rejectionMessage;
-        private final Duration handshakeTimeout;
-        private final SSLContext defaultContext;
-        // A reconnect storm would otherwise delay each step of every request by its whole backlog.
-        private final PlatformThreadPool handshakes =
-                new PlatformThreadPool("tls-handshake", Runtime.getRuntime().availableProcessors());
+        private final ContextFactory contexts;
+        private final SSLParameters parameters;
+        private final UnaryOperator<SSLEngine> decorator;
 
-        Spi(
-                TlsContexts contexts,
-                String rejectionMessage,
-                Duration handshakeTimeout,
-                SSLContext defaultContext) {
+        Spi(ContextFactory contexts, SSLParameters parameters, UnaryOperator<SSLEngine> decorator) {
             this.contexts = contexts;
-            this.rejectionMessage = rejectionMessage;
-            this.handshakeTimeout = handshakeTimeout;
-            this.defaultContext = defaultContext;
+            this.parameters = parameters;
+            this.decorator = decorator;
         }
 
         @Override
@@ -68,22 +57,31 @@ final class ReloadingSslContext extends SSLContext {
 
         @Override
         protected SSLEngine engineCreateSSLEngine(@Nullable String host, int port) {
+            SSLEngine engine =
+                    current()
+                            .createSSLEngine(
+                                    host == null ? null : ServerNames.peerHost(host), port);
+            engine.setSSLParameters(parameters);
+            return decorator.apply(engine);
+        }
+
+        private SSLContext current() {
             try {
-                SSLContext context = contexts.newServerContext();
-                SSLEngine engine =
-                        host == null
-                                ? context.createSSLEngine()
-                                : context.createSSLEngine(host, port);
-                engine.setUseClientMode(false);
-                return new ServerSslEngine(
-                        engine,
-                        contexts,
-                        rejectionMessage,
-                        handshakeTimeout,
-                        handshakes.newOperation());
+                return contexts.create();
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
+        }
+
+        @Override
+        protected SSLSocketFactory engineGetSocketFactory() {
+            return new ReloadingSslSocketFactory(contexts, parameters);
+        }
+
+        @Override
+        protected SSLServerSocketFactory engineGetServerSocketFactory() {
+            return new LayeredSslServerSocket.Factory(
+                    engineGetSocketFactory(), this::engineCreateSSLEngine);
         }
 
         @Override
@@ -93,26 +91,14 @@ final class ReloadingSslContext extends SSLContext {
             throw new KeyManagementException("the context is already initialized");
         }
 
-        // The remaining methods are for callers that only check whether TLS is available.
-
-        @Override
-        protected SSLSocketFactory engineGetSocketFactory() {
-            return defaultContext.getSocketFactory();
-        }
-
-        @Override
-        protected SSLServerSocketFactory engineGetServerSocketFactory() {
-            return defaultContext.getServerSocketFactory();
-        }
-
         @Override
         protected SSLSessionContext engineGetServerSessionContext() {
-            return defaultContext.getServerSessionContext();
+            return current().getServerSessionContext();
         }
 
         @Override
         protected SSLSessionContext engineGetClientSessionContext() {
-            return defaultContext.getClientSessionContext();
+            return current().getClientSessionContext();
         }
     }
 }

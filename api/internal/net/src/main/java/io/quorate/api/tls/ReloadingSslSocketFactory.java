@@ -12,12 +12,12 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
 
-/** Creates each socket from a new context, and applies parameters to it. Thread-safe. */
+/** Creates each socket from the current context, and applies parameters to it. Thread-safe. */
 final class ReloadingSslSocketFactory extends SSLSocketFactory {
     private final ContextFactory contexts;
     private final SSLParameters parameters;
 
-    /** Creates the context of one connection. */
+    /** Returns the context for one connection. */
     interface ContextFactory {
         SSLContext create() throws IOException;
     }
@@ -27,7 +27,7 @@ final class ReloadingSslSocketFactory extends SSLSocketFactory {
         this.parameters = parameters;
     }
 
-    private SSLSocketFactory newFactory() throws IOException {
+    private SSLSocketFactory currentFactory() throws IOException {
         return contexts.create().getSocketFactory();
     }
 
@@ -38,20 +38,34 @@ final class ReloadingSslSocketFactory extends SSLSocketFactory {
 
     @Override
     public Socket createSocket() throws IOException {
-        return configure(newFactory().createSocket());
+        return configure(currentFactory().createSocket());
     }
 
     @Override
     public Socket createSocket(
             Socket acceptedSocket, @Nullable InputStream consumed, boolean autoClose)
             throws IOException {
-        return configure(newFactory().createSocket(acceptedSocket, consumed, autoClose));
+        if (consumed != null) {
+            return configure(currentFactory().createSocket(acceptedSocket, consumed, autoClose));
+        }
+        // Every provider has this method.
+        String host = acceptedSocket.getInetAddress().getHostAddress();
+        var socket =
+                (SSLSocket)
+                        currentFactory()
+                                .createSocket(
+                                        acceptedSocket, host, acceptedSocket.getPort(), autoClose);
+        socket.setUseClientMode(false);
+        return configure(socket);
     }
 
     @Override
     public Socket createSocket(Socket connectedSocket, String host, int port, boolean autoClose)
             throws IOException {
-        return configure(newFactory().createSocket(connectedSocket, host, port, autoClose));
+        return configure(
+                currentFactory()
+                        .createSocket(
+                                connectedSocket, ServerNames.peerHost(host), port, autoClose));
     }
 
     @Override

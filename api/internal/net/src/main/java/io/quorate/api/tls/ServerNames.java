@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
+import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SNIServerName;
 import javax.net.ssl.StandardConstants;
 
@@ -33,14 +34,31 @@ public final class ServerNames {
 
     /**
      * Returns the value for {@link javax.net.ssl.SSLParameters#setServerNames}: the host without
-     * trailing dots, or nothing for an IP address.
+     * trailing dots, or nothing for an IP address. Only the JDK's provider sends a name with an
+     * underscore.
      */
     public static List<SNIServerName> of(String host) {
         int end = host.length();
         while (end > 0 && host.charAt(end - 1) == '.') end--;
         String name = host.substring(0, end);
         boolean isAddress = IpLiteral.parse(IpLiteral.withoutZone(name)).isPresent();
-        return name.isEmpty() || isAddress ? List.of() : List.of(new HostName(name));
+        if (name.isEmpty() || isAddress) return List.of();
+        try {
+            return List.of(new SNIHostName(name));
+        } catch (IllegalArgumentException e) {
+            return TlsProvider.isJdk(TlsProvider.current())
+                    ? List.of(new HostName(name))
+                    : List.of();
+        }
+    }
+
+    /**
+     * Returns the host with which to create a client's socket or engine. Conscrypt throws when it
+     * reports the parameters for a name with an underscore, unless the name is absolute.
+     */
+    public static String peerHost(String host) {
+        boolean irregular = host.contains("_") && !host.endsWith(".");
+        return irregular && of(host).isEmpty() ? host + "." : host;
     }
 
     /**

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
@@ -20,6 +21,7 @@ import java.util.function.BiFunction;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLEngineResult;
 import javax.net.ssl.SSLEngineResult.HandshakeStatus;
+import javax.net.ssl.SSLEngineResult.Status;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSession;
@@ -53,11 +55,11 @@ final class ServerSslEngine extends SSLEngine {
     private @Nullable Future<?> timeoutTask;
 
     /**
-     * Wraps an engine.
+     * Wraps an engine that has the server parameters.
      *
      * @param rejectionMessage the log message for a failed handshake
      * @param handshakeTimeout the handshake timeout
-     * @param handshakeSteps runs a delegated task on a platform thread, and waits for it
+     * @param handshakeSteps runs a step of the handshake on a platform thread, and waits for it
      */
     ServerSslEngine(
             SSLEngine delegate,
@@ -71,7 +73,7 @@ final class ServerSslEngine extends SSLEngine {
         this.rejectionMessage = rejectionMessage;
         this.handshakeTimeout = handshakeTimeout;
         this.handshakeSteps = handshakeSteps;
-        setSSLParameters(delegate.getSSLParameters());
+        delegate.setUseClientMode(false);
     }
 
     @Override
@@ -91,7 +93,10 @@ final class ServerSslEngine extends SSLEngine {
             throws SSLException {
         try {
             if (!clientHelloConsumed) serverName = ServerNames.fromClientHello(source);
-            SSLEngineResult result = delegate.unwrap(source, target, offset, length);
+            SSLEngineResult result =
+                    established
+                            ? delegate.unwrap(source, target, offset, length)
+                            : unwrapOnPool(source, target, offset, length);
             if (!clientHelloConsumed && result.bytesConsumed() > 0) clientHelloConsumed = true;
             // A key update needs no delegated task, so NEED_TASK after the handshake means that the
             // client is renegotiating.
@@ -103,6 +108,43 @@ final class ServerSslEngine extends SSLEngine {
         } catch (SSLException e) {
             throw recordHandshakeFailure(e);
         }
+    }
+
+    /** Only the JDK has delegated tasks. Other providers compute the handshake within unwrap. */
+    private SSLEngineResult unwrapOnPool(
+            ByteBuffer source, ByteBuffer[] target, int offset, int length) throws SSLException {
+        var step = new FutureTask<>(() -> unwrapFlight(source, target, offset, length));
+        handshakeSteps.execute(step);
+        if (step.state() == Future.State.SUCCESS) return step.resultNow();
+        if (step.exceptionNow() instanceof VirtualMachineError error) throw error;
+        throw step.exceptionNow() instanceof SSLException e
+                ? e
+                : new SSLException(step.exceptionNow());
+    }
+
+    /** Processes records until the handshake needs output or more input, or has ended. */
+    private SSLEngineResult unwrapFlight(
+            ByteBuffer source, ByteBuffer[] target, int offset, int length) throws SSLException {
+        int start = source.position();
+        SSLEngineResult last;
+        HandshakeStatus status;
+        do {
+            last = delegate.unwrap(source, target, offset, length);
+            status = last.getHandshakeStatus();
+            if (status == HandshakeStatus.NEED_TASK) {
+                TlsProvider.runTasks(delegate);
+                // A wrap reports the end of the handshake, or the failure of a task.
+                status =
+                        delegate.getHandshakeStatus() == HandshakeStatus.NEED_UNWRAP
+                                ? HandshakeStatus.NEED_UNWRAP
+                                : HandshakeStatus.NEED_WRAP;
+            }
+        } while (status == HandshakeStatus.NEED_UNWRAP
+                && last.getStatus() == Status.OK
+                && last.bytesConsumed() > 0
+                && source.hasRemaining());
+        return new SSLEngineResult(
+                last.getStatus(), status, source.position() - start, last.bytesProduced());
     }
 
     @Override
@@ -133,7 +175,7 @@ final class ServerSslEngine extends SSLEngine {
     }
 
     private SSLException recordHandshakeFailure(SSLException e) {
-        if (markHandshakeEnded()) logRejection(String.valueOf(e.getMessage()));
+        if (markHandshakeEnded()) logRejection(TlsProvider.describe(e));
         return e;
     }
 
@@ -182,13 +224,12 @@ final class ServerSslEngine extends SSLEngine {
         return timer;
     }
 
+    // ---- Plain delegation
+
     @Override
     public @Nullable Runnable getDelegatedTask() {
-        Runnable task = delegate.getDelegatedTask();
-        return task == null ? null : () -> handshakeSteps.execute(task);
+        return delegate.getDelegatedTask();
     }
-
-    // ---- Plain delegation
 
     @Override
     public void closeInbound() throws SSLException {

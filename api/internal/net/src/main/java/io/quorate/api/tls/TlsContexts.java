@@ -1,8 +1,10 @@
 package io.quorate.api.tls;
 
+import java.util.List;
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.PlatformThreadPool;
 import io.quorate.api.tls.PeerCertificatePolicy.AddressCheck;
 import io.quorate.api.tls.x509.GoTrustManager;
 import io.quorate.api.tls.x509.InsecureTrustManager;
@@ -11,24 +13,22 @@ import io.quorate.api.tls.x509.ReloadingCaFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyManagementException;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.UnaryOperator;
 
-import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocketFactory;
-import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedKeyManager;
 
 /**
- * Creates the TLS contexts for either the client or the peer traffic of a member. Each connection
- * gets a new context, built from the current content of the files. Renewed certificates and
- * revocations therefore apply immediately, and cannot be bypassed by session resumption.
- * Thread-safe.
+ * Creates the TLS contexts for either the client or the peer traffic of a member. The files are
+ * read for each connection, and a context is shared until their content changes. A session that
+ * depends on a verified certificate is never resumed, so renewals and revocations apply immediately
+ * (ADR 53). Thread-safe.
  */
 public final class TlsContexts {
     private static final System.Logger LOG = LogFields.logger("io.quorate.api.tls");
@@ -45,6 +45,14 @@ public final class TlsContexts {
     private final ReloadingKeyPair clientKeyPair;
     private final Optional<ReloadingCaFile> caFile;
     private final AddressCheck addressCheck;
+
+    /** Shared with the copies of this object. */
+    private final Map<Use, Cached> cache;
+
+    private record Use(boolean inbound, AddressCheck addressCheck) {}
+
+    /** A context, and the managers for the content of the files, which are compared by identity. */
+    private record Cached(List<Object> sources, SSLContext context) {}
 
     /**
      * Validates the configuration and reads the files once, so that errors abort startup.
@@ -84,7 +92,14 @@ public final class TlsContexts {
                         ? Optional.of(new ReloadingCaFile(config.trustedCa().get()))
                         : Optional.empty();
         this.addressCheck = AddressCheck.NONE;
+        this.cache = new ConcurrentHashMap<>();
         policy.warnAboutUnsupportedSuites();
+        TlsProvider.requireUsable(
+                serverKeyPair.currentKeyManager(), config.certificate().get(), policy);
+        if (config.clientCertificate().isPresent()) {
+            TlsProvider.requireUsable(
+                    clientKeyPair.currentKeyManager(), clientCertificate(), policy);
+        }
     }
 
     private TlsContexts(TlsContexts original, AddressCheck addressCheck) {
@@ -93,6 +108,7 @@ public final class TlsContexts {
         this.serverKeyPair = original.serverKeyPair;
         this.clientKeyPair = original.clientKeyPair;
         this.caFile = original.caFile;
+        this.cache = original.cache;
         this.addressCheck = addressCheck;
     }
 
@@ -131,32 +147,30 @@ public final class TlsContexts {
     }
 
     /**
-     * Creates the context for one inbound connection. If {@link #requiresClientAuth}, the handshake
+     * Returns the context for one inbound connection. If {@link #requiresClientAuth}, the handshake
      * fails unless the connection needs client authentication.
      *
      * @throws IOException if the certificate or key is no longer usable; the failure has been
      *     logged
      */
-    public SSLContext newServerContext() throws IOException {
+    public SSLContext serverContext() throws IOException {
         try {
-            return createContext(serverKeyPair.currentKeyManager(), createTrustManager());
+            return currentContext(true, serverKeyPair.currentKeyManager());
         } catch (IOException | GeneralSecurityException e) {
             throw logAndWrapLoadFailure("peer", config.certificate().get(), config.key().get(), e);
         }
     }
 
     /**
-     * Creates the context for one outbound connection. It verifies the server's host, unless the
+     * Returns the context for one outbound connection. It verifies the server's host, unless the
      * certificates are self-signed.
      *
      * @throws IOException if the certificate or key is no longer usable; the failure has been
      *     logged
      */
-    public SSLContext newClientContext() throws IOException {
+    public SSLContext clientContext() throws IOException {
         try {
-            TrustManager trustManager =
-                    config.selfSigned() ? new InsecureTrustManager() : createTrustManager();
-            return createContext(clientKeyPair.currentKeyManager(), trustManager);
+            return currentContext(false, clientKeyPair.currentKeyManager());
         } catch (IOException | GeneralSecurityException e) {
             throw logAndWrapLoadFailure("client", clientCertificate(), clientKey(), e);
         }
@@ -183,8 +197,8 @@ public final class TlsContexts {
 
     /**
      * Returns a long-lived context for a listener that cannot switch contexts. Each engine is
-     * created from {@link #newServerContext} with {@link #serverParameters} and a handshake timeout
-     * of 12 seconds. The context must not be used to create sockets.
+     * created from {@link #serverContext} with {@link #serverParameters} and a handshake timeout of
+     * 12 seconds. The context must not be used to create sockets.
      *
      * @param rejectionMessage the log message for a failed handshake
      */
@@ -193,39 +207,55 @@ public final class TlsContexts {
     }
 
     SSLContext listenerContext(String rejectionMessage, Duration timeout) {
-        return ReloadingSslContext.of(this, rejectionMessage, timeout);
+        // A reconnect storm would otherwise delay each step of every request by its whole backlog.
+        var handshakes =
+                new PlatformThreadPool("tls-handshake", Runtime.getRuntime().availableProcessors());
+        return ReloadingSslContext.of(
+                this::serverContext,
+                serverParameters(),
+                engine ->
+                        new ServerSslEngine(
+                                engine,
+                                this,
+                                rejectionMessage,
+                                timeout,
+                                handshakes.newOperation()));
     }
 
     /**
-     * Returns a factory whose sockets each use a new {@link #newClientContext} context and {@link
+     * Returns a factory whose sockets each use the current {@link #clientContext} and {@link
      * #clientParameters}.
      */
     public SSLSocketFactory clientSocketFactory() {
-        return new ReloadingSslSocketFactory(this::newClientContext, clientParameters());
+        return new ReloadingSslSocketFactory(this::clientContext, clientParameters());
     }
 
     /**
-     * Returns a context for a transport's inbound connections. Each engine and socket has a new
-     * {@link #newServerContext} and the {@link #serverParameters}. A client certificate must match
-     * the client's IP address, which must be the peer host of an engine, unless {@link
+     * Returns a context for a transport's inbound connections. Each engine and socket has the
+     * current {@link #serverContext} and the {@link #serverParameters}. A client certificate must
+     * match the client's IP address, which must be the peer host of an engine, unless {@link
      * TlsConfig#skipClientSanVerification} is set.
      *
      * @throws IOException if the certificate or key is no longer usable
      */
     public SSLContext peerServerContext() throws IOException {
         var strict = new TlsContexts(this, AddressCheck.ALL);
-        return PeerSslContext.of(strict::newServerContext, serverParameters());
+        var _ = strict.serverContext();
+        return ReloadingSslContext.of(
+                strict::serverContext, serverParameters(), UnaryOperator.identity());
     }
 
     /**
-     * Returns a context for a transport's outbound connections. Each engine and socket has a new
-     * {@link #newClientContext} and the {@link #clientParameters}.
+     * Returns a context for a transport's outbound connections. Each engine and socket has the
+     * current {@link #clientContext} and the {@link #clientParameters}.
      *
      * @throws IOException if the certificate or key is no longer usable
      */
     public SSLContext peerClientContext() throws IOException {
         var strict = new TlsContexts(this, AddressCheck.ALL);
-        return PeerSslContext.of(strict::newClientContext, clientParameters());
+        var _ = strict.clientContext();
+        return ReloadingSslContext.of(
+                strict::clientContext, clientParameters(), UnaryOperator.identity());
     }
 
     private Path clientCertificate() {
@@ -238,20 +268,38 @@ public final class TlsContexts {
                 : config.key().get();
     }
 
-    private PeerCertificatePolicy createTrustManager()
+    private SSLContext currentContext(boolean inbound, X509ExtendedKeyManager keys)
             throws IOException, GeneralSecurityException {
-        GoTrustManager trustManager =
-                caFile.isPresent()
-                        ? caFile.get().currentTrustManager()
-                        : GoTrustManager.load(Optional.empty());
-        return new PeerCertificatePolicy(trustManager.withHostVerification(), config, addressCheck);
-    }
+        Optional<GoTrustManager> roots = caFile.map(ReloadingCaFile::currentTrustManager);
+        List<Object> sources = List.of(keys, roots);
+        var use = new Use(inbound, addressCheck);
+        Cached cached = cache.get(use);
+        if (cached != null && cached.sources.equals(sources)) return cached.context;
 
-    private SSLContext createContext(X509ExtendedKeyManager keyManager, TrustManager trustManager)
-            throws NoSuchAlgorithmException, KeyManagementException {
-        SSLContext context = SSLContext.getInstance("TLS");
-        KeyManager guarded = requiresClientAuth() ? new ClientAuthGuard(keyManager) : keyManager;
-        context.init(new KeyManager[] {guarded}, new TrustManager[] {trustManager}, null);
+        boolean jdk = TlsProvider.isJdk(TlsProvider.current());
+        // In TLS 1.2, the JDK promises a ticket even for a session that is then invalidated.
+        boolean shared = !jdk || !NetworkDefaults.issuesSessionTickets();
+        GoTrustManager verifier = roots.orElse(GoTrustManager.load(Optional.empty()));
+        SSLContext context =
+                TlsProvider.newContext(
+                        requiresClientAuth() ? new ClientAuthGuard(keys) : keys,
+                        !inbound && config.selfSigned()
+                                ? new InsecureTrustManager()
+                                : new PeerCertificatePolicy(
+                                        verifier.withHostVerification(),
+                                        config,
+                                        addressCheck,
+                                        shared));
+        // These are the minimums; zero means unlimited.
+        for (var sessions :
+                List.of(context.getServerSessionContext(), context.getClientSessionContext())) {
+            sessions.setSessionCacheSize(1);
+            sessions.setSessionTimeout(1);
+        }
+        // The JDK's client keeps the TLS 1.3 ticket of an invalidated session, unless its timeout
+        // exceeds the seven days of RFC 8446, section 4.6.1.
+        if (jdk) context.getClientSessionContext().setSessionTimeout(Integer.MAX_VALUE);
+        if (shared) cache.put(use, new Cached(sources, context));
         return context;
     }
 

@@ -147,6 +147,7 @@ public record TlsPolicy(String minVersion, String maxVersion, List<String> ciphe
         try {
             Set<String> supportedSuites = supportedSuites();
             List<String> suites = new ArrayList<>(TLS_1_3_SUITES);
+            suites.retainAll(supportedSuites);
             for (String name : cipherSuites) {
                 if (supportedSuites.contains(canonicalName(name))
                         && !suites.contains(canonicalName(name))) {

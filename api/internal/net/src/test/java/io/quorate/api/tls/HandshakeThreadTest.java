@@ -38,7 +38,7 @@ final class HandshakeThreadTest {
     }
 
     private static ByteBuffer clientHello(TlsContexts tls) throws Exception {
-        SSLEngine client = tls.newClientContext().createSSLEngine();
+        SSLEngine client = tls.clientContext().createSSLEngine();
         client.setUseClientMode(true);
         SSLParameters parameters = client.getSSLParameters();
         parameters.setApplicationProtocols(new String[] {"h2"});

@@ -18,7 +18,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -111,12 +110,9 @@ final class TlsContextsTest {
             SSLSocket tlsSocket =
                     (SSLSocket)
                             serverContexts
-                                    .newServerContext()
+                                    .serverContext()
                                     .getSocketFactory()
-                                    .createSocket(
-                                            plainSocket,
-                                            new ByteArrayInputStream(new byte[0]),
-                                            true);
+                                    .createSocket(plainSocket, null, true);
             tlsSocket.setSSLParameters(serverContexts.serverParameters());
             tlsSocket.startHandshake();
             tlsSocket.getOutputStream().write(1);
@@ -396,7 +392,7 @@ final class TlsContextsTest {
                 StandardCopyOption.REPLACE_EXISTING);
         assertTrue(handshake(server, client).startsWith("CN=renewed "));
         Files.delete(oldConfig.key().get());
-        IOException error = assertThrows(IOException.class, client::newClientContext);
+        IOException error = assertThrows(IOException.class, client::clientContext);
         assertEquals(
                 "open " + oldConfig.key().get() + ": no such file or directory",
                 error.getMessage());

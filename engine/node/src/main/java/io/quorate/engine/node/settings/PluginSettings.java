@@ -57,6 +57,10 @@ public final class PluginSettings {
                                     + " rocks:1.0.0.",
                             "The version is optional.");
 
+    public static final Setting<String> CRYPTO_PLUGIN =
+            STORAGE.string("crypto-plugin", "jdk")
+                    .help(
+                            "Plugin that supplies the JCA and JSSE providers, such as conscrypt or fips.");
     public static final Setting<String> TRANSPORT =
             STORAGE.string("transport", "tcp")
                     .help(

@@ -16,6 +16,7 @@ import io.quorate.api.common.MemberUrl;
 import io.quorate.api.tls.SelfSignedCertificates;
 import io.quorate.api.tls.TlsConfig;
 import io.quorate.api.tls.TlsContexts;
+import io.quorate.api.tls.TlsProvider;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.spi.transport.TransportTls;
@@ -120,7 +121,9 @@ public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer
                             "tls-info",
                             tlsConfig.toString(),
                             "cipher-suites",
-                            config.tlsPolicy().cipherSuites()));
+                            config.tlsPolicy().cipherSuites(),
+                            "provider",
+                            TlsProvider.current().toString()));
             return Optional.of(contexts);
         } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
             throw new ConfigException(String.valueOf(e.getMessage()), e);

@@ -20,6 +20,7 @@ public final class PluginArtifacts {
                                     : "";
                     case "discovery" -> name.matches("static|dns|token|url|auto") ? kind : "";
                     case "authentication" -> name.matches("ldap|oidc") ? "plugins-" + name : "";
+                    case "cryptography" -> name.matches("conscrypt|fips") ? "plugins-" + name : "";
                     case "admission" -> name.equals("schema") ? "distribution-plugin-schema" : "";
                     case "service" -> name.equals("registry") ? "example-service-registry" : "";
                     case "backup", "witness" ->

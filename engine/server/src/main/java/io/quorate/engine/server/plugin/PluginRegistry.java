@@ -10,6 +10,7 @@ import io.quorate.spi.admission.AdmissionProvider;
 import io.quorate.spi.audit.AuditProvider;
 import io.quorate.spi.authentication.AuthenticationProvider;
 import io.quorate.spi.backup.BackupStoreProvider;
+import io.quorate.spi.crypto.CryptoProvider;
 import io.quorate.spi.discovery.DiscoveryProvider;
 import io.quorate.spi.loader.ContextProxy;
 import io.quorate.spi.loader.PluginBundle;
@@ -118,6 +119,12 @@ public final class PluginRegistry {
                     WitnessStoreProvider.class,
                     plugin -> new SpiVersion(plugin.spiMajor(), plugin.spiMinor()),
                     new SpiVersion(WitnessStoreProvider.SPI_MAJOR, WitnessStoreProvider.SPI_MINOR));
+    private final PluginCatalog<CryptoProvider> cryptoCatalog =
+            new PluginCatalog<>(
+                    "cryptography",
+                    CryptoProvider.class,
+                    plugin -> new SpiVersion(plugin.spiMajor(), plugin.spiMinor()),
+                    new SpiVersion(CryptoProvider.SPI_MAJOR, CryptoProvider.SPI_MINOR));
     private final List<PluginCatalog<?>> catalogs =
             Stream.<PluginCatalog<?>>of(
                             storageCatalog,
@@ -129,7 +136,8 @@ public final class PluginRegistry {
                             admissionCatalog,
                             authenticationCatalog,
                             backupCatalog,
-                            witnessCatalog)
+                            witnessCatalog,
+                            cryptoCatalog)
                     .filter(Objects::nonNull)
                     .toList();
 
@@ -355,6 +363,11 @@ public final class PluginRegistry {
     /** Returns the backup store plugins. */
     PluginCatalog<BackupStoreProvider> backupStores() {
         return backupCatalog;
+    }
+
+    /** Returns the cryptography plugins. */
+    PluginCatalog<CryptoProvider> cryptography() {
+        return cryptoCatalog;
     }
 
     /** Returns the witness store plugins. */

@@ -373,9 +373,7 @@ final class HttpListenerTest {
             int port = listener.boundUrl().port();
             var socket =
                     (SSLSocket)
-                            tls.newClientContext()
-                                    .getSocketFactory()
-                                    .createSocket("127.0.0.1", port);
+                            tls.clientContext().getSocketFactory().createSocket("127.0.0.1", port);
             socket.setEnabledProtocols(new String[] {protocol});
             socket.setSoTimeout(30_000);
             write(socket, Http2ConnectionSelector.PREFACE + "\0\0\0\4\0\0\0\0\0");

@@ -46,7 +46,7 @@ final class TlsWriteTest {
             throws Exception {
         var identity = SelfSignedCertificates.loadOrGenerate(directory, List.of("127.0.0.1"), 1);
         TlsContexts tls = new TlsContexts(TlsConfig.forSelfSigned(identity), TlsPolicy.DEFAULT);
-        SSLContext serverContext = tls.newServerContext();
+        SSLContext serverContext = tls.serverContext();
         List<SSLSocket> clients = new ArrayList<>();
         List<Future<Void>> writers = new ArrayList<>();
         try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
@@ -54,8 +54,7 @@ final class TlsWriteTest {
             listener.bind(new InetSocketAddress("127.0.0.1", 0));
             try {
                 for (int i = 0; i < CONNECTIONS; i++) {
-                    var client =
-                            (SSLSocket) tls.newClientContext().getSocketFactory().createSocket();
+                    var client = (SSLSocket) tls.clientContext().getSocketFactory().createSocket();
                     clients.add(client);
                     client.setEnabledProtocols(new String[] {protocol});
                     client.setReceiveBufferSize(64 << 10);

@@ -176,7 +176,7 @@ final class UnauthenticatedConnectionTest {
 
     private Socket connectWithCertificate() throws IOException {
         return mutualTls
-                .newClientContext()
+                .clientContext()
                 .getSocketFactory()
                 .createSocket(connect(), "127.0.0.1", listener.boundUrl().port(), true);
     }

@@ -57,7 +57,9 @@ public interface TlsLayer {
     /** Returns a layer that uses the given factory for every connection. */
     static TlsLayer of(SSLSocketFactory factory) {
         return (socket, host, port) -> {
-            SSLSocket tlsSocket = (SSLSocket) factory.createSocket(socket, host, port, true);
+            SSLSocket tlsSocket =
+                    (SSLSocket)
+                            factory.createSocket(socket, ServerNames.peerHost(host), port, true);
             SSLParameters parameters = tlsSocket.getSSLParameters();
             // The JDK omits SNI for a name without a dot or with an underscore; Go sends it.
             // Port 0 is a Unix domain socket, whose file name need not be a host name.

@@ -18,7 +18,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -195,12 +194,9 @@ final class CertificateCasesIT {
                 SSLSocket tlsSocket =
                         (SSLSocket)
                                 serverContexts
-                                        .newServerContext()
+                                        .serverContext()
                                         .getSocketFactory()
-                                        .createSocket(
-                                                plainSocket,
-                                                new ByteArrayInputStream(new byte[0]),
-                                                true)) {
+                                        .createSocket(plainSocket, null, true)) {
             tlsSocket.setSSLParameters(serverContexts.serverParameters());
             tlsSocket.startHandshake();
             tlsSocket.getOutputStream().write(1);

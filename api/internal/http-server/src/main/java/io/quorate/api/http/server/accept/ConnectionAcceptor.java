@@ -15,6 +15,7 @@ import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.memory.StallDetector;
 import io.quorate.api.http.memory.UnauthenticatedAllowance;
 import io.quorate.api.http.server.helidon.ClientSocket;
+import io.quorate.api.tls.TlsProvider;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -96,7 +97,10 @@ public final class ConnectionAcceptor implements AutoCloseable {
         this.contexts = contexts;
         this.memory = memory;
         this.connectionBytes =
-                protocols.isSecure() ? TLS_CONNECTION_BYTES : PLAINTEXT_CONNECTION_BYTES;
+                protocols.isSecure()
+                        ? TLS_CONNECTION_BYTES
+                                + Integer.getInteger(TlsProvider.CONNECTION_BYTES_PROPERTY, 0)
+                        : PLAINTEXT_CONNECTION_BYTES;
         int maxConnections = config.maxTcpConnections();
         this.descriptors = new Semaphore(maxConnections < 0 ? Integer.MAX_VALUE : maxConnections);
         this.acceptThread =

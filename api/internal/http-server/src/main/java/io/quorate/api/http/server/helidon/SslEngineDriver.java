@@ -27,7 +27,7 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 /**
  * Drives the {@link SSLEngine} of a {@link ClientSocket}. Between reads it buffers only an
  * incomplete record. That record and the state of the handshake are charged to the server's memory.
- * One thread may read while another writes.
+ * The engine must not have delegated tasks. One thread may read while another writes.
  */
 final class SslEngineDriver {
     private static final byte[] EMPTY = {};
@@ -48,6 +48,15 @@ final class SslEngineDriver {
     private static final int BATCH_BYTES = 112 << 10;
 
     private static final int MAX_BATCHES = 4;
+
+    private static final int RECORD_HEADER_BYTES = 5;
+    private static final int HANDSHAKE_RECORD = 22;
+
+    /** A client that sends its handshake in more pieces can be evicted while it waits. */
+    private static final int MAX_PROTECTED_STEPS = 8;
+
+    /** Conscrypt sends a long handshake in pieces that exceed its packet size by less than this. */
+    private static final int PACKET_MARGIN_BYTES = 1 << 10;
 
     /** The most plaintext that one record can hold (RFC 8446 §5.1). */
     private static final int MAX_FRAGMENT_BYTES = 16 << 10;
@@ -74,6 +83,7 @@ final class SslEngineDriver {
     // Confined to the reader thread.
     private byte[] ciphertext = EMPTY;
     private long handshakeBytesRead;
+    private int handshakeSteps;
     private long certificateBytes = -1;
 
     SslEngineDriver(ClientSocket socket, SSLEngine engine, boolean essential) {
@@ -119,8 +129,8 @@ final class SslEngineDriver {
         ByteBuffer source = ByteBuffer.wrap(ciphertext);
         // Plaintext is never longer than its records.
         ByteBuffer target = ByteBuffer.allocate(ciphertext.length);
-        while (source.hasRemaining()) {
-            SSLEngineResult result = engine.unwrap(source, target);
+        while (hasRecord(source)) {
+            SSLEngineResult result = unwrap(source, target);
             // BUFFER_OVERFLOW also means an incomplete record: the engine checks the target first.
             if (result.getStatus() != Status.OK) break;
             continueHandshake(result.getHandshakeStatus());
@@ -132,11 +142,7 @@ final class SslEngineDriver {
     /** Runs the steps of a handshake or key update that need no further input. */
     private void continueHandshake(HandshakeStatus initialStatus) throws IOException {
         HandshakeStatus status = initialStatus;
-        while (status == HandshakeStatus.NEED_TASK || status == HandshakeStatus.NEED_WRAP) {
-            for (var task = engine.getDelegatedTask(); task != null; ) {
-                runHandshakeStep(task);
-                task = engine.getDelegatedTask();
-            }
+        while (status == HandshakeStatus.NEED_WRAP) {
             // Also throws the exception of a task that failed.
             SSLEngineResult result = sendRecord(ByteBuffer.wrap(EMPTY));
             if (result.getStatus() == Status.CLOSED) throw new SSLException("closed");
@@ -149,10 +155,24 @@ final class SslEngineDriver {
         }
     }
 
-    private void runHandshakeStep(Runnable task) {
+    /**
+     * Returns false for a part of a handshake record, which is not worth a turn in the engine's
+     * thread pool. The engine judges all other input.
+     */
+    private static boolean hasRecord(ByteBuffer source) {
+        if (source.remaining() < RECORD_HEADER_BYTES) return false;
+        int length = source.getChar(source.position() + 3);
+        return source.get(source.position()) != HANDSHAKE_RECORD
+                || length > MAX_FRAGMENT_BYTES
+                || source.remaining() >= RECORD_HEADER_BYTES + length;
+    }
+
+    private SSLEngineResult unwrap(ByteBuffer source, ByteBuffer target) throws SSLException {
+        if (established || ++handshakeSteps > MAX_PROTECTED_STEPS)
+            return engine.unwrap(source, target);
         socket.memory().beginServerWork();
         try {
-            task.run();
+            return engine.unwrap(source, target);
         } finally {
             socket.memory().endServerWork();
         }
@@ -236,7 +256,7 @@ final class SslEngineDriver {
     private SSLEngineResult sendRecord(ByteBuffer source) throws IOException {
         writeLock.lock();
         try {
-            int packetBytes = engine.getSession().getPacketBufferSize();
+            int packetBytes = engine.getSession().getPacketBufferSize() + PACKET_MARGIN_BYTES;
             ByteBuffer buffer = RECORD_BUFFERS.poll();
             if (buffer == null || buffer.capacity() < packetBytes) {
                 buffer = ByteBuffer.allocate(packetBytes);
@@ -267,8 +287,21 @@ final class SslEngineDriver {
         }
     }
 
+    /** Also frees the native memory of the engine, which requires closing and draining it. */
     void releaseMemory() {
         charge.close();
+        try {
+            engine.closeOutbound();
+            if (!engine.isOutboundDone()) {
+                engine.wrap(
+                        ByteBuffer.wrap(EMPTY),
+                        ByteBuffer.allocate(
+                                engine.getSession().getPacketBufferSize() + PACKET_MARGIN_BYTES));
+            }
+            engine.closeInbound();
+        } catch (SSLException e) {
+            // The client sent no close_notify.
+        }
     }
 
     /** Returns the memory that is held until the client completes a record or the handshake. */

@@ -1,0 +1,107 @@
+package io.quorate.api.tls;
+
+
+
+import io.quorate.api.tls.x509.InsecureTrustManager;
+
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.Provider;
+import java.security.Security;
+import java.security.cert.CertificateException;
+
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.TrustManager;
+
+/** The JVM's preferred JSSE provider, and the ways in which providers differ. Thread-safe. */
+public final class TlsProvider {
+    /** The system property with the bytes that a connection needs beyond one of the JDK. */
+    public static final String CONNECTION_BYTES_PROPERTY = "quorate.tls.connectionBytes";
+
+    private static final int TRIAL_BUFFER_BYTES = 128 << 10;
+    private static final int MAX_TRIAL_STEPS = 64;
+
+    private TlsProvider() {}
+
+    /** Returns the provider of new contexts. */
+    public static Provider current() {
+        for (Provider provider : Security.getProviders()) {
+            if (provider.getService("SSLContext", "TLS") != null) return provider;
+        }
+        throw new IllegalStateException("this JVM does not support TLS");
+    }
+
+    /** Returns whether a provider is the JDK's. */
+    static boolean isJdk(Provider provider) {
+        return provider.getName().equals("SunJSSE");
+    }
+
+    /** Returns why a handshake failed. Some providers give the reason only as a cause. */
+    public static String describe(Exception failure) {
+        String message = String.valueOf(failure.getMessage());
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            if (!(cause instanceof CertificateException)) continue;
+            String reason = String.valueOf(cause.getMessage());
+            return message.contains(reason) ? message : reason;
+        }
+        return message;
+    }
+
+    static SSLContext newContext(KeyManager keyManager, TrustManager trustManager)
+            throws GeneralSecurityException {
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(new KeyManager[] {keyManager}, new TrustManager[] {trustManager}, null);
+        return context;
+    }
+
+    /**
+     * Performs a handshake in memory, because a provider may parse a key that it cannot use. Does
+     * nothing for the JDK's provider.
+     *
+     * @param certificate names the certificate in the error
+     * @throws GeneralSecurityException if the handshake fails
+     */
+    static void requireUsable(KeyManager keyManager, Path certificate, TlsPolicy policy)
+            throws GeneralSecurityException {
+        SSLContext context = newContext(keyManager, new InsecureTrustManager());
+        if (isJdk(context.getProvider())) return;
+        SSLEngine client = context.createSSLEngine();
+        SSLEngine server = context.createSSLEngine();
+        client.setUseClientMode(true);
+        server.setUseClientMode(false);
+        server.setEnabledProtocols(policy.parameters().getProtocols());
+        ByteBuffer toServer = ByteBuffer.allocate(TRIAL_BUFFER_BYTES);
+        ByteBuffer toClient = ByteBuffer.allocate(TRIAL_BUFFER_BYTES);
+        ByteBuffer received = ByteBuffer.allocate(TRIAL_BUFFER_BYTES);
+        try {
+            for (int i = 0; received.position() == 0; i++) {
+                if (i == MAX_TRIAL_STEPS) throw new SSLException("the handshake does not end");
+                step(client, toClient, toServer, received);
+                step(server, toServer, toClient, received);
+            }
+        } catch (SSLException | RuntimeException e) {
+            throw new GeneralSecurityException(
+                    "the TLS provider %s cannot use the certificate %s or its key (%s); see the supported keys in docs/operations/cryptography.md"
+                            .formatted(context.getProvider().getName(), certificate, describe(e)),
+                    e);
+        }
+    }
+
+    private static void step(SSLEngine engine, ByteBuffer in, ByteBuffer out, ByteBuffer received)
+            throws SSLException {
+        engine.wrap(ByteBuffer.allocate(1), out);
+        engine.unwrap(in.flip(), received);
+        in.compact();
+        runTasks(engine);
+    }
+
+    static void runTasks(SSLEngine engine) {
+        for (var task = engine.getDelegatedTask(); task != null; task = engine.getDelegatedTask()) {
+            task.run();
+        }
+    }
+}

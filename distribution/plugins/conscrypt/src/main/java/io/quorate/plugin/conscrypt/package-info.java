@@ -1,0 +1,2 @@
+/** The {@code conscrypt} cryptography plugin. */
+package io.quorate.plugin.conscrypt;

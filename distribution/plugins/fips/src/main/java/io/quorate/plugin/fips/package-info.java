@@ -1,0 +1,2 @@
+/** The {@code fips} cryptography plugin. */
+package io.quorate.plugin.fips;
