@@ -187,21 +187,23 @@ final class StorageFlags {
     static void installCryptography(Invocation invocation, Installation installation) {
         String name = invocation.flags().getString(Etcdutl.CRYPTO_PLUGIN_FLAG);
         if (name.equals(CryptoPlugins.JDK)) return;
-Optional<Path> plugins = invocation.command().flags().contains(PLUGINS_DIR) ? pluginsDirectory(invocation.flags(), installation) : installation.pluginsDirectory();
-checkPlugins(plugins, invocation, installation);
-        OfflineErrors.runAndTranslate(() ->
-                CryptoPlugins.install(name, plugins));
+        Optional<Path> plugins =
+                invocation.command().flags().contains(PLUGINS_DIR)
+                        ? pluginsDirectory(invocation.flags(), installation)
+                        : installation.pluginsDirectory();
+        checkPlugins(plugins, invocation, installation);
+        OfflineErrors.runAndTranslate(() -> CryptoPlugins.install(name, plugins));
     }
 
     /** Exits if root would run plugins that another user controls. */
     static void checkPlugins(Invocation invocation, Installation installation) {
         checkPlugins(pluginsDirectory(invocation.flags(), installation), invocation, installation);
-}
+    }
 
-private static void checkPlugins(Optional<Path> plugins, Invocation invocation, Installation installation) {
-var guard = new RootGuard("etcdutl", installation.home(), invocation); plugins
-                .ifPresent(
-                        directory -> OfflineErrors.runCheck(() -> guard.checkPlugins(directory)));
+    private static void checkPlugins(
+            Optional<Path> plugins, Invocation invocation, Installation installation) {
+        var guard = new RootGuard("etcdutl", installation.home(), invocation);
+        plugins.ifPresent(directory -> OfflineErrors.runCheck(() -> guard.checkPlugins(directory)));
     }
 
     /** Exits if root would open another user's member, or run another user's plugins. */

@@ -30,6 +30,8 @@ final class LayeredSslServerSocket extends SSLServerSocket {
             throws IOException {
         this.sockets = sockets;
         this.settings = settings;
+        // Bouncy Castle's engines start as clients.
+        settings.setUseClientMode(false);
     }
 
     @Override

@@ -114,8 +114,10 @@ final class SingleCertificateKeyManager extends X509ExtendedKeyManager {
     private @Nullable String chooseAlias(String... keyTypes) {
         String localKeyType = keyType(key.getAlgorithm());
         for (String type : keyTypes) {
-            // EC_RSA denotes an EC key whose certificate was signed with RSA.
-            if (keyType(type).equals(localKeyType) || type.startsWith(localKeyType + "_")) {
+            // EC_RSA denotes an EC key whose certificate was signed with RSA. Bouncy Castle asks
+            // for ECDHE_ECDSA in TLS 1.2, and for EC/secp256r1 in TLS 1.3.
+            String name = type.replace("ECDHE_", "").replace("ECDSA", "EC").replace('/', '_');
+            if (keyType(name).equals(localKeyType) || name.startsWith(localKeyType + "_")) {
                 return ALIAS;
             }
         }

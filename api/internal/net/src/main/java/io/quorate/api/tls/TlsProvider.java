@@ -1,7 +1,5 @@
 package io.quorate.api.tls;
 
-
-
 import io.quorate.api.tls.x509.InsecureTrustManager;
 
 import java.nio.ByteBuffer;

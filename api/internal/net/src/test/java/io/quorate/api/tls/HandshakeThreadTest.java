@@ -5,35 +5,39 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLEngineResult.HandshakeStatus;
 import javax.net.ssl.SSLParameters;
 
 @Timeout(60)
+@ExtendWith(CryptoPluginExtension.class)
 final class HandshakeThreadTest {
     /** The engine selects the protocol in the step that also signs the handshake. */
     @Test
     void listenerDoesNotComputeHandshakesOnACarrier(@TempDir Path directory) throws Exception {
-        var identity = SelfSignedCertificates.loadOrGenerate(directory, List.of("127.0.0.1"), 1);
-        var tls = new TlsContexts(TlsConfig.forSelfSigned(identity), TlsPolicy.DEFAULT);
+        var tls =
+                new TlsContexts(
+                        new TestCertificateAuthority(directory).issue("a", "a"), TlsPolicy.DEFAULT);
         var computingThread = new CompletableFuture<Thread>();
         SSLEngine server = tls.listenerContext("rejected").createSSLEngine("127.0.0.1", 1);
         server.setHandshakeApplicationProtocolSelector((_, offered) -> {
             computingThread.complete(Thread.currentThread());
             return offered.getFirst();
         });
-        server.unwrap(clientHello(tls), ByteBuffer.allocate(1 << 16));
+        var read =
+                new FutureTask<>(
+                        () -> server.unwrap(clientHello(tls), ByteBuffer.allocate(1 << 16)));
+        Thread.startVirtualThread(read);
 
-        Thread.startVirtualThread(server.getDelegatedTask()).join();
-
-        assertEquals(HandshakeStatus.NEED_WRAP, server.getHandshakeStatus());
+        assertEquals(HandshakeStatus.NEED_WRAP, read.get().getHandshakeStatus());
         assertFalse(computingThread.resultNow().isVirtual());
     }
 

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -32,9 +33,14 @@ import javax.net.ssl.SSLSocket;
 /**
  * Uses the contexts of a transport as a plugin does that configures nothing, or the wrong thing.
  */
+@ExtendWith(CryptoPluginExtension.class)
 final class PeerSslContextTest {
     private static final String HERE = "127.0.0.1";
     private static final String ELSEWHERE = "192.0.2.9";
+
+    /** BoringSSL reports NO_CERTIFICATE_SET or NO_SHARED_CIPHER. */
+    private static final String NO_KEY =
+            CryptoPluginExtension.PLUGIN.equals("conscrypt") ? ":NO_" : "handshake_failure";
 
     private TestCertificateAuthority authority;
     private SSLContext server;
@@ -85,7 +91,7 @@ final class PeerSslContextTest {
         var parameters = new SSLParameters(null, new String[] {protocol});
         SSLEngine engine = server.createSSLEngine(HERE, 1);
         engine.setSSLParameters(parameters);
-        assertRejected("handshake_failure", client.createSSLEngine(HERE, 1), engine);
+        assertRejected(NO_KEY, client.createSSLEngine(HERE, 1), engine);
         try (SSLServerSocket listener = listen()) {
             listener.setSSLParameters(parameters);
             assertFalse(connects(listener));
@@ -95,9 +101,7 @@ final class PeerSslContextTest {
     @Test
     void clientContextIsNoServerWithoutChecks() {
         assertRejected(
-                "handshake_failure",
-                client.createSSLEngine(HERE, 1),
-                client.createSSLEngine(ELSEWHERE, 1));
+                NO_KEY, client.createSSLEngine(HERE, 1), client.createSSLEngine(ELSEWHERE, 1));
     }
 
     @ParameterizedTest
@@ -158,12 +162,13 @@ final class PeerSslContextTest {
 
     private static void assertRejected(String error, SSLEngine clientEnd, SSLEngine serverEnd) {
         String message =
-                assertThrows(SSLException.class, () -> connect(clientEnd, serverEnd)).getMessage();
+                TlsProvider.describe(
+                        assertThrows(SSLException.class, () -> connect(clientEnd, serverEnd)));
         assertTrue(message.contains(error), message);
     }
 
     /** Performs a handshake in memory, and requires that data arrives. */
-    private static void connect(SSLEngine clientEnd, SSLEngine serverEnd) throws SSLException {
+    static void connect(SSLEngine clientEnd, SSLEngine serverEnd) throws SSLException {
         clientEnd.setUseClientMode(true);
         serverEnd.setUseClientMode(false);
         ByteBuffer toServer = ByteBuffer.allocate(1 << 16);

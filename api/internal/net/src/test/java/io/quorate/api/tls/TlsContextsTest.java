@@ -16,6 +16,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
@@ -46,6 +48,7 @@ import javax.net.ssl.SSLSocket;
 
 /** Tests handshakes between members over real sockets, with CA-issued certificates. */
 @Timeout(120)
+@ExtendWith(CryptoPluginExtension.class)
 final class TlsContextsTest {
     @TempDir static Path directory;
 
@@ -91,7 +94,7 @@ final class TlsContextsTest {
                 tlsSocket.getInputStream().read();
             } catch (IOException e) {
                 // Includes both errors, because either side may have rejected the handshake.
-                return awaitServerResult(serverResult) + " / " + e.getMessage();
+                return awaitServerResult(serverResult) + " / " + TlsProvider.describe(e);
             }
             return awaitServerResult(serverResult);
         }
@@ -110,7 +113,7 @@ final class TlsContextsTest {
             SSLSocket tlsSocket =
                     (SSLSocket)
                             serverContexts
-                                    .serverContext()
+                                    .peerServerContext()
                                     .getSocketFactory()
                                     .createSocket(plainSocket, null, true);
             tlsSocket.setSSLParameters(serverContexts.serverParameters());
@@ -126,7 +129,7 @@ final class TlsContextsTest {
                     + " "
                     + tlsSocket.getSession().getCipherSuite();
         } catch (IOException e) {
-            return String.valueOf(e.getMessage());
+            return TlsProvider.describe(e);
         }
     }
 
@@ -189,6 +192,7 @@ final class TlsContextsTest {
 
     /** On a JDK with JEP 527, such as 25.0.5, they include the hybrid X25519MLKEM768. */
     @Test
+    @DisabledIfSystemProperty(named = "crypto.plugin", matches = ".+")
     void everyKeyExchangeGroupOfTheJdkIsOfferedAndAccepted() throws Exception {
         String[] groups = SSLContext.getDefault().getDefaultSSLParameters().getNamedGroups();
         TlsContexts contexts = new TlsContexts(memberA, TlsPolicy.DEFAULT);
@@ -286,7 +290,13 @@ final class TlsContextsTest {
         assertEquals(
                 "CN=domain",
                 verifiedServerName(domainConfig, memberB.withServerName("example.com")));
-        assertEquals("CN=a", verifiedServerName(memberA, memberB.withServerName("example.com")));
+        String result = verifiedServerName(memberA, memberB.withServerName("example.com"));
+        if (CryptoPluginExtension.PLUGIN.equals("conscrypt")) {
+            // The domain replaces the host, as in etcd.
+            assertTrue(result.contains("not example.com"), result);
+        } else {
+            assertEquals("CN=a", result);
+        }
     }
 
     /**
@@ -314,7 +324,7 @@ final class TlsContextsTest {
                 tlsSocket.startHandshake();
                 return tlsSocket.getSession().getPeerPrincipal().getName();
             } catch (IOException e) {
-                return String.valueOf(e.getMessage());
+                return TlsProvider.describe(e);
             }
         }
     }
@@ -590,6 +600,10 @@ final class TlsContextsTest {
     @Tag("TL-07")
     @Tag("TL-08")
     @Tag("FL-71")
+    @DisabledIfSystemProperty(
+            named = "crypto.plugin",
+            matches = "conscrypt",
+            disabledReason = "it rejects P-521")
     void selfSignedCertificateIsGeneratedOnceAndSkipsVerification() throws Exception {
         Path certificateDirectory = directory.resolve("fixtures/peer");
         SelfSignedCertificates.CertificateFiles certificateFiles =
@@ -597,7 +611,7 @@ final class TlsContextsTest {
                         certificateDirectory, List.of("127.0.0.1", "localhost", "::1"), 3);
         X509Certificate certificate = Pem.certificates(certificateFiles.certificate()).getFirst();
         assertEquals("O=etcd", certificate.getSubjectX500Principal().getName());
-        assertEquals("SHA512withECDSA", certificate.getSigAlgName());
+        assertEquals("1.2.840.10045.4.3.4", certificate.getSigAlgOID(), "ecdsa-with-SHA512");
         assertEquals(
                 List.of("127.0.0.1", "0:0:0:0:0:0:0:1"), HostNameMatcher.ipAddresses(certificate));
         assertEquals(List.of("localhost"), HostNameMatcher.dnsNames(certificate));

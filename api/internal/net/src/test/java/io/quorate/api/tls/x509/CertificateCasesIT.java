@@ -1,12 +1,17 @@
 package io.quorate.api.tls.x509;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.tls.ClientSslContexts;
+import io.quorate.api.tls.CryptoPluginExtension;
+import io.quorate.api.tls.ServerNames;
 import io.quorate.api.tls.TlsConfig;
 import io.quorate.api.tls.TlsContexts;
 import io.quorate.api.tls.TlsPolicy;
+import io.quorate.api.tls.TlsProvider;
+import io.quorate.api.tls.pem.Pem;
 import io.quorate.api.tls.x509.CertificateCases.Case;
 import io.quorate.api.tls.x509.TestCertificateBuilder.IssuedCertificate;
 
@@ -14,6 +19,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -26,11 +32,14 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
+import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
@@ -40,19 +49,27 @@ import javax.net.ssl.SSLSocket;
  * case runs in a handshake with this module and in one with Go.
  */
 @Timeout(300)
+@ExtendWith(CryptoPluginExtension.class)
 final class CertificateCasesIT {
     private static final List<Case> CASES = CertificateCases.all();
+
+    /** Read before a plugin is installed, which may reject them. */
+    private static final Map<Case, KeyManager> KEYS = new HashMap<>();
 
     @TempDir static Path directory;
 
     @BeforeAll
-    static void writeCaseFiles() throws IOException {
+    static void writeCaseFiles() throws Exception {
         List<String> lines = new ArrayList<>();
         for (Case testCase : CASES) {
             Path path = Files.createDirectory(caseDirectory(testCase));
             Files.writeString(path.resolve("cert.pem"), toPem(testCase.presented()));
             Files.writeString(path.resolve("key.pem"), testCase.presented().getFirst().keyPem());
             Files.writeString(path.resolve("ca.pem"), toPem(testCase.trusted()));
+            KEYS.put(
+                    testCase,
+                    CryptoPluginExtension.readKeys(
+                            path.resolve("cert.pem"), path.resolve("key.pem")));
             lines.add(
                     path.getFileName() + " " + (testCase.host().isEmpty() ? "-" : testCase.host()));
         }
@@ -82,6 +99,20 @@ final class CertificateCasesIT {
                 testCase.host().isEmpty()
                         ? clientVerificationError(testCase)
                         : serverVerificationError(testCase);
+        if (CryptoPluginExtension.PLUGIN.equals("fips")
+                && testCase.expectedError().contains("larger than")) {
+            assertFalse(result.isEmpty(), "the module rejects this key when it parses it");
+            return;
+        }
+        boolean[] usage =
+                Pem.certificates(caseDirectory(testCase).resolve("cert.pem"))
+                        .getFirst()
+                        .getKeyUsage();
+        if (!CryptoPluginExtension.PLUGIN.equals("jdk") && usage != null && !usage[0]) {
+            assertFalse(
+                    result.isEmpty(), "the guides say that both plugins require digitalSignature");
+            return;
+        }
         assertTrue(
                 testCase.expectedError().isEmpty()
                         ? result.isEmpty()
@@ -115,6 +146,10 @@ final class CertificateCasesIT {
         assertEquals(List.of(), mismatches);
     }
 
+    private static SSLContext presenter(Case testCase) throws Exception {
+        return CryptoPluginExtension.jdkContext(KEYS.get(testCase), new InsecureTrustManager());
+    }
+
     private static TlsConfig tlsConfig(Case testCase, Optional<Path> trustedCa) {
         return new TlsConfig(
                 Optional.of(caseDirectory(testCase).resolve("cert.pem")),
@@ -135,8 +170,7 @@ final class CertificateCasesIT {
      * string.
      */
     private static String serverVerificationError(Case testCase) throws Exception {
-        TlsContexts server =
-                new TlsContexts(tlsConfig(testCase, Optional.empty()), TlsPolicy.DEFAULT);
+        SSLContext server = presenter(testCase);
         Optional<Path> trustedCa = Optional.of(caseDirectory(testCase).resolve("ca.pem"));
         SSLContext client =
                 ClientSslContexts.create(trustedCa, Optional.empty(), Optional.empty(), false);
@@ -157,13 +191,8 @@ final class CertificateCasesIT {
         // The server's own certificate is irrelevant.
         TlsConfig config =
                 tlsConfig(CASES.getFirst(), Optional.of(caseDirectory(testCase).resolve("ca.pem")));
-        TlsContexts server = new TlsContexts(config, TlsPolicy.DEFAULT);
-        SSLContext client =
-                ClientSslContexts.create(
-                        Optional.empty(),
-                        Optional.of(caseDirectory(testCase).resolve("cert.pem")),
-                        Optional.of(caseDirectory(testCase).resolve("key.pem")),
-                        true);
+        SSLContext server = new TlsContexts(config, TlsPolicy.DEFAULT).peerServerContext();
+        SSLContext client = presenter(testCase);
         try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             CompletableFuture<String> serverResult =
                     CompletableFuture.supplyAsync(() -> acceptAndHandshake(listener, server));
@@ -177,7 +206,11 @@ final class CertificateCasesIT {
                 SSLSocket tlsSocket =
                         (SSLSocket)
                                 context.getSocketFactory()
-                                        .createSocket(plainSocket, host, port, true)) {
+                                        .createSocket(
+                                                plainSocket,
+                                                ServerNames.peerHost(host),
+                                                port,
+                                                true)) {
             SSLParameters parameters = tlsSocket.getSSLParameters();
             parameters.setEndpointIdentificationAlgorithm("HTTPS");
             tlsSocket.setSSLParameters(parameters);
@@ -185,24 +218,21 @@ final class CertificateCasesIT {
             tlsSocket.getInputStream().read();
             return "";
         } catch (IOException e) {
-            return String.valueOf(e.getMessage());
+            return TlsProvider.describe(e);
         }
     }
 
-    private static String acceptAndHandshake(ServerSocket listener, TlsContexts serverContexts) {
+    private static String acceptAndHandshake(ServerSocket listener, SSLContext server) {
         try (Socket plainSocket = listener.accept();
                 SSLSocket tlsSocket =
                         (SSLSocket)
-                                serverContexts
-                                        .serverContext()
-                                        .getSocketFactory()
-                                        .createSocket(plainSocket, null, true)) {
-            tlsSocket.setSSLParameters(serverContexts.serverParameters());
+                                server.getSocketFactory().createSocket(plainSocket, null, true)) {
+
             tlsSocket.startHandshake();
             tlsSocket.getOutputStream().write(1);
             return "";
         } catch (IOException e) {
-            return String.valueOf(e.getMessage());
+            return TlsProvider.describe(e);
         }
     }
 }
