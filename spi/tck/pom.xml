@@ -55,6 +55,12 @@
       <groupId>io.quorate</groupId>
       <artifactId>quorate-spi-discovery</artifactId>
     </dependency>
+    <!-- Needed only if the plugin under test logs to SLF4J. -->
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-api</artifactId>
+      <scope>provided</scope>
+    </dependency>
     <!-- Runs the TCK against deliberately defective plugins. -->
     <dependency>
       <groupId>org.junit.platform</groupId>

@@ -15,6 +15,7 @@ module io.quorate.spi.tck {
     requires transitive io.quorate.spi.discovery;
     requires transitive io.quorate.spi.extension;
     requires java.logging;
+    requires static org.slf4j;
     // Only service plugins need it, and they require it themselves.
     requires static io.quorate.spi.service;
 
@@ -27,4 +28,9 @@ module io.quorate.spi.tck {
     exports io.quorate.spi.backup.tck;
     exports io.quorate.spi.service.tck;
     exports io.quorate.spi.witness.tck;
+
+    uses java.net.spi.InetAddressResolverProvider;
+
+    provides java.net.spi.InetAddressResolverProvider with
+            io.quorate.spi.transport.tck.TestHostResolver;
 }

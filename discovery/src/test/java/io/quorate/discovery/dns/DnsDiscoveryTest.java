@@ -76,6 +76,12 @@ class DnsDiscoveryTest extends DiscoveryContract {
         return settings();
     }
 
+    @Override
+    protected boolean startOutage() {
+        nameServer.close();
+        return true;
+    }
+
     private Map<String, String> settings() {
         return Map.of("srv", "example.com", "name-server", nameServer.url());
     }

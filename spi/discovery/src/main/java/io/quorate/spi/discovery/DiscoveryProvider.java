@@ -17,7 +17,12 @@ import java.util.Optional;
  *   <li>All initial members obtain the same result, except for {@link InitialCluster#localName}.
  *       The member IDs, the cluster ID and the first Raft log entries are derived from it.
  *   <li>The result contains all initial members; otherwise the call blocks or fails. A member that
- *       started with a partial list would form a separate cluster.
+ *       started with a partial list would form a separate cluster. A majority is not enough, even
+ *       after a timeout, an interrupt or an outage of the backing service.
+ *   <li>Two members with the same name and different peer URLs are never merged, as {@link
+ *       InitialCluster#parse} would do. Discovery either fails, or selects the same one of them on
+ *       all members. Once there is a result, the other one is a surplus member and replaces no
+ *       registration.
  *   <li>Discovery is idempotent: it can be repeated after a crash or a failure. A member gets the
  *       same result if it repeats discovery alone, or after a surplus member has tried to join.
  *   <li>Values read with {@link io.quorate.spi.plugin.Settings#getSecret} never appear in error
@@ -49,6 +54,9 @@ public interface DiscoveryProvider extends Plugin {
     /**
      * Resolves the initial cluster membership, blocking until all members are known. Called once,
      * on the thread that starts the server.
+     *
+     * <p>The server sets no deadline. A plugin may wait indefinitely, or fail after a timeout that
+     * it reads from its settings.
      *
      * @param env the bootstrapping member and the plugin's settings
      * @throws DiscoveryException if the membership cannot be resolved, or if the thread is

@@ -63,7 +63,8 @@ public interface TransportEnv {
 
     /**
      * Returns how many inbound connections the transport should serve at most, unless its settings
-     * say otherwise. The server derives this from its memory budget.
+     * say otherwise. Peers, HTTP clients and unfinished handshakes, including those of TLS, all
+     * count. The server derives this from its memory budget.
      */
     default int maxInboundConnections() {
         return 1024;
@@ -71,8 +72,9 @@ public interface TransportEnv {
 
     /**
      * Returns how many bytes of large messages the transport should be receiving at a time, on all
-     * connections together. A message that is larger by itself should be rejected. The server
-     * derives this from its memory budget.
+     * connections together. A message counts from the allocation of its buffer until the handler
+     * returns; those of up to 64 KiB may be exempt. A message that is larger by itself should be
+     * rejected. The server derives this from its memory budget.
      */
     default int maxReceiveBytes() {
         return 512 << 20;

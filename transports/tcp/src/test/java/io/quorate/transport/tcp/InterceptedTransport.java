@@ -26,6 +26,7 @@ import java.util.concurrent.Future;
 final class InterceptedTransport {
     private final Map<String, Interceptor> interceptors;
     private final Map<String, Call> firstCalls = new ConcurrentHashMap<>();
+    private final Map<String, Integer> callCounts = new ConcurrentHashMap<>();
     private final Map<Object, Object> cache = new ConcurrentHashMap<>();
 
     private InterceptedTransport(Map<String, Interceptor> interceptors) {
@@ -55,6 +56,7 @@ final class InterceptedTransport {
     private Object intercept(Call call) throws Exception {
         String name = call.method.getName();
         firstCalls.putIfAbsent(name, call);
+        callCounts.merge(name, 1, Integer::sum);
         if (name.equals("open")) {
             call.args[0] = wrap(TransportEnv.class, call.args[0]);
             call.args[1] = wrap(TransportHandler.class, call.args[1]);
@@ -125,6 +127,11 @@ final class InterceptedTransport {
         Object cached() throws Exception {
             if (!cache.containsKey(method)) cache.put(method, proceed());
             return cache.get(method);
+        }
+
+        /** Returns how often this method has been called on this transport. */
+        int count() {
+            return callCounts.get(method.getName());
         }
 
         /** Returns the first call of a method on this transport, or null. */

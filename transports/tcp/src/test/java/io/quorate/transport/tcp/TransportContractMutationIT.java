@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -39,11 +40,19 @@ final class TransportContractMutationIT {
                     .filter(method -> method.isAnnotationPresent(Test.class))
                     .collect(Collectors.toMap(Method::getName, method -> method));
 
+    private static final List<Defect> STARTED = new CopyOnWriteArrayList<>();
+
     @Test
     void eachTestHasDefect() {
         assertEquals(
                 TESTS.keySet(),
                 TransportDefects.ALL.stream().map(Defect::test).collect(Collectors.toSet()));
+    }
+
+    @Test
+    void engineWithClientAddressPasses() {
+        assertEquals(
+                1, run(TransportDefects.onEngine("correct", "127.0.0.1")).getTestsSucceededCount());
     }
 
     @TestFactory
@@ -72,13 +81,13 @@ final class TransportContractMutationIT {
     }
 
     private static TestExecutionSummary run(Defect defect) {
+        STARTED.add(defect);
         var request =
                 LauncherDiscoveryRequestBuilder.request()
                         .selectors(
                                 DiscoverySelectors.selectMethod(
                                         DefectiveContract.class, TESTS.get(defect.test())))
-                        .configurationParameter(
-                                "defect", String.valueOf(TransportDefects.ALL.indexOf(defect)));
+                        .configurationParameter("defect", String.valueOf(STARTED.indexOf(defect)));
         var listener = new SummaryGeneratingListener();
         LauncherFactory.create().execute(request.build(), listener);
         return listener.getSummary();
@@ -93,7 +102,7 @@ final class TransportContractMutationIT {
                 context -> {
                     Optional<String> index = context.getConfigurationParameter("defect");
                     assumeTrue(index.isPresent());
-                    defect = TransportDefects.ALL.get(Integer.parseInt(index.get()));
+                    defect = STARTED.get(Integer.parseInt(index.get()));
                 };
 
         @Override

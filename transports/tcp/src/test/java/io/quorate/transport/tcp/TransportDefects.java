@@ -3,6 +3,7 @@ package io.quorate.transport.tcp;
 import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.RejectionReason;
+import io.quorate.spi.transport.Transport;
 import io.quorate.spi.transport.TransportException;
 import io.quorate.spi.transport.TransportHandler;
 import io.quorate.transport.tcp.InterceptedTransport.Call;
@@ -13,6 +14,7 @@ import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
@@ -139,7 +141,10 @@ final class TransportDefects {
                 "ignores the connection limit",
                 "maxInboundConnections",
                 c -> 1024,
-                "inboundConnectionsAreLimited");
+                "inboundConnectionsAreLimited",
+                "peersCountTowardConnectionLimit",
+                "handshakesCountTowardConnectionLimit",
+                "tlsHandshakesCountTowardConnectionLimit");
         add(
                 "leaks connection slots",
                 "serve",
@@ -208,6 +213,39 @@ final class TransportDefects {
                 "settings",
                 c -> settings(Map.of("backoff-min", "1ms", "backoff-max", "1ms")),
                 "reconnectionBacksOff");
+        add(
+                "gives up after 50 dials",
+                "onUnreachable",
+                c -> {
+                    if (c.count() > 50) c.real(Transport.class).removePeer(c.arg(0));
+                    return c.proceed();
+                },
+                "backoffNeitherEndsNorOverflows");
+        ALL.add(
+                new Defect(
+                        "stops backing off after 64 dials",
+                        Map.of(
+                                "settings",
+                                c -> settings(Map.of("backoff-min", "1ms", "backoff-max", "1ms")),
+                                "onUnreachable",
+                                c -> {
+                                    if (c.count() < 64) Thread.sleep(200);
+                                    return c.proceed();
+                                }),
+                        "backoffNeitherEndsNorOverflows"));
+        add(
+                "parses URLs with java.net.URI",
+                "putPeer",
+                c ->
+                        withUrls(
+                                c,
+                                urls ->
+                                        urls.stream()
+                                                .filter(url -> URI.create(url).getHost() != null)
+                                                .toList()),
+                "hostNameMayContainUnderscore");
+        ALL.add(onEngine("omits the client's address", null));
+        ALL.add(onEngine("passes the client's host name", "localhost"));
         add(
                 "has no timeouts",
                 "settings",
@@ -394,6 +432,14 @@ final class TransportDefects {
 
     private static void add(String name, String method, Interceptor interceptor, String... tests) {
         for (String test : tests) ALL.add(new Defect(name, Map.of(method, interceptor), test));
+    }
+
+    /** Returns a transport that accepts TLS with an {@code SSLEngine} for the given peer host. */
+    static Defect onEngine(String name, String peerHost) {
+        return new Defect(
+                name,
+                new EngineTerminator(peerHost).interceptors(),
+                "httpFallbackRequiresClientCertificate");
     }
 
     private static Settings settings(Map<String, String> values) {

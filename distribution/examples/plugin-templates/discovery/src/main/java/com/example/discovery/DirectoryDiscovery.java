@@ -71,7 +71,14 @@ public final class DirectoryDiscovery implements DiscoveryProvider {
                 while (!Files.exists(slot)) Thread.sleep(POLL_INTERVAL);
                 members.add(Files.readString(slot));
             }
-            return InitialCluster.parse(members.toString(), env.token());
+            InitialCluster cluster = InitialCluster.parse(members.toString(), env.token());
+            if (cluster.peerUrls().size() != size) {
+                throw new DiscoveryException(
+                        "duplicate name in "
+                                + members
+                                + "; give each member a unique --name, and specify an empty directory");
+            }
+            return cluster;
         } catch (IOException e) {
             throw new DiscoveryException(
                     "cannot use "

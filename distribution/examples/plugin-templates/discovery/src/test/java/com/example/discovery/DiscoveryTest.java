@@ -6,12 +6,15 @@ import io.quorate.spi.plugin.tck.PackagedPlugin;
 
 import org.junit.jupiter.api.io.TempDir;
 
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
 class DiscoveryTest extends DiscoveryContract {
     @TempDir Path directory;
+    @TempDir Path unreachable;
 
     @Override
     protected DiscoveryProvider provider() {
@@ -21,5 +24,11 @@ class DiscoveryTest extends DiscoveryContract {
     @Override
     protected Map<String, String> prepareCluster(Map<String, List<String>> members) {
         return Map.of("path", directory.toString(), "size", Integer.toString(members.size()));
+    }
+
+    @Override
+    protected boolean startOutage() throws IOException {
+        Files.move(directory, unreachable.resolve("registry"));
+        return true;
     }
 }

@@ -20,8 +20,10 @@ import io.quorate.engine.service.discovery.TokenLimits;
 import io.quorate.spi.discovery.DiscoveryProvider;
 import io.quorate.spi.discovery.tck.DiscoveryContract;
 import io.quorate.spi.discovery.tck.TestDiscoveryEnv;
+import io.quorate.spi.transport.tck.FaultyLink;
 
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -30,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -43,6 +46,11 @@ class RegistryDiscoveryTest extends DiscoveryContract {
     @TempDir static Path directory;
 
     private static EtcdServer service;
+
+    @AutoClose
+    private final FaultyLink link =
+            FaultyLink.to(
+                    new InetSocketAddress("127.0.0.1", service.clientUrls().getFirst().port()));
 
     @BeforeAll
     static void startDiscoveryService() throws Exception {
@@ -74,6 +82,12 @@ class RegistryDiscoveryTest extends DiscoveryContract {
     }
 
     @Override
+    protected boolean startOutage() {
+        link.down();
+        return true;
+    }
+
+    @Override
     protected DiscoveryProvider provider() {
         return discoveryPlugin("url");
     }
@@ -84,7 +98,8 @@ class RegistryDiscoveryTest extends DiscoveryContract {
 
     @Override
     protected Map<String, String> prepareCluster(Map<String, List<String>> members) {
-        return Map.of("url", createTokenUrl(members.size()));
+        String path = URI.create(createTokenUrl(members.size())).getPath();
+        return Map.of("url", "http://127.0.0.1:" + link.address().getPort() + path);
     }
 
     /** A token from the registry also works with v3 discovery, and expires after a week. */

@@ -13,13 +13,16 @@ import io.quorate.spi.discovery.DiscoveryException;
 import io.quorate.spi.discovery.DiscoveryProvider;
 import io.quorate.spi.discovery.tck.DiscoveryContract;
 import io.quorate.spi.discovery.tck.TestDiscoveryEnv;
+import io.quorate.spi.transport.tck.FaultyLink;
 
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -38,6 +41,11 @@ class TokenDiscoveryTest extends DiscoveryContract {
     private static EtcdServer service;
     private static Client client;
 
+    @AutoClose
+    private final FaultyLink link =
+            FaultyLink.to(
+                    new InetSocketAddress("127.0.0.1", service.clientUrls().getFirst().port()));
+
     @BeforeAll
     static void startDiscoveryService() throws Exception {
         service = EtcdServer.start(TestConfigs.singleMember(directory, "memory"));
@@ -49,6 +57,12 @@ class TokenDiscoveryTest extends DiscoveryContract {
     static void stopDiscoveryService() {
         client.close();
         service.close();
+    }
+
+    @Override
+    protected boolean startOutage() {
+        link.down();
+        return true;
     }
 
     @Override
@@ -64,10 +78,10 @@ class TokenDiscoveryTest extends DiscoveryContract {
     /**
      * Creates a token for a cluster of the given size and returns the plugin settings that use it.
      */
-    private static Map<String, String> createDiscoveryToken(String size) {
+    private Map<String, String> createDiscoveryToken(String size) {
         String token = UUID.randomUUID().toString();
         client.kv().put("/_etcd/registry/" + token + "/_config/size", size);
-        String endpoint = service.clientUrls().getFirst().text();
+        String endpoint = "http://127.0.0.1:" + link.address().getPort();
         // Auth is disabled on the service, so it ignores the password.
         return Map.of(
                 "token", token, "endpoints", endpoint, "user", "user-secret", "password", "sesame");

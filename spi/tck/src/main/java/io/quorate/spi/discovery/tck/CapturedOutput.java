@@ -7,6 +7,7 @@ import io.quorate.spi.discovery.DiscoveryProvider;
 import io.quorate.spi.plugin.Settings.Definition;
 
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -27,6 +28,29 @@ import java.util.logging.Logger;
  *     including their causes
  */
 record CapturedOutput(List<Definition> settings, List<String> messages) {
+    /** Selects {@link Slf4jBridge} if SLF4J has no provider, and would discard all messages. */
+    static void bindSlf4j() {
+        if (!hasResource("META-INF/services/org.slf4j.spi.SLF4JServiceProvider")) {
+            // A class literal would fail without SLF4J, which is optional.
+            System.getProperties()
+                    .putIfAbsent("slf4j.provider", "io.quorate.spi.discovery.tck.Slf4jBridge");
+        }
+    }
+
+    /** Returns false if SLF4J is present, but its debug messages are not captured. */
+    static boolean capturesSlf4j(TestDiscoveryEnv env) {
+        if (!hasResource("org/slf4j/LoggerFactory.class")) return true;
+        String probe = "probe of the discovery TCK";
+        return capture(env, () -> LoggerFactory.getLogger("tck").debug(probe))
+                .messages
+                .toString()
+                .contains(probe);
+    }
+
+    private static boolean hasResource(String name) {
+        return CapturedOutput.class.getClassLoader().getResource(name) != null;
+    }
+
     static CapturedOutput capture(DiscoveryProvider plugin, TestDiscoveryEnv env) {
         return capture(env, () -> plugin.discover(env));
     }
@@ -59,6 +83,10 @@ record CapturedOutput(List<Definition> settings, List<String> messages) {
             originalHandlers.forEach(rootLogger::addHandler);
         }
         return new CapturedOutput(env.settings().definitions(), messages);
+    }
+
+    void add(Throwable error) {
+        addMessages(error, messages);
     }
 
     private static void addMessages(@Nullable Throwable error, List<String> messages) {

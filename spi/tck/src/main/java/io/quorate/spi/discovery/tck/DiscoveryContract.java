@@ -18,6 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator;
 import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -50,6 +51,22 @@ public abstract class DiscoveryContract {
 
     private static final Map<String, List<String>> SINGLE_MEMBER =
             Map.of("one", List.of("http://10.0.0.1:2380"));
+
+    private static final List<String> MINORITY = List.of("a");
+    private static final List<String> MAJORITY = List.of("a", "b");
+
+    /** A member that has the name of an expected one, but another peer URL. */
+    private static final Map<String, List<String>> DUPLICATE =
+            Map.of("a", List.of("http://10.0.0.11:2380"));
+
+    /** How long members get to register and see each other. A slow host can only hide a defect. */
+    private static final Duration REGISTRATION_WAIT = Duration.ofSeconds(2);
+
+    private static final Duration OUTAGE = Duration.ofSeconds(5);
+
+    static {
+        CapturedOutput.bindSlf4j();
+    }
 
     private final List<Attempt> attempts = new ArrayList<>();
 
@@ -90,9 +107,11 @@ public abstract class DiscoveryContract {
     }
 
     /**
-     * Makes the backing service of the prepared cluster fail for the rest of the test.
+     * Makes the backing service of the prepared cluster fail for the rest of the test, including on
+     * open connections. Members may be waiting in {@code discover}. For a network service, connect
+     * the plugin through a {@link io.quorate.spi.transport.tck.FaultyLink}, and take that down.
      *
-     * @return false by default, which skips the test of an outage
+     * @return false by default, which skips the tests of outages
      */
     protected boolean startOutage() throws Exception {
         return false;
@@ -152,14 +171,41 @@ public abstract class DiscoveryContract {
     @Test
     final void interruptAbortsDiscovery() throws Exception {
         Map<String, String> settings = prepareCluster(members());
-        assertFailsSafely(settings, SHORT_WAIT);
+        assertFailsSafely(MINORITY, settings, () -> awaitAttempts(SHORT_WAIT));
         discoverAll(members(), settings);
     }
 
-    /** Shortens each duration setting whose name suggests a deadline. */
+    @Test
+    @Tag("nightly")
+    final void interruptNeverYieldsMajority() {
+        assertFailsSafely(
+                MAJORITY, prepareCluster(members()), () -> awaitAttempts(REGISTRATION_WAIT));
+    }
+
     @Test
     final void timeoutNeverYieldsPartialCluster() {
+        assertTimesOutSafely(MINORITY, 100, 1000, 5000);
+    }
+
+    @Test
+    @Tag("ci")
+    final void timeoutNeverYieldsMajority() {
+        assertTimesOutSafely(MAJORITY, 1000, 5000);
+    }
+
+    private void assertTimesOutSafely(List<String> names, long... candidateMillis) {
         Map<String, String> settings = new HashMap<>(prepareCluster(members()));
+        Duration wait = shortenTimeouts(settings, candidateMillis);
+        assumeTrue(wait.isPositive(), "the plugin has no timeout setting");
+        assertFailsSafely(names, settings, () -> awaitAttempts(wait));
+    }
+
+    /**
+     * Sets each setting whose name suggests a deadline to the first duration that it accepts.
+     *
+     * @return the time by which all have expired, or zero if there are none
+     */
+    private Duration shortenTimeouts(Map<String, String> settings, long... candidateMillis) {
         Duration wait = Duration.ZERO;
         for (Definition definition : readSettings(settings).settings()) {
             if (!definition
@@ -167,18 +213,17 @@ public abstract class DiscoveryContract {
                     .matches("(?!dial|connect|request|keepalive).*(timeout|deadline|wait).*")) {
                 continue;
             }
-            for (long millis : new long[] {100, 1000, 5000}) {
+            for (long millis : candidateMillis) {
                 Map<String, String> shortened = new HashMap<>(settings);
                 shortened.put(definition.key(), millis + "ms");
                 if (readSettings(shortened).messages().toString().contains("no-such-setting")) {
-                    settings = shortened;
+                    settings.putAll(shortened);
                     wait = wait.plusMillis(millis).plusSeconds(1);
                     break;
                 }
             }
         }
-        assumeTrue(wait.isPositive(), "the plugin has no timeout setting");
-        assertFailsSafely(settings, wait);
+        return wait;
     }
 
     /** Lets the plugin read its settings, but adds an unknown one so that it goes no further. */
@@ -189,26 +234,105 @@ public abstract class DiscoveryContract {
     }
 
     @Test
-    final void outageNeverYieldsPartialCluster() throws Exception {
-        Map<String, String> settings = prepareCluster(members());
-        assumeTrue(startOutage(), "outages were not checked; override startOutage()");
-        assertFailsSafely(settings, Duration.ofSeconds(5));
+    @Tag("nightly")
+    final void outageNeverYieldsPartialCluster() {
+        Map<String, String> settings = new HashMap<>(prepareCluster(members()));
+        shortenTimeouts(settings, 1000);
+        assumeOutage();
+        assertFailsSafely(MINORITY, settings, () -> awaitAttempts(OUTAGE));
     }
 
-    /** Runs one member alone, interrupts it after a wait, and checks its result and its output. */
-    private void assertFailsSafely(Map<String, String> settings, Duration wait) {
-        TestDiscoveryEnv env = env("a", members(), settings);
+    /** The outage begins while the members wait, and outlasts their timeouts. */
+    @Test
+    @Tag("nightly")
+    final void outageNeverYieldsMajority() {
+        Map<String, String> settings = new HashMap<>(prepareCluster(members()));
+        shortenTimeouts(settings, OUTAGE.toMillis());
+        assertFailsSafely(
+                MAJORITY,
+                settings,
+                () -> {
+                    awaitAttempts(REGISTRATION_WAIT);
+                    assumeOutage();
+                    awaitAttempts(OUTAGE);
+                });
+    }
+
+    private void assumeOutage() {
+        assumeTrue(
+                assertDoesNotThrow(this::startOutage),
+                "outages were not checked; override startOutage()");
+    }
+
+    /**
+     * Starts some members, interrupts them after a scenario, and checks their results and output.
+     */
+    private void assertFailsSafely(
+            List<String> names, Map<String, String> settings, Runnable scenario) {
+        List<TestDiscoveryEnv> envs =
+                names.stream().map(name -> env(name, members(), settings)).toList();
         CapturedOutput output =
                 CapturedOutput.capture(
-                        env,
+                        envs.getFirst(),
                         () -> {
-                            Attempt attempt = start(env);
-                            assertDoesNotThrow(() -> attempt.thread.join(wait));
-                            attempt.thread.interrupt();
-                            assertComplete("a", members(), attempt.await());
+                            envs.forEach(this::start);
+                            scenario.run();
+                            stopDiscovery();
+                            awaitAttempts(TIMEOUT);
                         });
+        for (Attempt attempt : attempts) {
+            assertTrue(attempt.task.isDone(), "discovery blocks after an interrupt");
+            assertNotPartial(attempt);
+            if (attempt.result().isEmpty()) output.add(attempt.task.exceptionNow());
+        }
         for (Definition definition : output.settings()) {
             if (definition.isSecret()) output.assertDoesNotContain(settings.get(definition.key()));
+        }
+    }
+
+    /** Waits until all calls have returned, or the time has elapsed. */
+    private void awaitAttempts(Duration wait) {
+        long start = System.nanoTime();
+        for (Attempt attempt : attempts) {
+            assertDoesNotThrow(
+                    () -> attempt.thread.join(wait.minusNanos(System.nanoTime() - start)));
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    final void duplicateNameDoesNotReplaceMember() throws Exception {
+        Map<String, String> settings = prepareCluster(members());
+        Map<String, InitialCluster> results = discoverAll(members(), settings);
+        Attempt duplicate = start(env("a", DUPLICATE, settings));
+        awaitAttempts(REGISTRATION_WAIT);
+        assertEquals(
+                List.of(),
+                admitted(List.of(duplicate)),
+                "a member has replaced another of the same name");
+        // Repeating discovery on the original member could undo a replacement, so b is first.
+        assertEquals(results.get("b"), start(env("b", members(), settings)).await());
+        assertEquals(results, discoverAll(members(), settings));
+    }
+
+    /** The members may fail, or agree on either of the two. */
+    @Test
+    @Tag("nightly")
+    final void duplicateNamesAreNotMerged() {
+        Map<String, String> settings = prepareCluster(members());
+        start(env("a", DUPLICATE, settings));
+        for (String name : MAJORITY) start(env(name, members(), settings));
+        awaitAttempts(REGISTRATION_WAIT);
+        start(env("c", members(), settings));
+        awaitAttempts(REGISTRATION_WAIT);
+        List<InitialCluster> results = admitted(attempts);
+        for (InitialCluster result : results) {
+            String message = "two members of the same name were merged: " + result;
+            assertEquals(members().size(), result.peerUrls().size(), message);
+            for (List<String> urls : result.peerUrls().values()) {
+                assertTrue(members().containsValue(urls) || DUPLICATE.containsValue(urls), message);
+            }
+            assertEquals(results.getFirst(), result);
         }
     }
 
@@ -299,7 +423,7 @@ public abstract class DiscoveryContract {
     }
 
     /**
-     * Checks both valid and invalid secrets. The JDK's loggers and the standard streams are
+     * Checks both valid and invalid secrets. The JDK's loggers, SLF4J and the standard streams are
      * inspected.
      */
     @Test
@@ -324,6 +448,10 @@ public abstract class DiscoveryContract {
                     CapturedOutput.capture(provider(), env("one", SINGLE_MEMBER, invalidSettings));
             invalidSecretOutput.assertDoesNotContain("invalid-secret-value");
         }
+        assumeTrue(
+                secrets.isEmpty()
+                        || CapturedOutput.capturesSlf4j(env("one", SINGLE_MEMBER, settings)),
+                "SLF4J was not checked for secrets; make slf4j-jdk14 the only SLF4J provider of the tests");
     }
 
     /**

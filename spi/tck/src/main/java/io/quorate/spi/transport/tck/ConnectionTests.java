@@ -344,6 +344,42 @@ interface ConnectionTests {
                 dials < 30 + millis / 50, "no backoff: " + dials + " dials in " + millis + " ms");
     }
 
+    /** Observes up to 100 dials, because a delay that doubles overflows within 64. */
+    @Test
+    @Tag("nightly")
+    default void backoffNeitherEndsNorOverflows(TestNetwork network) throws Exception {
+        TestPeer a = network.openPeer(1);
+        TestPeer b = network.openPeer(2);
+        FaultyLink link = network.connectThroughLink(a, b);
+        link.down();
+        long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+        long earlyNanos = Long.MAX_VALUE;
+        for (int round = 0; round < 10 && System.nanoTime() - deadline < 0; round++) {
+            long start = System.nanoTime();
+            for (int i = 0; i < 10; i++) awaitDial(link);
+            long nanos = System.nanoTime() - start;
+            // A pause only lengthens a round, so the shortest early round is the reference.
+            if (round < 3) earlyNanos = Math.min(earlyNanos, nanos);
+            assertTrue(nanos > earlyNanos / 5, "the backoff collapses in a long outage");
+        }
+        link.up();
+        sendUntilDelivered(a, b, encode(1));
+    }
+
+    @Test
+    @Tag("ci")
+    default void hostNameMayContainUnderscore(TestNetwork network) throws Exception {
+        assumeTrue(network.plugin.usesTcp());
+        String host = TestHostResolver.HOST;
+        assumeTrue(
+                TransportContract.RESOLVES_TEST_HOST,
+                "underscores were not checked; make " + host + " resolve to the loopback address");
+        TestPeer a = network.openPeer(1);
+        TestPeer b = network.openPeer(2);
+        a.transport.putPeer(new Peer(2, List.of("http://" + host + ":" + b.address().getPort())));
+        sendUntilDelivered(a, b, encode(1));
+    }
+
     @Test
     default void removedPeerIsNoLongerDialed(TestNetwork network) throws Exception {
         TestPeer a = network.openPeer(1);

@@ -23,6 +23,7 @@ public final class FaultyLink implements AutoCloseable {
     private final ServerSocket serverSocket;
     private final InetSocketAddress target;
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
+    private final Set<Socket> answered = ConcurrentHashMap.newKeySet();
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition stallChanged = lock.newCondition();
     private final AtomicInteger acceptedConnections = new AtomicInteger();
@@ -121,6 +122,11 @@ public final class FaultyLink implements AutoCloseable {
         return acceptedConnections.get();
     }
 
+    /** Returns the number of open connections on which the target has sent data. */
+    int servedConnections() {
+        return answered.size();
+    }
+
     private void acceptLoop() {
         while (!closed) {
             try {
@@ -149,6 +155,7 @@ public final class FaultyLink implements AutoCloseable {
             InputStream in = from.getInputStream();
             OutputStream out = to.getOutputStream();
             for (int bytesRead = in.read(buffer); bytesRead >= 0; bytesRead = in.read(buffer)) {
+                if (!towardsTarget) answered.add(from);
                 awaitResume();
                 if (corrupting && towardsTarget) buffer[bytesRead / 2] ^= 0x10;
                 long flipAt = towardsTarget ? bytesUntilFlip.getAndAdd(-bytesRead) : -1;
@@ -160,6 +167,7 @@ public final class FaultyLink implements AutoCloseable {
         } finally {
             close(from);
             close(to);
+            answered.remove(from);
             sockets.remove(from);
             sockets.remove(to);
         }

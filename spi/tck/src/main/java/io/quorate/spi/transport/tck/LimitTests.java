@@ -6,6 +6,7 @@ import static io.quorate.spi.transport.tck.TestSockets.url;
 import static io.quorate.spi.transport.tck.TransportAssertions.TIMEOUT_SECONDS;
 import static io.quorate.spi.transport.tck.TransportAssertions.await;
 import static io.quorate.spi.transport.tck.TransportAssertions.awaitNext;
+import static io.quorate.spi.transport.tck.TransportAssertions.awaitTrue;
 import static io.quorate.spi.transport.tck.TransportAssertions.encode;
 import static io.quorate.spi.transport.tck.TransportAssertions.observeFor;
 import static io.quorate.spi.transport.tck.TransportAssertions.sendUntilDelivered;
@@ -13,13 +14,16 @@ import static io.quorate.spi.transport.tck.TransportAssertions.sendUntilDelivere
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.tck.TestPeer.Options;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
+import java.io.IOException;
 import java.io.OutputStream;
 import java.net.Socket;
 import java.util.ArrayList;
@@ -200,6 +204,84 @@ interface LimitTests {
         assertTrue(
                 served.size() <= TestPeer.SMALL_LIMIT_CONNECTIONS,
                 served.size() + " connections exceed maxInboundConnections");
+    }
+
+    @Test
+    @Tag("nightly")
+    default void peersCountTowardConnectionLimit(TestNetwork network) throws Exception {
+        TestPeer b = network.openPatientPeer(Options.of(2).withSmallLimits());
+        FaultyLink link = network.openLink(b);
+        for (int i = 0; i < TestPeer.SMALL_LIMIT_CONNECTIONS + 4; i++) {
+            TestPeer sender = network.openPatientPeer(Options.of(10L + i));
+            sender.transport.putPeer(b.asPeerAt(link.address()));
+            if (i == 0) sendUntilDelivered(sender, b, encode(0));
+            sender.transport.send(2, encode(1));
+        }
+        observeFor(2000);
+        // A connection that is being rejected or evicted counts briefly.
+        awaitTrue(
+                () -> link.servedConnections() <= TestPeer.SMALL_LIMIT_CONNECTIONS,
+                "the connections of peers exceed maxInboundConnections");
+    }
+
+    @Test
+    @Tag("nightly")
+    default void handshakesCountTowardConnectionLimit(TestNetwork network) throws Exception {
+        TestPeer b =
+                network.openPatientPeer(Options.of(2).withSmallLimits().with(TestSockets::echo));
+        List<Socket> handshakes = startHandshakes(network, b, (byte) 'G');
+        assertLimited(handshakes, network.openSocket(b));
+    }
+
+    @Test
+    @Tag("nightly")
+    default void tlsHandshakesCountTowardConnectionLimit(TestNetwork network) throws Exception {
+        assumeTrue(network.plugin.supportsTls());
+        var tls = new ReloadableTls();
+        TestPeer b =
+                network.openPatientPeer(
+                        Options.of(2).withSmallLimits().with(tls).with(TestSockets::echo));
+        byte handshakeRecord = 22;
+        List<Socket> handshakes = startHandshakes(network, b, handshakeRecord);
+        assertLimited(
+                handshakes,
+                tls.client()
+                        .getSocketFactory()
+                        .createSocket(
+                                network.openSocket(b), "localhost", b.address().getPort(), true));
+    }
+
+    /** Opens more connections than the limit, and sends one byte on each. */
+    private static List<Socket> startHandshakes(TestNetwork network, TestPeer to, byte first)
+            throws IOException {
+        List<Socket> sockets = new ArrayList<>();
+        for (int i = 0; i < TestPeer.SMALL_LIMIT_CONNECTIONS + 4; i++) {
+            sockets.add(network.openSocket(to));
+            try {
+                TestSockets.write(sockets.getLast(), new byte[] {first});
+            } catch (IOException e) {
+                // The transport has already refused it.
+                sockets.removeLast();
+            }
+        }
+        return sockets;
+    }
+
+    /**
+     * If a later connection is served, the handshakes have left the backlog, so some must be
+     * closed.
+     */
+    private static void assertLimited(List<Socket> handshakes, Socket later) throws IOException {
+        if (!isEchoed(later, 2)) return;
+        observeFor(200);
+        int open = 0;
+        for (Socket socket : handshakes) {
+            socket.setSoTimeout(10);
+            if (!TestSockets.isClosedByPeer(socket)) open++;
+        }
+        assertTrue(
+                open <= TestPeer.SMALL_LIMIT_CONNECTIONS,
+                open + " unfinished handshakes exceed maxInboundConnections");
     }
 
     @Test

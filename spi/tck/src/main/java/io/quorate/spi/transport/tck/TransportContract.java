@@ -23,6 +23,12 @@ public abstract class TransportContract
                 LimitTests,
                 SnapshotTests,
                 ListenerTests {
+    /**
+     * Evaluated before the plugin runs: the JVM's first lookup selects the resolver through the
+     * context class loader.
+     */
+    static final boolean RESOLVES_TEST_HOST = TestHostResolver.resolvesHost();
+
     /** Returns the plugin under test. */
     protected abstract TransportProvider provider();
 

@@ -16,11 +16,13 @@ import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
+import org.slf4j.LoggerFactory;
 
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 
 /**
  * Mutation test of the TCK: for each defect injected into {@link InMemoryDiscoveryProvider}, the
@@ -88,6 +90,63 @@ class DiscoveryContractMutationTest {
                         } catch (DiscoveryException e) {
                             return alone(env);
                         }
+                    }
+                };
+            }
+        },
+        ACCEPTS_MAJORITY_AFTER_TIMEOUT("timeoutNeverYieldsMajority") {
+            @Override
+            DiscoveryProvider createProvider() {
+                return acceptingMajority("timed out");
+            }
+        },
+        ACCEPTS_MAJORITY_AFTER_OUTAGE("outageNeverYieldsMajority") {
+            @Override
+            DiscoveryProvider createProvider() {
+                return acceptingMajority("unavailable");
+            }
+        },
+        ACCEPTS_MAJORITY_AFTER_INTERRUPT("interruptNeverYieldsMajority") {
+            @Override
+            DiscoveryProvider createProvider() {
+                return acceptingMajority("interrupted");
+            }
+        },
+        REPLACES_MEMBER_OF_SAME_NAME("duplicateNameDoesNotReplaceMember") {
+            @Override
+            DiscoveryProvider createProvider() {
+                return new InMemoryDiscoveryProvider() {
+                    @Override
+                    void register(Cluster cluster, DiscoveryEnv env) {
+                        cluster.members().replace(env.name(), env.peerUrls());
+                        super.register(cluster, env);
+                    }
+                };
+            }
+        },
+        MERGES_MEMBERS_OF_SAME_NAME("duplicateNamesAreNotMerged") {
+            @Override
+            DiscoveryProvider createProvider() {
+                return new InMemoryDiscoveryProvider() {
+                    @Override
+                    void register(Cluster cluster, DiscoveryEnv env) {
+                        cluster.members()
+                                .merge(
+                                        env.name(),
+                                        env.peerUrls(),
+                                        (a, b) -> Stream.concat(a.stream(), b.stream()).toList());
+                    }
+                };
+            }
+        },
+        LOGS_PASSWORD_TO_SLF4J("secretsDoNotLeakIntoErrorsOrLogs") {
+            @Override
+            DiscoveryProvider createProvider() {
+                return new InMemoryDiscoveryProvider() {
+                    @Override
+                    void register(Cluster cluster, DiscoveryEnv env) {
+                        LoggerFactory.getLogger("heap").debug("login with {}", readPassword(env));
+                        super.register(cluster, env);
                     }
                 };
             }
@@ -293,6 +352,30 @@ class DiscoveryContractMutationTest {
         }
 
         abstract DiscoveryProvider createProvider();
+    }
+
+    /** Returns a plugin that suppresses one kind of failure once a majority has registered. */
+    private static DiscoveryProvider acceptingMajority(String failure) {
+        return new InMemoryDiscoveryProvider() {
+            private Cluster joined;
+
+            @Override
+            void register(Cluster cluster, DiscoveryEnv env) {
+                joined = cluster;
+                super.register(cluster, env);
+            }
+
+            @Override
+            public InitialCluster discover(DiscoveryEnv env) {
+                try {
+                    return super.discover(env);
+                } catch (DiscoveryException e) {
+                    if (joined == null || !e.getMessage().contains(failure)) throw e;
+                    if (joined.members().size() <= joined.size() / 2) throw e;
+                    return new InitialCluster(joined.members(), env.token());
+                }
+            }
+        };
     }
 
     private static InitialCluster alone(DiscoveryEnv env) {

@@ -61,6 +61,7 @@ class InMemoryDiscoveryProvider implements DiscoveryProvider {
             register(cluster, env);
             cluster.notifyAll();
             while (cluster.members.size() < cluster.size && waitsForAllMembers()) {
+                if (!CLUSTERS.containsKey(token)) return giveUp(env, "the registry is unavailable");
                 if (System.nanoTime() - deadline > 0) return giveUp(env, "timed out");
                 awaitRegistration(cluster);
             }
@@ -94,7 +95,7 @@ class InMemoryDiscoveryProvider implements DiscoveryProvider {
 
     void register(Cluster cluster, DiscoveryEnv env) {
         if (cluster.members.size() == cluster.size) return;
-        cluster.members.put(env.name(), env.peerUrls());
+        cluster.members.putIfAbsent(env.name(), env.peerUrls());
     }
 
     boolean waitsForAllMembers() {
