@@ -146,6 +146,11 @@ final class TransportDefects {
                 "handshakesCountTowardConnectionLimit",
                 "tlsHandshakesCountTowardConnectionLimit");
         add(
+                "has a receive budget for each of two peers",
+                "maxReceiveBytes",
+                c -> 2 * c.<Integer>proceed(),
+                "receiveLimitIsSharedByConnections");
+        add(
                 "leaks connection slots",
                 "serve",
                 c -> {

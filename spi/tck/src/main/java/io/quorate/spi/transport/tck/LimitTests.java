@@ -190,6 +190,41 @@ interface LimitTests {
                 largest.get() <= TestPeer.SMALL_LIMIT_BYTES, "a message exceeds maxReceiveBytes");
     }
 
+    @Test
+    @Tag("ci")
+    default void receiveLimitIsSharedByConnections(TestNetwork network) throws Exception {
+        TestPeer b = network.openPatientPeer(Options.of(2).withSmallLimits());
+        List<TestPeer> senders =
+                List.of(
+                        network.openPatientPeer(Options.of(1)),
+                        network.openPatientPeer(Options.of(3)));
+        for (TestPeer sender : senders) {
+            sender.transport.putPeer(b.asPeer());
+            sendUntilDelivered(sender, b, encode(sender.id));
+        }
+        byte[] large = randomBytes(TestPeer.SMALL_LIMIT_BYTES * 3 / 4);
+        var held = new AtomicInteger();
+        CountDownLatch unblock = network.newLatch();
+        b.messageObserver =
+                message -> {
+                    if (message.length != large.length) return;
+                    held.incrementAndGet();
+                    await(unblock);
+                };
+        awaitTrue(
+                () -> {
+                    senders.forEach(sender -> sender.transport.send(2, large));
+                    observeFor(500);
+                    return held.get() > 0;
+                },
+                "a message within maxReceiveBytes must arrive");
+        assertEquals(1, held.get(), "the messages of two peers together exceed maxReceiveBytes");
+        unblock.countDown();
+        for (TestPeer sender : senders) {
+            sendUntilDelivered(sender, b, randomBytes(large.length + (int) sender.id));
+        }
+    }
+
     /** A transport may refuse new connections, leave them in the backlog, or evict old ones. */
     @Test
     default void inboundConnectionsAreLimited(TestNetwork network) throws Exception {
