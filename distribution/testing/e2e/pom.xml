@@ -108,6 +108,32 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <!-- Tests install this plugin. Its libraries stay off their class path. -->
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-plugins-conscrypt</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <!-- Tests install this plugin. Its libraries stay off their class path. -->
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-plugins-fips</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
       <!-- An S3 server. Tests also install the plugin. -->
       <groupId>io.quorate</groupId>
       <artifactId>quorate-backends-backup-s3</artifactId>

@@ -76,7 +76,8 @@ final class JwtKeys {
             return algorithm.family == JwtAlgorithm.Family.HMAC
                     ? fromSecret(algorithm, privateKey)
                     : fromKeyPair(algorithm, privateKey, publicKey);
-        } catch (IOException | GeneralSecurityException | JOSEException e) {
+        } catch (IOException | GeneralSecurityException | JOSEException | AssertionError e) {
+            // The FIPS module reports a key that is not approved with an AssertionError.
             throw new IllegalArgumentException("auth: " + e.getMessage(), e);
         }
     }

@@ -39,7 +39,7 @@ public final class TlsProvider {
     }
 
     /** Returns why a handshake failed. Some providers give the reason only as a cause. */
-    public static String describe(Exception failure) {
+    public static String describe(Throwable failure) {
         String message = String.valueOf(failure.getMessage());
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (!(cause instanceof CertificateException)) continue;
@@ -81,7 +81,7 @@ public final class TlsProvider {
                 step(client, toClient, toServer, received);
                 step(server, toServer, toClient, received);
             }
-        } catch (SSLException | RuntimeException e) {
+        } catch (SSLException | RuntimeException | AssertionError e) {
             throw new GeneralSecurityException(
                     "the TLS provider %s cannot use the certificate %s or its key (%s); see the supported keys in docs/operations/cryptography.md"
                             .formatted(context.getProvider().getName(), certificate, describe(e)),

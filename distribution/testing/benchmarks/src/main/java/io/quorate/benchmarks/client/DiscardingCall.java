@@ -8,8 +8,6 @@ import io.quorate.api.http.http2.frame.Http2Frames;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 
@@ -25,7 +23,7 @@ public final class DiscardingCall implements AutoCloseable {
     private static final int WINDOW_BYTES = 4 << 20;
     private static final int MESSAGE_PREFIX_BYTES = 5;
 
-    private final Socket socket = new Socket();
+    private final Socket socket;
     private final DataInputStream in;
 
     /** The unread bytes of the current DATA frame. */
@@ -44,11 +42,8 @@ public final class DiscardingCall implements AutoCloseable {
     public DiscardingCall(
             int port, MethodDescriptor<?, ?> method, byte[] request, int timeoutMillis)
             throws IOException {
+        socket = Loopback.connect(port, timeoutMillis);
         try {
-            socket.connect(
-                    new InetSocketAddress(InetAddress.getLoopbackAddress(), port), timeoutMillis);
-            socket.setSoTimeout(timeoutMillis);
-            socket.setTcpNoDelay(true);
             in = new DataInputStream(socket.getInputStream());
             socket.getOutputStream().write(encodeRequest(method, request));
         } catch (IOException e) {

@@ -11,7 +11,6 @@ import io.quorate.api.http.http2.ByteSink;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.net.InetAddress;
 import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,8 +47,7 @@ public final class GrpcConnections implements AutoCloseable {
     }
 
     private GrpcClientConnection connect(int port) throws IOException {
-        Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
-        socket.setTcpNoDelay(true);
+        Socket socket = Loopback.connect(port, 0);
         GrpcClientConnection connection =
                 new GrpcClientConnection(
                         new SocketSink(socket, socket.getOutputStream()),

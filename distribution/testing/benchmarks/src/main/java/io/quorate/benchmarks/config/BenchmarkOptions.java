@@ -98,6 +98,7 @@ public final class BenchmarkOptions {
                     "--server",
                     "--server-flag",
                     "--first-server-flag",
+                    "--tls",
                     "--workloads",
                     "--connections",
                     "--clients",
@@ -236,6 +237,11 @@ public final class BenchmarkOptions {
 
     public List<String> serverNames() {
         return servers.stream().map(Server::name).toList();
+    }
+
+    /** Returns whether the {@code overload} scenario uses TLS. */
+    public boolean usesTls() {
+        return optionValues("--tls").contains("true");
     }
 
     /** Returns the additional flags of one of the {@link #servers}. */

@@ -2,6 +2,7 @@ package io.quorate.benchmarks.process;
 
 import io.quorate.api.proto.StatusResponse;
 import io.quorate.benchmarks.client.GrpcConnections;
+import io.quorate.benchmarks.client.Loopback;
 import io.quorate.benchmarks.client.Rpcs;
 import io.quorate.benchmarks.config.BenchmarkOptions;
 import io.quorate.benchmarks.timing.Sleep;
@@ -76,6 +77,16 @@ public final class ServerCluster implements AutoCloseable {
             BenchmarkOptions options, BenchmarkOptions.Server server, SelfSignedCertificate tls)
             throws IOException {
         return new ServerCluster(options, server, "http", "https", tls.serverFlags("--peer-"));
+    }
+
+    /** Like {@link #withPeerTls}, and serves clients with TLS but without client certificates. */
+    public static ServerCluster withTls(
+            BenchmarkOptions options, BenchmarkOptions.Server server, SelfSignedCertificate tls)
+            throws IOException {
+        Loopback.trust(tls.certificate());
+        List<String> flags = tls.serverFlags("--peer-");
+        flags.addAll(List.of("--cert-file=" + tls.certificate(), "--key-file=" + tls.key()));
+        return new ServerCluster(options, server, "https", "https", flags);
     }
 
     private ServerProcess startMember(int index) throws IOException {

@@ -16,10 +16,13 @@ import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.TxnResponse;
 import io.quorate.benchmarks.client.DiscardingCall;
 import io.quorate.benchmarks.client.GrpcConnections;
+import io.quorate.benchmarks.client.Loopback;
 import io.quorate.benchmarks.client.Rpcs;
 import io.quorate.benchmarks.config.BenchmarkOptions;
 import io.quorate.benchmarks.process.MemorySampler;
+import io.quorate.benchmarks.process.SelfSignedCertificate;
 import io.quorate.benchmarks.process.ServerCluster;
+import io.quorate.benchmarks.process.ServerProcess;
 import io.quorate.benchmarks.report.Report;
 import io.quorate.benchmarks.report.Report.Metric;
 import io.quorate.benchmarks.timing.Sleep;
@@ -32,6 +35,8 @@ import java.net.HttpURLConnection;
 import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -100,8 +105,25 @@ public final class OverloadScenario {
     public static void measure(
             BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
             throws IOException {
-        String name = server.name();
-        try (ServerCluster cluster = ServerCluster.plaintext(options, server);
+        Path directory = Files.createTempDirectory(options.directory(), "benchmark-");
+        try {
+            measure(
+                    options,
+                    server.name(),
+                    report,
+                    options.usesTls()
+                            ? ServerCluster.withTls(
+                                    options, server, SelfSignedCertificate.generate(directory))
+                            : ServerCluster.plaintext(options, server));
+        } finally {
+            ServerProcess.deleteRecursively(directory);
+        }
+    }
+
+    private static void measure(
+            BenchmarkOptions options, String name, Report report, ServerCluster cluster)
+            throws IOException {
+        try (cluster;
                 MemorySampler memory = new MemorySampler(cluster)) {
             int port = cluster.process((cluster.awaitLeader() + 1) % cluster.size()).clientPort();
             try (GrpcConnections connections = new GrpcConnections(port, 8)) {
@@ -299,7 +321,7 @@ public final class OverloadScenario {
     }
 
     private void putV2(byte[] body) throws IOException {
-        URI uri = URI.create("http://127.0.0.1:" + port + "/v2/keys/overload");
+        URI uri = URI.create(Loopback.url(port) + "/v2/keys/overload");
         var connection = (HttpURLConnection) uri.toURL().openConnection();
         connection.setRequestMethod("PUT");
         connection.setRequestProperty("Content-Type", "application/x-www-form-urlencoded");

@@ -104,6 +104,8 @@ class SpiIT {
                 "backends/backup-s3",
                 "backends/encryption",
                 "distribution/examples/service-registry",
+                "distribution/plugins/conscrypt",
+                "distribution/plugins/fips",
                 "distribution/plugins/ldap",
                 "distribution/plugins/oidc",
                 "distribution/plugins/schema",

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -35,8 +35,14 @@ final class OverloadIT {
     @TempDir Path directory;
 
     @ParameterizedTest
-    @ValueSource(strings = {"file", "xodus"})
-    void membersStayWithinMemoryLimit(String backend) throws Exception {
+    @CsvSource({
+        "file, false, jdk",
+        "xodus, false, jdk",
+        "file, true, jdk",
+        "file, true, conscrypt",
+        "file, true, fips"
+    })
+    void membersStayWithinMemoryLimit(String backend, String tls, String plugin) throws Exception {
         Path results = directory.resolve("results.json");
         Path log = directory.resolve("log");
         ProcessBuilder builder =
@@ -51,6 +57,8 @@ final class OverloadIT {
                         "--storage-log=" + backend,
                         "--server-flag",
                         "--storage-state=" + backend,
+                        "--tls",
+                        tls,
                         "--keys",
                         "100000",
                         "--duration",
@@ -59,6 +67,9 @@ final class OverloadIT {
                         directory.toString(),
                         "--json",
                         results.toString());
+        for (String flag : Binaries.cryptoFlags(plugin)) {
+            builder.command().addAll(List.of("--server-flag", flag));
+        }
         builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
         Process benchmark = builder.redirectErrorStream(true).redirectOutput(log.toFile()).start();
         try {

@@ -3,6 +3,7 @@ package io.quorate.e2e.framework;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 
 /**
  * Locates the programs under test and the reference programs.
@@ -14,7 +15,22 @@ import java.nio.file.Path;
 public final class Binaries {
     private static final Path CACHE_DIRECTORY = Path.of(System.getenv("HOME"), ".cache", "quorate");
 
+    /** The plugin on which members run, from {@code -Dcrypto.plugin}. */
+    public static final String CRYPTO_PLUGIN = System.getProperty("crypto.plugin", "jdk");
+
     private Binaries() {}
+
+    /** Returns the flags that select a cryptography plugin of this build. */
+    public static List<String> cryptoFlags(String plugin) {
+        if (plugin.equals("jdk")) return List.of();
+        Path directory =
+                Path.of(
+                        System.getProperty("quorate.base"),
+                        "distribution/plugins",
+                        plugin,
+                        "target/plugin");
+        return List.of("--crypto-plugin=" + plugin, "--plugins-dir=" + directory);
+    }
 
     /** Returns the directory of the unpacked tarball. */
     public static Path home() {

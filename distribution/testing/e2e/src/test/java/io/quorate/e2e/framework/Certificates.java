@@ -47,7 +47,13 @@ public final class Certificates {
     private static final String TRUST_STORE_PASSWORD = "password";
     private static final X500Name ISSUER = new X500Name("CN=ca");
     private static final Duration VALIDITY = Duration.ofDays(2);
-    private static final int ENCIPHERMENT = KeyUsage.keyEncipherment | KeyUsage.dataEncipherment;
+
+    /** Only the JDK's provider accepts these without {@code digitalSignature}. */
+    private static final int ENCIPHERMENT =
+            KeyUsage.keyEncipherment
+                    | KeyUsage.dataEncipherment
+                    | (Binaries.CRYPTO_PLUGIN.equals("jdk") ? 0 : KeyUsage.digitalSignature);
+
     private static final Map<String, KeyPurposeId> EXTENDED_KEY_USAGES =
             Map.of(
                     "serverAuth",

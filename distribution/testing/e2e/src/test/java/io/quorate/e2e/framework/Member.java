@@ -218,6 +218,9 @@ public final class Member {
         if (singleMember) {
             command.addAll(List.of("--name", "m1", "--initial-cluster", "m1=" + peerUrl()));
         }
+        if (executable.equals(Binaries.quorate())) {
+            command.addAll(Binaries.cryptoFlags(Binaries.CRYPTO_PLUGIN));
+        }
         command.addAll(flags);
         return command;
     }

@@ -298,7 +298,8 @@ class SnapshotIT {
     }
 
     private static String withoutExtensions(String help) {
-        String flags = "into|no-ttl|plugins-dir|storage-\\w+|transformer|v2-keys|wal-dir";
+        String flags =
+                "crypto-plugin|into|no-ttl|plugins-dir|storage-\\w+|transformer|v2-keys|wal-dir";
         return help.replaceAll("(?m)^ +(backups?|rollback|--(" + flags + ")) .*\n", "")
                 .replaceAll("(?m)^( +(-\\w, )?--\\S+( \\S+)?) {2,}", "$1   ");
     }

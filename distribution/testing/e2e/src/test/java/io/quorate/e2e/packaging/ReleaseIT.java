@@ -28,7 +28,16 @@ import java.util.regex.Matcher;
 @Tag("nightly")
 class ReleaseIT {
     private static final List<String> PLUGINS =
-            List.of("encryption", "hazelcast", "ldap", "oidc", "registry", "s3", "schema");
+            List.of(
+                    "conscrypt",
+                    "encryption",
+                    "fips",
+                    "hazelcast",
+                    "ldap",
+                    "oidc",
+                    "registry",
+                    "s3",
+                    "schema");
 
     @RegisterExtension final Members members = Members.perTest();
 

@@ -15,6 +15,7 @@ import io.quorate.e2e.framework.Members;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -156,6 +157,9 @@ final class TlsIT {
                                 ca.key("local"),
                                 ca.ca(),
                                 skip);
+        for (String flag : Binaries.cryptoFlags(Binaries.CRYPTO_PLUGIN)) {
+            config += flag.substring(2).replace("=", ": ") + "\n";
+        }
         member.addFlags(
                 "--config-file=" + Files.writeString(directory.resolve("etcd.yml"), config));
         member.start();
@@ -453,7 +457,8 @@ final class TlsIT {
                                     server,
                                     "--cert-file=" + certificates.certificate("server"),
                                     "--key-file=" + certificates.key("server"),
-                                    "--peer-auto-tls",
+                                    "--peer-cert-file=" + certificates.certificate("server"),
+                                    "--peer-key-file=" + certificates.key("server"),
                                     "--client-cert-auth",
                                     "--trusted-ca-file=" + certificates.ca())
                             .withTls();
@@ -559,6 +564,10 @@ final class TlsIT {
     @Tag("FL-69")
     @Tag("SD-10")
     @Tag("T30")
+    @DisabledIfSystemProperty(
+            named = "crypto.plugin",
+            matches = "conscrypt",
+            disabledReason = "it rejects P-521")
     void autoTlsCertificatesPersistAndReloadWithoutRestart() throws Exception {
         Cluster cluster =
                 new Cluster(members, Binaries.quorate())
