@@ -31,6 +31,9 @@ import javax.net.ssl.X509ExtendedTrustManager;
  * failed check aborts the handshake.
  */
 final class PeerCertificatePolicy extends X509ExtendedTrustManager {
+    /** A longer list of CAs, which is only a hint for clients, may not fit a provider's buffer. */
+    private static final int MAX_ISSUER_BYTES = 6 << 10;
+
     private final X509ExtendedTrustManager delegate;
     private final TlsConfig config;
     private final AddressCheck addressCheck;
@@ -120,7 +123,12 @@ final class PeerCertificatePolicy extends X509ExtendedTrustManager {
 
     @Override
     public X509Certificate[] getAcceptedIssuers() {
-        return delegate.getAcceptedIssuers();
+        X509Certificate[] issuers = delegate.getAcceptedIssuers();
+        int bytes = 0;
+        for (var issuer : issuers) bytes += issuer.getSubjectX500Principal().getEncoded().length;
+        return bytes <= MAX_ISSUER_BYTES || TlsProvider.isJdk(TlsProvider.current())
+                ? issuers
+                : new X509Certificate[0];
     }
 
     /** A resumed session would skip all checks of this class. */

@@ -49,6 +49,7 @@ public final class ConscryptCryptoProvider implements CryptoProvider {
         for (String entry : provider.stringPropertyNames()) {
             if (!USED_ENTRIES.matcher(entry).matches()) provider.remove(entry);
         }
+        provider.put("TrustManagerFactory.PKIX", JdkTrustManagerFactory.class.getName());
         return List.of(provider);
     }
 

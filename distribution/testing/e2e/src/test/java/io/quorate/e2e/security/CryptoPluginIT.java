@@ -127,7 +127,7 @@ final class CryptoPluginIT {
 
     /** The guides list these keys. etcd accepts all of them. */
     @ParameterizedTest
-    @CsvSource({"jdk, ''", "conscrypt, P-521 ed25519", "fips, rsa:1024"})
+    @CsvSource({"jdk, ''", "conscrypt, P-521 ed25519", "fips, ed25519"})
     @Tag("nightly")
     void rejectsOnlyTheListedClientKeys(String plugin, String expected) {
         Member member = start(plugin);
@@ -156,7 +156,7 @@ final class CryptoPluginIT {
     @ParameterizedTest
     @CsvSource({
         "conscrypt, P-521, server.pem",
-        "fips, rsa:1024, server.key",
+        "fips, rsa:1024, server.pem",
         "conscript, P-256, did you mean"
     })
     void unusableKeyOrPluginStopsTheStart(String plugin, String key, String error) {
@@ -213,7 +213,7 @@ final class CryptoPluginIT {
         Member server = create("jdk").removeFlags("--trusted-ca-file");
         server.start();
         String list =
-                "AWS_ACCESS_KEY_ID=a AWS_SECRET_ACCESS_KEY=b \"$HOME_DIR\"/bin/etcdutl backups list s3://bucket --plugins-dir=plugins --crypto-plugin=%s --backup-setting=s3.endpoint=%s --backup-setting=s3.region=a %s 2>&1 || true";
+                "AWS_ACCESS_KEY_ID=a AWS_SECRET_ACCESS_KEY=at-least-112-bits \"$HOME_DIR\"/bin/etcdutl backups list s3://bucket --plugins-dir=plugins --crypto-plugin=%s --backup-setting=s3.endpoint=%s --backup-setting=s3.region=a %s 2>&1 || true";
         Function<String, String> run = flag -> sh(list, plugin, server.endpoint(), flag);
         String trusted = "--backup-setting=s3.ca-file=ca.pem";
         assertContains("404", run.apply(trusted));
@@ -221,7 +221,7 @@ final class CryptoPluginIT {
         ca.issueForDomain("example.org", "server");
         assertFalse(run.apply(trusted).contains("404"), "another host");
         // The JDK would accept this key.
-        selfSign("server", plugin.equals("fips") ? "rsa:1024" : "P-521");
+        selfSign("server", plugin.equals("fips") ? "ed25519" : "P-521");
         sh("cp server.pem ca.pem");
         assertFalse(run.apply(trusted).contains("404"), "an unsupported key");
     }
@@ -230,6 +230,8 @@ final class CryptoPluginIT {
     @ValueSource(strings = {"conscrypt", "fips"})
     @Tag("nightly")
     void proxyUsesTheDefaultOfItsDistribution(String plugin) {
+        // The proxy refuses a certificate with a common name.
+        sh("openssl req -x509 -key client.key -subj /O=clients | tee client.pem >>ca.pem");
         Member member = start("jdk");
         String log =
                 sh(
@@ -239,7 +241,7 @@ final class CryptoPluginIT {
                         bin/etcd grpc-proxy start --endpoints %s --cacert ca.pem --cert client.pem --key client.key \\
                           --listen-addr 127.0.0.1:%d --cert-file server.pem --key-file server.key --trusted-ca-file ca.pem \\
                           >proxy.log 2>&1 &
-                        trap "kill $!; cat proxy.log" EXIT
+                        trap "cat proxy.log; kill $!" EXIT
                         ctl https://127.0.0.1:%3$d --dial-timeout=50s --command-timeout=50s put key value
                         """,
                         plugin, member.endpoint(), Member.freePort());

@@ -55,9 +55,6 @@ final class SslEngineDriver {
     /** A client that sends its handshake in more pieces can be evicted while it waits. */
     private static final int MAX_PROTECTED_STEPS = 8;
 
-    /** Conscrypt sends a long handshake in pieces that exceed its packet size by less than this. */
-    private static final int PACKET_MARGIN_BYTES = 1 << 10;
-
     /** The most plaintext that one record can hold (RFC 8446 §5.1). */
     private static final int MAX_FRAGMENT_BYTES = 16 << 10;
 
@@ -256,7 +253,7 @@ final class SslEngineDriver {
     private SSLEngineResult sendRecord(ByteBuffer source) throws IOException {
         writeLock.lock();
         try {
-            int packetBytes = engine.getSession().getPacketBufferSize() + PACKET_MARGIN_BYTES;
+            int packetBytes = engine.getSession().getPacketBufferSize();
             ByteBuffer buffer = RECORD_BUFFERS.poll();
             if (buffer == null || buffer.capacity() < packetBytes) {
                 buffer = ByteBuffer.allocate(packetBytes);
@@ -295,8 +292,7 @@ final class SslEngineDriver {
             if (!engine.isOutboundDone()) {
                 engine.wrap(
                         ByteBuffer.wrap(EMPTY),
-                        ByteBuffer.allocate(
-                                engine.getSession().getPacketBufferSize() + PACKET_MARGIN_BYTES));
+                        ByteBuffer.allocate(engine.getSession().getPacketBufferSize()));
             }
             engine.closeInbound();
         } catch (SSLException e) {
