@@ -46,6 +46,22 @@ read_configured_limit() {
   lower_limit "$size"
 }
 
+# Sets $crypto_plugin to the value of --crypto-plugin, from the arguments or the sources of read_configured_limit. A value
+# from a configuration file need not be exact.
+read_crypto_plugin() {
+  crypto_plugin=${ETCD_CRYPTO_PLUGIN-} previous=
+  for argument; do
+    case $previous in --crypto-plugin | -crypto-plugin) crypto_plugin=$argument ;; esac
+    case $argument in --crypto-plugin=* | -crypto-plugin=*) crypto_plugin=${argument#*=} ;; esac
+    previous=$argument
+  done
+  [ ! -f "${config_file-}" ] || crypto_plugin=
+  for file in "${config_file-}" "$home/lib/distribution.conf"; do
+    [ -n "$crypto_plugin" ] || [ ! -f "$file" ] ||
+      crypto_plugin=$(sed -n 's/^[^#]*crypto-plugin[^a-z]*\([a-z0-9-]*\).*/\1/p' "$file" 2>/dev/null) || true
+  done
+}
+
 # Calls the function $3 with the directory of this process's cgroup (v1 or v2) for the controller $2, and with those of
 # its ancestors. In a container, only the last few of them may exist. $1 is the root directory, for tests.
 for_each_cgroup() {
@@ -143,6 +159,8 @@ apply_memory_limit() {
   # In MiB. The JVM, classes, compiled code and stacks take a fixed amount. The collector's tables and I/O buffers grow
   # with the heap.
   heap=$((((limit >> 20) - 148) * 9 / 10))
+  # The connections of a cryptography plugin hold native memory: up to a third as much as the heap (ADR 53).
+  [ "${crypto_plugin:-jdk}" = jdk ] || heap=$((heap * 3 / 4))
   [ $heap -ge "${1-32}" ] || heap=${1-32}
   # A larger heap has no compressed object pointers, which the AOT cache and the memory accounting assume.
   [ $heap -le 31744 ] || heap=31744

@@ -53,9 +53,9 @@ public final class FipsCryptoProvider implements CryptoProvider {
         return true;
     }
 
-    /** Three queues grow to hold the largest record, and do not shrink. */
+    /** Two queues grow to 32 KiB with the first large record, and do not shrink. */
     @Override
     public int connectionBytes() {
-        return 96 << 10;
+        return 72 << 10;
     }
 }

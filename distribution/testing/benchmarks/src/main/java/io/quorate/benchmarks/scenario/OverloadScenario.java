@@ -62,6 +62,10 @@ public final class OverloadScenario {
     private static final PrefixData UNCHANGED = new PrefixData("idle/", 0, 1);
 
     private static final int IDLE_CONNECTIONS = 2_000;
+
+    /** With the other workloads, about what the fips plugin can hold in 512 MiB. */
+    private static final int IDLE_TLS_CONNECTIONS = 800;
+
     private static final int LEASES = 10;
     private static final int LEASE_TTL_SECONDS = 10;
     private static final int TIMEOUT_MILLIS = 30_000;
@@ -77,7 +81,7 @@ public final class OverloadScenario {
 
     private final int port;
     private final GrpcConnections connections;
-    private final long endNanos;
+    private volatile long endNanos;
 
     /** Platform threads: a virtual thread that reads a large response would delay the others. */
     private final ExecutorService clients = Executors.newCachedThreadPool();
@@ -96,10 +100,9 @@ public final class OverloadScenario {
     private final AtomicLong peakBytesInUse = new AtomicLong();
     private final AtomicLong peakBytesOnDisk = new AtomicLong();
 
-    private OverloadScenario(int port, GrpcConnections connections, long endNanos) {
+    private OverloadScenario(int port, GrpcConnections connections) {
         this.port = port;
         this.connections = connections;
-        this.endNanos = endNanos;
     }
 
     public static void measure(
@@ -132,12 +135,8 @@ public final class OverloadScenario {
                 new PrefixData("key/", options.keys(), 100).write(connections);
                 long term = Rpcs.status(channel).getRaftTerm();
 
-                var scenario =
-                        new OverloadScenario(
-                                port,
-                                connections,
-                                System.nanoTime() + options.duration().toNanos());
-                scenario.run();
+                var scenario = new OverloadScenario(port, connections);
+                scenario.run(options);
                 scenario.countsByWorkload.forEach((workload, counts) -> {
                     Report.Results results = report.resultsOf(name, workload, "");
                     results.add(Metric.COMPLETED, counts.completed.get());
@@ -181,10 +180,12 @@ public final class OverloadScenario {
     }
 
     /** Runs all workloads until the end time. */
-    private void run() throws IOException {
+    private void run(BenchmarkOptions options) throws IOException {
         List<DiscardingCall> idleWatches = new ArrayList<>();
         try (clients) {
-            for (int i = 0; i < IDLE_CONNECTIONS; i++) {
+            for (int i = 0;
+                    i < (options.usesTls() ? IDLE_TLS_CONNECTIONS : IDLE_CONNECTIONS);
+                    i++) {
                 idleWatches.add(
                         new DiscardingCall(
                                 port, Rpcs.WATCH, UNCHANGED.watchRequest(0), TIMEOUT_MILLIS));
@@ -195,6 +196,7 @@ public final class OverloadScenario {
                         LeaseGrantRequest.newBuilder().setID(id).setTTL(LEASE_TTL_SECONDS).build();
                 Rpcs.call(connections.channelFor(0), Rpcs.LEASE_GRANT, grant.toByteArray());
             }
+            endNanos = System.nanoTime() + options.duration().toNanos();
             start(
                     "lease renewal",
                     LEASES,
