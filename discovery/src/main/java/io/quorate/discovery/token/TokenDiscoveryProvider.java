@@ -84,6 +84,7 @@ public final class TokenDiscoveryProvider extends RegistryDiscoveryProvider {
     private static Optional<ClientTlsConfig> tlsConfig(Settings settings) {
         Optional<Path> cert = optionalPath(settings, "cert");
         Optional<Path> key = optionalPath(settings, "key");
+        Optional<Path> passphraseFile = optionalPath(settings, "key-passphrase-file");
         Optional<Path> caFile = optionalPath(settings, "cacert");
         boolean insecureTransport = settings.getBoolean("insecure-transport", true);
         boolean skipVerify = settings.getBoolean("insecure-skip-tls-verify", false);
@@ -93,7 +94,9 @@ public final class TokenDiscoveryProvider extends RegistryDiscoveryProvider {
         }
         boolean useTls = cert.isPresent() || caFile.isPresent() || !insecureTransport || skipVerify;
         return useTls
-                ? Optional.of(new ClientTlsConfig(caFile, cert, key, skipVerify, Optional.empty()))
+                ? Optional.of(
+                        new ClientTlsConfig(
+                                caFile, cert, key, skipVerify, Optional.empty(), passphraseFile))
                 : Optional.empty();
     }
 

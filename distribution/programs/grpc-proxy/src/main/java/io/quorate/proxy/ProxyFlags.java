@@ -8,6 +8,7 @@ import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
+import io.quorate.api.common.Redaction;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.dns.DnsException;
 import io.quorate.api.dns.DnsResolver;
@@ -61,6 +62,7 @@ final class ProxyFlags {
                 "additional URL that serves only the metrics and health endpoints"),
         text("cert-file", "", "TLS certificate that the proxy presents to clients"),
         text("key-file", "", "private key for --cert-file"),
+        text("key-passphrase-file", "", "file with the passphrase of --key-file and --key"),
         text(
                 "trusted-ca-file",
                 "",
@@ -324,17 +326,18 @@ final class ProxyFlags {
             throw incompleteKeyPairError(text("key-file"), text("cert-file"));
         }
         return new TlsConfig(
-                certificate,
-                key,
-                Optional.empty(),
-                Optional.empty(),
-                trustedCa,
-                false,
-                optionalPath("client-crl-file"),
-                List.of(),
-                List.of(),
-                false,
-                false);
+                        certificate,
+                        key,
+                        Optional.empty(),
+                        Optional.empty(),
+                        trustedCa,
+                        false,
+                        optionalPath("client-crl-file"),
+                        List.of(),
+                        List.of(),
+                        false,
+                        false)
+                .withKeyPassphraseFile(optionalPath("key-passphrase-file"));
     }
 
     // ---- upstream
@@ -423,7 +426,13 @@ final class ProxyFlags {
             rejectCommonName(certificate.get());
         }
         return Optional.of(
-                new ClientTlsConfig(trustedCa, certificate, key, skipVerify, Optional.empty()));
+                new ClientTlsConfig(
+                        trustedCa,
+                        certificate,
+                        key,
+                        skipVerify,
+                        Optional.empty(),
+                        optionalPath("key-passphrase-file")));
     }
 
     /**
@@ -452,7 +461,7 @@ final class ProxyFlags {
     private static ConfigException incompleteKeyPairError(String key, String certificate) {
         return new ConfigException(
                 "KeyFile and CertFile must both be present[key: %s, cert: %s]"
-                        .formatted(key, certificate));
+                        .formatted(Redaction.maskUrlCredentials(key), certificate));
     }
 
     private String text(String name) {

@@ -16,17 +16,20 @@ import javax.net.ssl.SSLContext;
  *     located as in Go ({@code SSL_CERT_FILE}, {@code SSL_CERT_DIR}, the operating system's
  *     bundle), unless {@code javax.net.ssl.trustStore} is set
  * @param certificate the client certificate chain, for mutual TLS
- * @param key the unencrypted private key of that certificate, in PKCS #8, PKCS #1 or SEC 1 format
+ * @param key the private key of that certificate, in PKCS #8, PKCS #1 or SEC 1 format, or a {@code
+ *     pkcs11:} URI (RFC 7512)
  * @param insecureSkipVerify disables verification of the server certificate; for tests only
  * @param serverName the name that the server certificate must match, if it differs from the
  *     endpoint's host
+ * @param keyPassphraseFile the file whose first line is the passphrase of an encrypted PKCS #8 key
  */
 public record ClientTlsConfig(
         Optional<Path> trustedCa,
         Optional<Path> certificate,
         Optional<Path> key,
         boolean insecureSkipVerify,
-        Optional<String> serverName) {
+        Optional<String> serverName,
+        Optional<Path> keyPassphraseFile) {
 
     public ClientTlsConfig {
         Objects.requireNonNull(trustedCa, "trustedCa");
@@ -35,6 +38,16 @@ public record ClientTlsConfig(
             throw new IllegalArgumentException(
                     "the client certificate and key must be specified together");
         }
+    }
+
+    /** Creates a configuration without a passphrase. */
+    public ClientTlsConfig(
+            Optional<Path> trustedCa,
+            Optional<Path> certificate,
+            Optional<Path> key,
+            boolean insecureSkipVerify,
+            Optional<String> serverName) {
+        this(trustedCa, certificate, key, insecureSkipVerify, serverName, Optional.empty());
     }
 
     /** Returns a configuration that trusts the CA certificates in the given file. */

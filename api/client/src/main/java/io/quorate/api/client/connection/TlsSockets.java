@@ -98,6 +98,7 @@ final class TlsSockets {
                 tlsConfig.flatMap(ClientTlsConfig::trustedCa),
                 tlsConfig.flatMap(ClientTlsConfig::certificate),
                 tlsConfig.flatMap(ClientTlsConfig::key),
+                tlsConfig.flatMap(ClientTlsConfig::keyPassphraseFile),
                 tlsConfig.map(ClientTlsConfig::insecureSkipVerify).orElse(false));
     }
 }

@@ -22,10 +22,20 @@ public final class Redaction {
     private static final Pattern QUOTED_PART =
             Pattern.compile("(parse |invalid (?:port|URL escape|character) )\"\\S{0,1400}\"");
 
+    /** Matches the PIN in a PKCS #11 URI, and the rest of the line, as it may not be escaped. */
+    private static final Pattern PIN = Pattern.compile("(?i)(pin-value=).*");
+
     private Redaction() {}
 
-    /** Replaces the user information of every URL in the text (RFC 3986, section 3.2.1). */
-    public static String maskUrlCredentials(String text) {
+    /**
+     * Replaces the user information of every URL in the text (RFC 3986, section 3.2.1), and the PIN
+     * of a PKCS #11 URI.
+     */
+    public static String maskUrlCredentials(String original) {
+        String text =
+                original.indexOf('=') < 0
+                        ? original
+                        : PIN.matcher(original).replaceAll("$1" + MASK);
         if (text.indexOf('@') < 0) return text;
         String masked = USER_INFO.matcher(text).replaceAll("://" + MASK + "@");
         return masked.equals(text) ? text : QUOTED_PART.matcher(masked).replaceAll("$1" + MASK);

@@ -26,7 +26,7 @@ public final class ClientSslContexts {
      *
      * @param trustedCa the CA certificates; if empty, the system roots as Go locates them
      * @param certificate the client certificate chain, for mutual TLS
-     * @param key the private key of that certificate
+     * @param key the private key of that certificate: a file or a {@code pkcs11:} URI
      * @param insecureSkipVerify disables verification of the server; for tests only
      * @throws IOException if a file cannot be read
      * @throws GeneralSecurityException if a certificate or key is invalid
@@ -37,12 +37,21 @@ public final class ClientSslContexts {
             Optional<Path> key,
             boolean insecureSkipVerify)
             throws IOException, GeneralSecurityException {
+        return create(trustedCa, certificate, key, Optional.empty(), insecureSkipVerify);
+    }
+
+    /** Creates a context whose key may be encrypted with the passphrase in a file. */
+    public static SSLContext create(
+            Optional<Path> trustedCa,
+            Optional<Path> certificate,
+            Optional<Path> key,
+            Optional<Path> passphraseFile,
+            boolean insecureSkipVerify)
+            throws IOException, GeneralSecurityException {
         KeyManager[] keyManagers = {};
         if (certificate.isPresent()) {
-            keyManagers =
-                    new KeyManager[] {
-                        SingleCertificateKeyManager.read(certificate.get(), key.orElseThrow())
-                    };
+            var pair = new ReloadingKeyPair(certificate.get(), key.orElseThrow(), passphraseFile);
+            keyManagers = new KeyManager[] {pair.latestKeyManager()};
         }
         TrustManager trustManager =
                 insecureSkipVerify ? new InsecureTrustManager() : GoTrustManager.load(trustedCa);

@@ -1,21 +1,16 @@
 package io.quorate.api.tls;
 
-import io.quorate.api.tls.pem.Pem;
-
 import org.jspecify.annotations.Nullable;
 
-import java.io.IOException;
-import java.math.BigInteger;
 import java.net.Socket;
-import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.Principal;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.Signature;
+import java.security.SignatureException;
 import java.security.cert.X509Certificate;
-import java.security.interfaces.RSAPrivateCrtKey;
-import java.security.interfaces.RSAPublicKey;
+import java.security.interfaces.ECKey;
 import java.util.List;
 
 import javax.net.ssl.SSLEngine;
@@ -37,18 +32,6 @@ final class SingleCertificateKeyManager extends X509ExtendedKeyManager {
     }
 
     /**
-     * Loads a certificate chain and its key.
-     *
-     * @throws IOException if a file cannot be read
-     * @throws GeneralSecurityException if either is invalid, or the key does not match the
-     *     certificate
-     */
-    static SingleCertificateKeyManager read(Path certificate, Path key)
-            throws IOException, GeneralSecurityException {
-        return of(Pem.certificates(certificate), Pem.privateKey(key));
-    }
-
-    /**
      * Creates a key manager for a certificate chain and its key.
      *
      * @throws GeneralSecurityException if the key does not match the first certificate
@@ -66,37 +49,20 @@ final class SingleCertificateKeyManager extends X509ExtendedKeyManager {
         if (!keyType(publicKey.getAlgorithm()).equals(keyType(privateKey.getAlgorithm()))) {
             return false;
         }
-        if (publicKey instanceof RSAPublicKey rsaPublic
-                && privateKey instanceof RSAPrivateCrtKey rsaPrivate) {
-            return isMatchingRsaKeyPair(rsaPublic, rsaPrivate);
-        }
         byte[] challenge = {1};
-        Signature signature = Signature.getInstance(signatureAlgorithm(privateKey));
-        signature.initSign(privateKey);
-        signature.update(challenge);
-        byte[] signatureBytes = signature.sign();
-        signature.initVerify(publicKey);
-        signature.update(challenge);
-        return signature.verify(signatureBytes);
-    }
-
-    /**
-     * Checks the relations of RFC 8017, section 3.2. A signature would cost a new JVM about 100 ms.
-     */
-    private static boolean isMatchingRsaKeyPair(RSAPublicKey publicKey, RSAPrivateCrtKey key) {
-        BigInteger e = key.getPublicExponent();
-        BigInteger p = key.getPrimeP();
-        BigInteger q = key.getPrimeQ();
-        return publicKey.getModulus().equals(key.getModulus())
-                && publicKey.getPublicExponent().equals(e)
-                && p.multiply(q).equals(key.getModulus())
-                && areInverses(e, key.getPrimeExponentP(), p.subtract(BigInteger.ONE))
-                && areInverses(e, key.getPrimeExponentQ(), q.subtract(BigInteger.ONE))
-                && areInverses(q, key.getCrtCoefficient(), p);
-    }
-
-    private static boolean areInverses(BigInteger a, BigInteger b, BigInteger modulus) {
-        return modulus.signum() > 0 && a.multiply(b).mod(modulus).equals(BigInteger.ONE);
+        // Two instances, because the keys may need different providers.
+        Signature signer = Signature.getInstance(signatureAlgorithm(privateKey));
+        Signature verifier = Signature.getInstance(signatureAlgorithm(privateKey));
+        signer.initSign(privateKey);
+        verifier.initVerify(publicKey);
+        try {
+            signer.update(challenge);
+            verifier.update(challenge);
+            return verifier.verify(signer.sign());
+        } catch (SignatureException e) {
+            // The private key is corrupt, or has another size.
+            return false;
+        }
     }
 
     private static String signatureAlgorithm(PrivateKey key) {
@@ -113,7 +79,14 @@ final class SingleCertificateKeyManager extends X509ExtendedKeyManager {
 
     private @Nullable String chooseAlias(String... keyTypes) {
         String localKeyType = keyType(key.getAlgorithm());
+        // BCJSSE names the key exchange in TLS 1.2, and the curve in TLS 1.3.
+        List<String> otherNames = List.of("ECDHE_" + localKeyType);
+        if (key instanceof ECKey ec) {
+            int bits = ec.getParams().getCurve().getField().getFieldSize();
+            otherNames = List.of("ECDHE_ECDSA", "EC/secp" + bits + "r1");
+        }
         for (String type : keyTypes) {
+            if (otherNames.contains(type)) return ALIAS;
             // EC_RSA denotes an EC key whose certificate was signed with RSA.
             if (keyType(type).equals(localKeyType) || type.startsWith(localKeyType + "_")) {
                 return ALIAS;

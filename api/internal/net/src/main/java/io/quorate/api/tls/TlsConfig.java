@@ -1,5 +1,7 @@
 package io.quorate.api.tls;
 
+import io.quorate.api.common.Redaction;
+
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -10,7 +12,8 @@ import java.util.Optional;
  *
  * @param certificate the chain presented to clients, and also to servers if there is no {@code
  *     clientCertificate}
- * @param key the private key of {@code certificate}
+ * @param key the private key of {@code certificate}: a file, or a {@code pkcs11:} URI, which must
+ *     not be resolved against a directory
  * @param clientCertificate the chain presented to servers
  * @param clientKey the private key of {@code clientCertificate}
  * @param trustedCa the CA certificates; if empty, the system roots. Setting it requires client
@@ -25,6 +28,7 @@ import java.util.Optional;
  *     cannot be validated, so servers are not verified
  * @param serverName a name that server certificates may match instead of their host: the domain
  *     used for DNS SRV discovery
+ * @param keyPassphraseFile the file with the passphrase of encrypted keys
  */
 public record TlsConfig(
         Optional<Path> certificate,
@@ -38,7 +42,8 @@ public record TlsConfig(
         List<String> allowedHosts,
         boolean skipClientSanVerification,
         boolean selfSigned,
-        Optional<String> serverName) {
+        Optional<String> serverName,
+        Optional<Path> keyPassphraseFile) {
     /** The settings that disable TLS. */
     public static final TlsConfig NONE =
             new TlsConfig(
@@ -84,11 +89,21 @@ public record TlsConfig(
                 allowedHosts,
                 skipClientSanVerification,
                 selfSigned,
+                Optional.empty(),
                 Optional.empty());
     }
 
     /** Returns a copy that also accepts server certificates for the given name. */
     public TlsConfig withServerName(String name) {
+        return with(Optional.of(name), keyPassphraseFile);
+    }
+
+    /** Returns a copy that decrypts its keys with the passphrase in the given file. */
+    public TlsConfig withKeyPassphraseFile(Optional<Path> file) {
+        return with(serverName, file);
+    }
+
+    private TlsConfig with(Optional<String> name, Optional<Path> passphraseFile) {
         return new TlsConfig(
                 certificate,
                 key,
@@ -101,7 +116,8 @@ public record TlsConfig(
                 allowedHosts,
                 skipClientSanVerification,
                 selfSigned,
-                Optional.of(name));
+                name,
+                passphraseFile);
     }
 
     /**
@@ -143,6 +159,6 @@ public record TlsConfig(
     }
 
     private static String pathOrEmpty(Optional<Path> file) {
-        return file.map(Path::toString).orElse("");
+        return file.map(Path::toString).map(Redaction::maskUrlCredentials).orElse("");
     }
 }

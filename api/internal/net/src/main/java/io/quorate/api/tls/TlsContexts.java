@@ -3,6 +3,7 @@ package io.quorate.api.tls;
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.Redaction;
 import io.quorate.api.tls.PeerCertificatePolicy.AddressCheck;
 import io.quorate.api.tls.x509.GoTrustManager;
 import io.quorate.api.tls.x509.InsecureTrustManager;
@@ -60,7 +61,9 @@ public final class TlsContexts {
         requireCertificateAndKey(config);
         this.config = config;
         this.policy = policy;
-        this.serverKeyPair = new ReloadingKeyPair(config.certificate().get(), config.key().get());
+        this.serverKeyPair =
+                new ReloadingKeyPair(
+                        config.certificate().get(), config.key().get(), config.keyPassphraseFile());
         if (config.clientCertificate().isPresent() != config.clientKey().isPresent()) {
             throw new IllegalArgumentException(
                     "ClientKeyFile and ClientCertFile must both be present or both absent: key: %s, cert: %s]"
@@ -70,7 +73,8 @@ public final class TlsContexts {
         }
         this.clientKeyPair =
                 config.clientCertificate().isPresent()
-                        ? new ReloadingKeyPair(clientCertificate(), clientKey())
+                        ? new ReloadingKeyPair(
+                                clientCertificate(), clientKey(), config.keyPassphraseFile())
                         : serverKeyPair;
         if (!config.allowedCommonNames().isEmpty() && !config.allowedHosts().isEmpty()) {
             throw new IllegalArgumentException(
@@ -114,7 +118,7 @@ public final class TlsContexts {
     }
 
     private static String pathOrEmpty(Optional<Path> file) {
-        return file.map(Path::toString).orElse("");
+        return file.map(Path::toString).map(Redaction::maskUrlCredentials).orElse("");
     }
 
     private static String formatQuotedList(Iterable<String> values) {

@@ -407,7 +407,7 @@ final class TlsContextsTest {
         TlsConfig config = authority.issue("cached", "cached", "127.0.0.1");
         List<Path> files = List.of(config.certificate().get(), config.key().get());
         List<Path> otherFiles = List.of(memberA.certificate().get(), memberA.key().get());
-        var keyPair = new ReloadingKeyPair(files.get(0), files.get(1));
+        var keyPair = new ReloadingKeyPair(files.get(0), files.get(1), Optional.empty());
         var keyManager = keyPair.currentKeyManager();
         for (int i = 0; i < files.size(); i++) {
             byte[] content = Files.readAllBytes(files.get(i));

@@ -4,6 +4,7 @@ import io.grpc.MethodDescriptor;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.connection.ClientTlsConfig;
 import io.quorate.api.common.Latin1Strings;
+import io.quorate.api.common.Redaction;
 import io.quorate.cli.EnvironmentFlags;
 import io.quorate.cli.Invocation;
 import io.quorate.cli.flag.Flag;
@@ -322,7 +323,7 @@ public final class CommandContext {
             if (cert.isEmpty() != key.isEmpty()) {
                 throw ExitException.badArguments(
                         "KeyFile and CertFile must both be present[key: "
-                                + key
+                                + Redaction.maskUrlCredentials(key)
                                 + ", cert: "
                                 + cert
                                 + "]");
@@ -339,6 +340,7 @@ public final class CommandContext {
         private static Optional<Path> requireReadableFile(String name) {
             if (name.isEmpty()) return Optional.empty();
             Path path = Path.of(Latin1Strings.decodeUtf8(name));
+            if (name.startsWith("pkcs11:")) return Optional.of(path);
             if (!Files.exists(path)) {
                 throw ExitException.badArguments("open " + name + ": no such file or directory");
             }

@@ -5,6 +5,7 @@ import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.GoUrl;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.Latin1Strings;
+import io.quorate.api.common.Redaction;
 import io.quorate.cli.Invocation;
 import io.quorate.cli.flag.FlagValues;
 import io.quorate.cli.terminal.ExitException;
@@ -216,7 +217,7 @@ final class V2Context {
             throw new ExitException(
                     ERROR,
                     "KeyFile and CertFile must both be present[key: "
-                            + key
+                            + Redaction.maskUrlCredentials(key)
                             + ", cert: "
                             + certificate
                             + "]");
@@ -233,6 +234,7 @@ final class V2Context {
     private static Optional<Path> requireReadableFile(String name) {
         if (name.isEmpty()) return Optional.empty();
         Path path = Path.of(Latin1Strings.decodeUtf8(name));
+        if (name.startsWith("pkcs11:")) return Optional.of(path);
         if (Files.isReadable(path)) return Optional.of(path);
         String reason = Files.exists(path) ? "permission denied" : "no such file or directory";
         throw new ExitException(ERROR, "open " + name + ": " + reason);

@@ -15,6 +15,7 @@ import java.util.Set;
 public final class SecuritySettings {
     static final Section SECURITY = new Section("Security");
     static final Section AUTH = new Section("Auth");
+    static final Section PRIVATE_KEYS = new Section("Private keys (Quorate)");
     static final Section ROOT_ACCOUNT = new Section("Root account (Quorate)");
 
     public static final Setting<Optional<Path>> CERT_FILE =
@@ -27,7 +28,14 @@ public final class SecuritySettings {
             SECURITY.path("key-file")
                     .help(
                             "Path of the TLS private key for client connections.",
-                            "Unencrypted PEM.");
+                            "PEM, or a pkcs11: URI.");
+
+    public static final Setting<Optional<Path>> KEY_PASSPHRASE_FILE =
+            PRIVATE_KEYS
+                    .path("key-passphrase-file")
+                    .help(
+                            "Path of the file with the passphrase of encrypted TLS private keys.",
+                            "Applies to the client, peer and discovery keys.");
 
     public static final Setting<Boolean> CLIENT_CERT_AUTH =
             SECURITY.bool("client-cert-auth", false)
@@ -88,7 +96,9 @@ public final class SecuritySettings {
 
     public static final Setting<Optional<Path>> PEER_KEY_FILE =
             SECURITY.path("peer-key-file")
-                    .help("Path of the TLS private key for peer connections.", "Unencrypted PEM.");
+                    .help(
+                            "Path of the TLS private key for peer connections.",
+                            "PEM, or a pkcs11: URI.");
 
     public static final Setting<Boolean> PEER_CLIENT_CERT_AUTH =
             SECURITY.bool("peer-client-cert-auth", false)

@@ -23,6 +23,7 @@ public final class SettingCatalog {
                     LegacySettings.LEGACY,
                     PluginSettings.STORAGE,
                     SecuritySettings.ROOT_ACCOUNT,
+                    SecuritySettings.PRIVATE_KEYS,
                     PluginSettings.EXTERNAL_AUTH,
                     PluginSettings.ADMISSION,
                     BackupSettings.BACKUP,

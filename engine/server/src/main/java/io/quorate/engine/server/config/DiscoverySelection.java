@@ -24,6 +24,7 @@ import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_PLUGIN;
 import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_SETTING;
+import static io.quorate.engine.node.settings.SecuritySettings.KEY_PASSPHRASE_FILE;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.engine.node.settings.Configuration;
@@ -70,6 +71,7 @@ public record DiscoverySelection(String plugin, Map<String, String> settings) {
                 DISCOVERY_INSECURE_SKIP_TLS_VERIFY,
                 DISCOVERY_CERT,
                 DISCOVERY_KEY,
+                KEY_PASSPHRASE_FILE,
                 DISCOVERY_CACERT,
                 DISCOVERY_USER,
                 DISCOVERY_PASSWORD);
@@ -95,7 +97,7 @@ public record DiscoverySelection(String plugin, Map<String, String> settings) {
         }
 
         private static String settingName(String flagName) {
-            return flagName.equals("discovery") ? "url" : flagName.substring("discovery-".length());
+            return flagName.equals("discovery") ? "url" : flagName.replaceFirst("^discovery-", "");
         }
 
         /**
@@ -163,6 +165,8 @@ public record DiscoverySelection(String plugin, Map<String, String> settings) {
             flags.add(method.selectingFlag);
             flags.addAll(method.settingFlags);
         }
+        // The other TLS keys use it too.
+        flags.remove(KEY_PASSPHRASE_FILE);
         return flags;
     }
 

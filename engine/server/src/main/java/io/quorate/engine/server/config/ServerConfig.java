@@ -28,6 +28,7 @@ import static io.quorate.engine.node.settings.SecuritySettings.CLIENT_CRL_FILE;
 import static io.quorate.engine.node.settings.SecuritySettings.CLIENT_KEY_FILE;
 import static io.quorate.engine.node.settings.SecuritySettings.CLIENT_SKIP_SAN_VERIFICATION;
 import static io.quorate.engine.node.settings.SecuritySettings.KEY_FILE;
+import static io.quorate.engine.node.settings.SecuritySettings.KEY_PASSPHRASE_FILE;
 import static io.quorate.engine.node.settings.SecuritySettings.PEER_CERT_ALLOWED_CN;
 import static io.quorate.engine.node.settings.SecuritySettings.PEER_CERT_ALLOWED_HOSTNAME;
 import static io.quorate.engine.node.settings.SecuritySettings.PEER_CERT_FILE;
@@ -127,34 +128,36 @@ public record ServerConfig(Configuration settings, Launch launch) {
     /** Returns the certificates for client connections. */
     public TlsConfig clientTls() {
         return new TlsConfig(
-                get(CERT_FILE),
-                get(KEY_FILE),
-                get(CLIENT_CERT_FILE),
-                get(CLIENT_KEY_FILE),
-                get(TRUSTED_CA_FILE),
-                get(CLIENT_CERT_AUTH),
-                get(CLIENT_CRL_FILE),
-                List.of(),
-                get(CLIENT_CERT_ALLOWED_HOSTNAME),
-                get(CLIENT_SKIP_SAN_VERIFICATION),
-                false);
+                        get(CERT_FILE),
+                        get(KEY_FILE),
+                        get(CLIENT_CERT_FILE),
+                        get(CLIENT_KEY_FILE),
+                        get(TRUSTED_CA_FILE),
+                        get(CLIENT_CERT_AUTH),
+                        get(CLIENT_CRL_FILE),
+                        List.of(),
+                        get(CLIENT_CERT_ALLOWED_HOSTNAME),
+                        get(CLIENT_SKIP_SAN_VERIFICATION),
+                        false)
+                .withKeyPassphraseFile(get(KEY_PASSPHRASE_FILE));
     }
 
     /** Returns the certificates for peer connections. */
     public TlsConfig peerTls() {
         var tls =
                 new TlsConfig(
-                        get(PEER_CERT_FILE),
-                        get(PEER_KEY_FILE),
-                        get(PEER_CLIENT_CERT_FILE),
-                        get(PEER_CLIENT_KEY_FILE),
-                        get(PEER_TRUSTED_CA_FILE),
-                        get(PEER_CLIENT_CERT_AUTH),
-                        get(PEER_CRL_FILE),
-                        get(PEER_CERT_ALLOWED_CN),
-                        get(PEER_CERT_ALLOWED_HOSTNAME),
-                        get(PEER_SKIP_CLIENT_SAN_VERIFICATION),
-                        false);
+                                get(PEER_CERT_FILE),
+                                get(PEER_KEY_FILE),
+                                get(PEER_CLIENT_CERT_FILE),
+                                get(PEER_CLIENT_KEY_FILE),
+                                get(PEER_TRUSTED_CA_FILE),
+                                get(PEER_CLIENT_CERT_AUTH),
+                                get(PEER_CRL_FILE),
+                                get(PEER_CERT_ALLOWED_CN),
+                                get(PEER_CERT_ALLOWED_HOSTNAME),
+                                get(PEER_SKIP_CLIENT_SAN_VERIFICATION),
+                                false)
+                        .withKeyPassphraseFile(get(KEY_PASSPHRASE_FILE));
         // Without a dedicated CA, a peer's certificate must at least be valid for the discovery
         // domain.
         boolean verifyDomain = !get(DISCOVERY_SRV).isEmpty() && tls.trustedCa().isEmpty();

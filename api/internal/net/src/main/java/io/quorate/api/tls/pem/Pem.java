@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.KeyPairGenerator;
+import java.security.NoSuchAlgorithmException;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.SecureRandom;
@@ -29,6 +30,8 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
+
+import javax.crypto.BadPaddingException;
 
 /**
  * Reads certificates and keys from PEM files (RFC 7468), in the formats that OpenSSL and Go write.
@@ -124,6 +127,52 @@ public final class Pem {
     public static PrivateKey privateKey(String fileName, byte[] file)
             throws IOException, GeneralSecurityException {
         return decodePrivateKey(fileName, toPkcs8(fileName, file));
+    }
+
+    /**
+     * Like {@link #privateKey(String, byte[])}, but also accepts encrypted PKCS #8.
+     *
+     * @param passphraseFile read only if the key is encrypted
+     */
+    public static PrivateKey privateKey(String fileName, byte[] file, Optional<Path> passphraseFile)
+            throws IOException, GeneralSecurityException {
+        Block block = privateKeyBlock(fileName, file);
+        if (!block.encrypted()) return privateKey(fileName, file);
+        if (passphraseFile.isEmpty()) {
+            throw new IOException(
+                    fileName
+                            + " is encrypted; decrypt it with openssl pkey, or set --key-passphrase-file on a member or proxy");
+        }
+        String passphrase = readSecret(passphraseFile.get());
+        String prefix = "cannot decrypt " + fileName + ": ";
+        try {
+            if (!block.label().startsWith("ENCRYPTED ")) throw new NoSuchAlgorithmException();
+            byte[] pkcs8 = Pbes2.decrypt(sequenceFields(block.der()), passphrase);
+            // One wrong passphrase in 256 yields valid padding.
+            if (sequenceFields(pkcs8).isEmpty()) throw new BadPaddingException();
+            return decodePrivateKey(fileName, pkcs8);
+        } catch (BadPaddingException e) {
+            throw new IOException(prefix + "wrong passphrase in " + passphraseFile.get(), e);
+        } catch (NoSuchAlgorithmException e) {
+            throw new IOException(
+                    prefix
+                            + "unsupported scheme, such as scrypt or DEK-Info; convert it with openssl pkcs8 -topk8",
+                    e);
+        } catch (IOException | GeneralSecurityException | RuntimeException | AssertionError e) {
+            // Bouncy Castle FIPS rejects weak parameters with an AssertionError.
+            throw new IOException(prefix + e.getMessage() + "; encrypt the key again", e);
+        }
+    }
+
+    /**
+     * Reads a passphrase or PIN: the first line of a file, in UTF-8.
+     *
+     * @throws IOException if the file cannot be read or that line is empty
+     */
+    public static String readSecret(Path file) throws IOException {
+        String line = new String(read(file), StandardCharsets.UTF_8).lines().findFirst().orElse("");
+        if (line.isEmpty()) throw new IOException(file + " must have the secret in its first line");
+        return line;
     }
 
     /**
@@ -268,29 +317,33 @@ public final class Pem {
         }
     }
 
-    /** Returns the first private key in a file, converted to PKCS #8. */
-    private static byte[] toPkcs8(String fileName, byte[] content) throws IOException {
+    private static Block privateKeyBlock(String fileName, byte[] content) throws IOException {
         for (Block block : parseBlocks(content)) {
             // The file may also contain certificates and curve parameters.
-            if (!(" " + block.label()).endsWith(" PRIVATE KEY")) continue;
-            if (block.encrypted()) {
-                throw new IOException(fileName + " is encrypted; decrypt it with openssl pkey");
-            }
-            // All three formats are a sequence that starts with a version.
-            List<Der.Field> fields = sequenceFields(block.der());
-            return switch (fields.size() < 2 ? 0 : fields.get(1).tag()) {
-                case SEQUENCE -> block.der();
-                case INTEGER -> wrapInPkcs8(RSA_ALGORITHM_ID, block.der());
-                case OCTET_STRING ->
-                        wrapInPkcs8(ecAlgorithmIdentifier(fileName, block.der()), block.der());
-                default ->
-                        throw new IOException(
-                                "tls: failed to parse private key: "
-                                        + fileName
-                                        + " is not in PKCS #8, PKCS #1 or SEC 1 format");
-            };
+            if ((" " + block.label()).endsWith(" PRIVATE KEY")) return block;
         }
         throw new IOException(fileName + " contains no PEM private key");
+    }
+
+    /** Returns the first private key in a file, converted to PKCS #8. */
+    private static byte[] toPkcs8(String fileName, byte[] content) throws IOException {
+        Block block = privateKeyBlock(fileName, content);
+        if (block.encrypted()) {
+            throw new IOException(fileName + " is encrypted; decrypt it with openssl pkey");
+        }
+        // All three formats are a sequence that starts with a version.
+        List<Der.Field> fields = sequenceFields(block.der());
+        return switch (fields.size() < 2 ? 0 : fields.get(1).tag()) {
+            case SEQUENCE -> block.der();
+            case INTEGER -> wrapInPkcs8(RSA_ALGORITHM_ID, block.der());
+            case OCTET_STRING ->
+                    wrapInPkcs8(ecAlgorithmIdentifier(fileName, block.der()), block.der());
+            default ->
+                    throw new IOException(
+                            "tls: failed to parse private key: "
+                                    + fileName
+                                    + " is not in PKCS #8, PKCS #1 or SEC 1 format");
+        };
     }
 
     /** Returns the fields of a DER sequence; none if the bytes are something else. */
