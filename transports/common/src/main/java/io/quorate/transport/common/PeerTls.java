@@ -64,19 +64,10 @@ public final class PeerTls {
         return tlsSocket;
     }
 
-    private static void handshake(SSLSocket socket) throws IOException {
-        try {
-            socket.startHandshake();
-        } catch (AssertionError e) {
-            // The FIPS module reports an operation that is not approved with a subclass.
-            throw new SSLException(e.getMessage(), e);
-        }
-    }
-
     /** The JDK reports an I/O error of a channel's socket only as the cause of a TLS error. */
     static void startClientHandshake(SSLSocket tlsSocket) throws IOException {
         try {
-            handshake(tlsSocket);
+            TlsProvider.handshake(tlsSocket);
         } catch (IOException e) {
             String reason = TlsProvider.describe(e);
             if (!reason.equals(String.valueOf(e.getMessage()))) throw new SSLException(reason, e);
@@ -133,7 +124,7 @@ public final class PeerTls {
                 tlsSocket = (SSLSocket) socketFactory.createSocket(rawSocket, null, true);
             }
             tlsSocket.setSSLParameters(parameters);
-            handshake(tlsSocket);
+            TlsProvider.handshake(tlsSocket);
             return tlsSocket;
         } catch (IOException e) {
             // The fields match etcd's log message.

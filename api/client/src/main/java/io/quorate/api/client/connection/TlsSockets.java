@@ -3,6 +3,7 @@ package io.quorate.api.client.connection;
 import io.quorate.api.client.connection.ConnectionException.Reason;
 import io.quorate.api.tls.ClientSslContexts;
 import io.quorate.api.tls.ServerNames;
+import io.quorate.api.tls.TlsProvider;
 
 import java.io.IOException;
 import java.net.Socket;
@@ -56,7 +57,7 @@ final class TlsSockets {
         }
         tlsSocket.setSSLParameters(parameters);
         try {
-            tlsSocket.startHandshake();
+            TlsProvider.handshake(tlsSocket);
         } catch (IOException e) {
             boolean alpnNegotiated = "h2".equals(tlsSocket.getApplicationProtocol());
             throw ConnectionFailures.fromHandshake(endpoint, tls, alpnNegotiated, e);

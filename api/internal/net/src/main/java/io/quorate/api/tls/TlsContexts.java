@@ -99,10 +99,10 @@ public final class TlsContexts {
         this.cache = new ConcurrentHashMap<>();
         policy.warnAboutUnsupportedSuites();
         TlsProvider.requireUsable(
-                serverKeyPair.currentKeyManager(), config.certificate().get(), policy);
+                serverKeyPair.latestKeyManager(), config.certificate().get(), policy);
         if (config.clientCertificate().isPresent()) {
             TlsProvider.requireUsable(
-                    clientKeyPair.currentKeyManager(), clientCertificate(), policy);
+                    clientKeyPair.latestKeyManager(), clientCertificate(), policy);
         }
     }
 
@@ -280,9 +280,11 @@ public final class TlsContexts {
         Cached cached = cache.get(use);
         if (cached != null && cached.sources.equals(sources)) return cached.context;
 
-        boolean jdk = TlsProvider.isJdk(TlsProvider.current());
-        // In TLS 1.2, the JDK promises a ticket even for a session that is then invalidated.
-        boolean shared = !jdk || !NetworkDefaults.issuesSessionTickets();
+        // The JDK's client keeps the ticket of an invalidated session. In TLS 1.2, its server
+        // promises a ticket, and then sends none.
+        boolean shared =
+                !TlsProvider.isJdk(TlsProvider.current())
+                        || (inbound && !NetworkDefaults.issuesSessionTickets());
         GoTrustManager verifier = roots.orElse(GoTrustManager.load(Optional.empty()));
         SSLContext context =
                 TlsProvider.newContext(
@@ -300,9 +302,6 @@ public final class TlsContexts {
             sessions.setSessionCacheSize(1);
             sessions.setSessionTimeout(1);
         }
-        // The JDK's client keeps the TLS 1.3 ticket of an invalidated session, unless its timeout
-        // exceeds the seven days of RFC 8446, section 4.6.1.
-        if (jdk) context.getClientSessionContext().setSessionTimeout(Integer.MAX_VALUE);
         if (shared) cache.put(use, new Cached(sources, context));
         return context;
     }

@@ -1,10 +1,13 @@
 package io.quorate.api.tls;
 
+import io.quorate.api.common.PlatformThreadPool;
 import io.quorate.api.tls.x509.InsecureTrustManager;
 
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.NoSuchAlgorithmException;
 import java.security.Provider;
 import java.security.Security;
 import java.security.cert.CertificateException;
@@ -13,6 +16,7 @@ import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 
 /** The JVM's preferred JSSE provider, and the ways in which providers differ. Thread-safe. */
@@ -23,14 +27,17 @@ public final class TlsProvider {
     private static final int TRIAL_BUFFER_BYTES = 128 << 10;
     private static final int MAX_TRIAL_STEPS = 64;
 
+    private static final PlatformThreadPool SIGNERS = new PlatformThreadPool("tls-connect", 64);
+
     private TlsProvider() {}
 
     /** Returns the provider of new contexts. */
     public static Provider current() {
-        for (Provider provider : Security.getProviders()) {
-            if (provider.getService("SSLContext", "TLS") != null) return provider;
+        try {
+            return SSLContext.getInstance("TLS").getProvider();
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("this JVM does not support TLS", e);
         }
-        throw new IllegalStateException("this JVM does not support TLS");
     }
 
     /** Returns whether a provider is the JDK's. */
@@ -47,6 +54,29 @@ public final class TlsProvider {
             return message.contains(reason) ? message : reason;
         }
         return message;
+    }
+
+    /** Returns whether the process has loaded a key from a PKCS #11 token. */
+    public static boolean usesToken() {
+        return Security.getProvider("QuoratePKCS11") != null;
+    }
+
+    /** Performs the handshake of a socket, subject to its read timeout. */
+    public static void handshake(SSLSocket socket) throws IOException {
+        if (Thread.currentThread().isVirtual() && !isJdk(current()) && usesToken()) {
+            // Below a native provider, waiting for a hung token would pin the carrier.
+            SIGNERS.call(() -> {
+                handshake(socket);
+                return socket;
+            });
+            return;
+        }
+        try {
+            socket.startHandshake();
+        } catch (AssertionError e) {
+            // The FIPS module reports an operation that is not approved with a subclass.
+            throw new SSLException(e.getMessage(), e);
+        }
     }
 
     static SSLContext newContext(KeyManager keyManager, TrustManager trustManager)

@@ -78,7 +78,7 @@ final class SharedContextTest {
         System.setProperty(TICKETS, "false");
         SSLContext first = member.serverContext();
         assertSame(first, member.serverContext());
-        assertSame(member.clientContext(), member.clientContext());
+
         assertNotSame(first, member.withClientAddressCheck().serverContext());
 
         authority.issue("a", "renewed", HOST);

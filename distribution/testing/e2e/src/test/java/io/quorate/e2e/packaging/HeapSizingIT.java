@@ -69,6 +69,27 @@ final class HeapSizingIT {
                 limitMib("ETCD_MEMORY_LIMIT=300m; read_configured_limit " + arguments));
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "--name a, '', '', 327",
+        "--crypto-plugin fips, '', '', 245",
+        "-crypto-plugin=fips, '', '', 245",
+        "--name a, '', --crypto-plugin=fips, 245",
+        "--crypto-plugin=jdk, '', --crypto-plugin=fips, 327",
+        "--config-file=c, crypto-plugin: \"fips\", '', 245",
+        "--config-file=c --crypto-plugin=fips, '# crypto-plugin: fips', '', 327"
+    })
+    void cryptographyPluginTakesAQuarterOfTheHeap(
+            String arguments, String file, String defaults, int heapMib) throws IOException {
+        write("c", file);
+        write("lib/distribution.conf", defaults);
+        Exec.Result result =
+                shell(
+                        ". \"$1\"/bin/memory.sh; home=. jvm=; read_configured_limit %s; read_crypto_plugin %<s; lower_limit 512m; apply_memory_limit; echo $jvm"
+                                .formatted(arguments));
+        assertTrue(result.stdout().contains("-Xmx" + heapMib + "m"), result::toString);
+    }
+
     @Test
     void lowestLimitOfNestedCgroupsApplies() throws IOException {
         write("proc/meminfo", "MemTotal: 8388608 kB\n");

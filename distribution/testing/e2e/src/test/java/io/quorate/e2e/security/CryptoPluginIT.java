@@ -46,7 +46,7 @@ final class CryptoPluginIT {
         ca.issueForJdk("server");
         ca.issueForJdk("client");
         sh(
-                "mkdir plugins; cp -r \"$BASE\"/{distribution/plugins/{conscrypt,fips},backends/{encryption,backup-s3}}/target/plugin/* plugins");
+                "mkdir plugins; cp -r \"$BASE\"/{distribution/{plugins/{conscrypt,fips},examples/service-registry},backends/{encryption,backup-s3}}/target/plugin/* plugins");
     }
 
     @Test
@@ -123,6 +123,27 @@ final class CryptoPluginIT {
         Files.copy(Path.of(ca.revoke("client")), list, StandardCopyOption.REPLACE_EXISTING);
         for (String url : List.of(member.endpoint(), member.peerUrl())) sh("! get %s/version", url);
         member.awaitLog(" revoked");
+    }
+
+    /**
+     * This listener is Helidon's, which drives an engine in another way than the client listeners.
+     */
+    @ParameterizedTest
+    @ValueSource(strings = {"jdk", "conscrypt", "fips"})
+    @Tag("nightly")
+    void extensionListenerUsesTheProvider(String plugin) {
+        String url = "https://127.0.0.1:" + Member.freePort();
+        Member member =
+                start(plugin, "--service-plugin=registry", "--listen-extension-urls=" + url);
+        String request =
+                "head -c 50000 /dev/zero | curl -s -m 30 --noproxy '*' -k --cert client.pem --key client.key -o /dev/null -w %%{http_code} %s %s/none || true";
+        for (String options :
+                List.of("--http1.1", "--http2", "--tls-max 1.2", "--data-binary @-")) {
+            assertEquals("404", sh(request, options, url), () -> options + member.diagnostics());
+        }
+        selfSign("client", "P-256");
+        assertEquals("000", sh(request, "", url));
+        member.awaitLog("unknown authority");
     }
 
     /** The guides list these keys. etcd accepts all of them. */

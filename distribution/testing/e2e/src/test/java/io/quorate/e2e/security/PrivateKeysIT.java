@@ -13,6 +13,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -130,10 +132,12 @@ class PrivateKeysIT {
         assertFalse(member.log().contains(PIN) || member.log().contains("WARNING"), member::log);
     }
 
-    @Test
+    @ParameterizedTest
+    @ValueSource(strings = {"jdk", "conscrypt", "fips"})
     @Tag("nightly")
-    void hungTokenBreaksOnlyNewConnections() {
+    void hungTokenBreaksOnlyNewConnections(String plugin) {
         Member member = member(clientKey, "client.crt", clientKey);
+        Binaries.cryptoFlags(plugin).forEach(member::addFlags);
         member.start();
         sh(
                 """

@@ -105,10 +105,7 @@ public final class CryptoPlugins {
         if (config.get(STORAGE_DECORATOR).equals("encryption")) {
             uses.add("key derivation and nonce construction for encryption at rest");
         }
-        for (Provider provider : Security.getProviders()) {
-            if (provider.getName().startsWith("SunPKCS11-"))
-                uses.add("keys in " + provider.getName());
-        }
+        if (TlsProvider.usesToken()) uses.add("signatures in a PKCS #11 token");
         LOG.log(
                 WARNING,
                 "some cryptography is outside the providers of the plugin; see docs/operations/fips.md",

@@ -46,7 +46,7 @@ final class TlsWriteTest {
             throws Exception {
         var identity = SelfSignedCertificates.loadOrGenerate(directory, List.of("127.0.0.1"), 1);
         TlsContexts tls = new TlsContexts(TlsConfig.forSelfSigned(identity), TlsPolicy.DEFAULT);
-        SSLContext serverContext = tls.serverContext();
+        SSLContext serverContext = tls.listenerContext("rejected");
         List<SSLSocket> clients = new ArrayList<>();
         List<Future<Void>> writers = new ArrayList<>();
         try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();

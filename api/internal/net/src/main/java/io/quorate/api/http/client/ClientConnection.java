@@ -3,6 +3,7 @@ package io.quorate.api.http.client;
 import io.quorate.api.common.HostLookup;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.tls.ChannelSocket;
+import io.quorate.api.tls.TlsProvider;
 
 import org.apache.hc.core5.http.ClassicHttpRequest;
 import org.apache.hc.core5.http.ClassicHttpResponse;
@@ -156,7 +157,7 @@ final class ClientConnection implements ModalCloseable {
             SSLParameters parameters = tlsSocket.getSSLParameters();
             parameters.setEndpointIdentificationAlgorithm("HTTPS");
             tlsSocket.setSSLParameters(parameters);
-            tlsSocket.startHandshake();
+            TlsProvider.handshake(tlsSocket);
             return tlsSocket;
         } catch (GeneralSecurityException e) {
             throw new SSLException(e.getMessage(), e);

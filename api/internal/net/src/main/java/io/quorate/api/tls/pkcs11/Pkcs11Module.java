@@ -116,8 +116,9 @@ final class Pkcs11Module {
         String prefix = "PKCS #11 module " + library + ": ";
         try {
             var module = MODULES.computeIfAbsent(library.toRealPath(), Pkcs11Module::new);
-            if (module.stalled && module.executor.getActiveCount() > 0)
+            if (module.stalled && module.executor.getActiveCount() > 0) {
                 throw new TimeoutException();
+            }
             Future<byte[]> result =
                     module.executor.submit(() -> module.run(key, hash, salt, message));
             try {

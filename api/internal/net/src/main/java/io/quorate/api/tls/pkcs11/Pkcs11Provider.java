@@ -32,8 +32,9 @@ final class Pkcs11Provider extends Provider {
         register("RSASSA-PSS", "");
         register("NONEwithECDSA", "");
         for (String hash : Pkcs11Module.HASHES) {
-            for (String s : List.of("ECDSA", "RSA", "RSAandMGF1"))
+            for (String s : List.of("ECDSA", "RSA", "RSAandMGF1")) {
                 register(hash + "with" + s, hash);
+            }
         }
     }
 
