@@ -39,6 +39,7 @@ class StorageBugsIT {
     @ParameterizedTest
     @EnumSource
     void tckDetects(StorageBug bug) throws ClassNotFoundException {
+        assumeFalse(Integer.getInteger("storage.seedPercent", 100) < 100, "run with -Dtest.sizes=");
         List<TestExecutionResult> results = new ArrayList<>();
         TestExecutionListener listener =
                 new TestExecutionListener() {
@@ -58,7 +59,7 @@ class StorageBugsIT {
         TestExecutionResult result = results.getFirst();
         String failure = result.getThrowable().map(Throwable::toString).orElse("");
         assumeFalse(
-                failure.matches("(?s).*TestAborted.*(NOT CHECKED|quick check|Linux).*"), failure);
+                failure.matches("(?s).*TestAborted.*(NOT CHECKED|Linux).*"), failure);
         assertEquals(TestExecutionResult.Status.FAILED, result.getStatus(), failure);
         assertTrue(failure.contains(bug.failure), "failed for an unexpected reason: " + failure);
     }

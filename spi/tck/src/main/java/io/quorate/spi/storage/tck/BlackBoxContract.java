@@ -173,6 +173,7 @@ public abstract class BlackBoxContract {
 
     /** Random flips can miss the data in large files, and are all found by a check at startup. */
     @Test
+    @FullRunOnly
     void logDetectsCorruptionWhileOpen() throws IOException {
         assumePart(Part.LOG);
         LogModel model = Workload.SNAPSHOTS.logAfter(12, 0);
@@ -192,6 +193,7 @@ public abstract class BlackBoxContract {
     }
 
     @Test
+    @FullRunOnly
     void stateDetectsCorruptionInReadsAndVerify() throws IOException {
         assumePart(Part.STATE);
         byte[] key = WriterProcess.key(10);
@@ -268,6 +270,7 @@ public abstract class BlackBoxContract {
 
     @ParameterizedTest
     @EnumSource
+    @FullRunOnly
     void acknowledgedLogWriteSurvivesPowerLoss(PowerCuts.LogCut cut) throws Exception {
         try (LoopDisk disk = mount(Part.LOG)) {
             start("log-cut:" + cut, Part.LOG, disk).awaitPowerCut(disk.directory());
@@ -284,6 +287,7 @@ public abstract class BlackBoxContract {
 
     @ParameterizedTest
     @EnumSource
+    @FullRunOnly
     void durableStateSurvivesPowerLoss(PowerCuts.StateCut cut) throws Exception {
         try (LoopDisk disk = mount(Part.STATE)) {
             long durable =
@@ -303,6 +307,7 @@ public abstract class BlackBoxContract {
 
     @ParameterizedTest
     @EnumSource
+    @FullRunOnly
     void ioErrorIsFatal(Part part) throws Exception {
         try (LoopDisk disk = mount(part)) {
             start("failed-disk:" + part, part, disk).awaitPowerCut(disk.directory());

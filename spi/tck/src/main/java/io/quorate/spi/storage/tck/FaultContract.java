@@ -387,6 +387,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
     // ---- calls that must not wait for the disk ----
 
     @Test
+    @FullRunOnly
     void termPerformsNoIo() {
         SimulatedDisk disk = new SimulatedDisk();
         try (RaftLog log = openLog(disk)) {
@@ -404,6 +405,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
     }
 
     @Test
+    @FullRunOnly
     void defragmentDoesNotBlockViews() {
         SimulatedDisk disk = new SimulatedDisk();
         try (StateStore store = openState(disk)) {

@@ -445,8 +445,8 @@ public abstract class RaftLogContract {
     }
 
     @Test
+    @FullRunOnly
     void diskUseStaysBoundedWhileAppendingAndCompacting() {
-        Seeds.assumeFullRun();
         for (int round = 0; round < 4; round++) appendAndCompact();
         long maxDiskBytes = 3 * log.sizeOnDisk() + (1 << 20);
         // Background cleanup may lag. So may preallocation, in which case the first size was too
@@ -486,12 +486,14 @@ public abstract class RaftLogContract {
     }
 
     @Test
+    @FullRunOnly
     void rejectsUnknownSetting(@TempDir Path other) {
         StorageEnv env = TestStorageEnv.forDirectory(other).with("no-such-setting", "1");
         assertThrows(RuntimeException.class, () -> provider().openLog(env).close());
     }
 
     @Test
+    @FullRunOnly
     void sizeOnDiskCoversEntries() {
         await(log.append(List.of(entry(1, 1, 200_000)), null));
         assertTrue(
@@ -501,6 +503,7 @@ public abstract class RaftLogContract {
 
     /** A reentrant lock lets the callback itself append, but can deadlock with the engine's. */
     @Test
+    @FullRunOnly
     void completesFuturesWithoutHoldingLock() {
         for (int i = 1; i <= Seeds.repetitions(20); i++) {
             await(
@@ -517,6 +520,7 @@ public abstract class RaftLogContract {
     }
 
     @Test
+    @FullRunOnly
     void pendingReplacementsAreVisibleAtOnce() {
         log.initialize(Workload.IDENTITY);
         for (long n = 1; n <= 30; n++) {
@@ -528,8 +532,8 @@ public abstract class RaftLogContract {
     }
 
     @Test
+    @FullRunOnly
     void supportsConcurrentReadsDuringAppendsAndCompaction() {
-        Seeds.assumeFullRun();
         await(log.append(entries(1, 100, 1), null));
         Races.readWhile(
                 () -> {

@@ -280,6 +280,7 @@ public abstract class ReopenContract {
 
     @ParameterizedTest
     @EnumSource
+    @FullRunOnly
     void rejectsDirectoryOfAnotherPlugin(Part part) throws IOException {
         assumePart(part);
         new FormatMarker("another", part, 1).verifyOrCreate(new NioFileIo(), directory);
@@ -290,6 +291,7 @@ public abstract class ReopenContract {
 
     @ParameterizedTest
     @EnumSource
+    @FullRunOnly
     void leavesForeignSubdirectoriesAlone(Part part) throws Exception {
         Path foreign = Files.createDirectory(directory.resolve("lost+found")).resolve("file");
         Files.createFile(foreign);
@@ -299,6 +301,7 @@ public abstract class ReopenContract {
     }
 
     @Test
+    @FullRunOnly
     void logKeepsFullRangeOfFieldsAndItsChecksAfterReopen() {
         long big = 1L << 40;
         List<LogEntry> entries =
@@ -320,6 +323,7 @@ public abstract class ReopenContract {
     }
 
     @Test
+    @FullRunOnly
     void resetInsideLogDiscardsLaterEntriesPermanently() {
         LogModel model;
         try (RaftLog log = openLog()) {
@@ -335,6 +339,7 @@ public abstract class ReopenContract {
     }
 
     @Test
+    @FullRunOnly
     void positionAndSizeInUseSurviveInstallAndReopen() {
         StateModel model = Workload.LARGE_BATCHES.stateAfter(1L << 40);
         try (StateStore store = openState()) {
@@ -352,6 +357,7 @@ public abstract class ReopenContract {
 
     @ParameterizedTest
     @EnumSource
+    @FullRunOnly
     void logWritesAreAtomicAtAnyCrashPoint(Workload workload) throws IOException {
         assumePart(Part.LOG);
         forEachCrashImage(
@@ -367,6 +373,7 @@ public abstract class ReopenContract {
 
     @ParameterizedTest
     @EnumSource
+    @FullRunOnly
     void stateWritesAreAtomicAtAnyCrashPoint(Workload workload) throws IOException {
         assumePart(Part.STATE);
         forEachCrashImage(
@@ -387,7 +394,6 @@ public abstract class ReopenContract {
             Map<String, String> settings,
             ObjLongConsumer<Path> verifier)
             throws IOException {
-        Seeds.assumeFullRun();
         assumeTrue(Files.exists(Path.of("/proc/self/task")), "suspending a process requires Linux");
         Path data = Files.createDirectory(directory.resolve("store"));
         try (WriterProcess child =

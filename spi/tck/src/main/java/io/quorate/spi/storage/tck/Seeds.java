@@ -25,11 +25,6 @@ final class Seeds {
         return SEED_PERCENT < 100;
     }
 
-    /** Skips the calling test in a quick check. */
-    static void assumeFullRun() {
-        if (isQuickCheck()) throw new TestAbortedException("not part of a quick check");
-    }
-
     static int scaled(int count) {
         return count * Integer.getInteger("storage.scale", 1);
     }

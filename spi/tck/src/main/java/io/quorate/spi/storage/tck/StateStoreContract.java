@@ -515,8 +515,8 @@ public abstract class StateStoreContract {
     }
 
     @Test
+    @FullRunOnly
     void sizeInUseExcludesOverwrittenAndClearedData() {
-        Seeds.assumeFullRun();
         long emptyInUse = store.sizeInUse();
         long bytes = putRecords();
         long fullInUse = store.sizeInUse();
@@ -707,6 +707,7 @@ public abstract class StateStoreContract {
     }
 
     @Test
+    @FullRunOnly
     void rejectsUnknownSetting(@TempDir Path other) {
         StorageEnv env = TestStorageEnv.forDirectory(other).with("no-such-setting", "1");
         assertThrows(RuntimeException.class, () -> provider().openState(env).close());
@@ -714,8 +715,8 @@ public abstract class StateStoreContract {
 
     /** Engines with a lower limit on the key size must not order by a prefix or a hash. */
     @Test
+    @FullRunOnly
     void longKeysWithCommonPrefixAreOrdered() {
-        Seeds.assumeFullRun();
         List<byte[]> keys = new ArrayList<>();
         WriteBatch batch = new WriteBatch();
         for (int length : new int[] {9, 256, 512, 2048, 32 << 10}) {
@@ -748,6 +749,7 @@ public abstract class StateStoreContract {
     }
 
     @Test
+    @FullRunOnly
     void keyspacesAreIndependent() {
         List<Keyspace> keyspaces =
                 Stream.of(0, 1, 2, 10, 16, 32, 64, 127, 128, 129, 254, 255)
@@ -780,6 +782,7 @@ public abstract class StateStoreContract {
 
     /** Synced data has left any write buffer. One view is first read after all the changes. */
     @Test
+    @FullRunOnly
     void viewOfSyncedDataIsIsolatedFromLaterChanges() {
         Workload workload = Workload.SNAPSHOTS;
         await(workload.commit(store, 1, Durability.SYNC));
@@ -805,8 +808,8 @@ public abstract class StateStoreContract {
 
     @ParameterizedTest
     @EnumSource
+    @FullRunOnly
     void batchAndPositionBecomeVisibleAtomically(Workload workload) {
-        Seeds.assumeFullRun();
         int batches =
                 switch (workload) {
                     case SMALL_BATCHES -> 100;
@@ -831,8 +834,8 @@ public abstract class StateStoreContract {
     }
 
     @Test
+    @FullRunOnly
     void viewIsThreadSafe() {
-        Seeds.assumeFullRun();
         await(Workload.SNAPSHOTS.commit(store, 1, Durability.SYNC));
         StateModel expected = Workload.SNAPSHOTS.stateAfter(1);
         try (ReadView view = store.view()) {
@@ -850,6 +853,7 @@ public abstract class StateStoreContract {
     }
 
     @Test
+    @FullRunOnly
     void emptySnapshotClearsStateAndClosedInstallerRejectsCalls() {
         commit(singlePut(KEYS, bytes("old"), bytes("1")));
         sync();
