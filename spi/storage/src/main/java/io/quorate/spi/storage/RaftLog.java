@@ -17,6 +17,11 @@ import java.util.concurrent.CompletableFuture;
  *   <li>A batch whose future has completed successfully survives a crash (invariant I1 in the
  *       package documentation).
  *   <li>After a crash, the log contains a prefix of the appended batches, and no partial batch.
+ *   <li>Everything that a log contains when it is opened is durable. Recovery must therefore sync
+ *       the data that a killed process left in the page cache.
+ *   <li>Corruption of any stored field, including the identity, the hard state and the type of an
+ *       entry, causes a {@link StorageException.CorruptionException}, never a wrong result. Only
+ *       the batches of the last fsync may be discarded as a torn write instead.
  *   <li>After a {@link StorageException.FatalException}, every call fails until the log is
  *       reopened. An implementation may also treat a {@link StorageException.CorruptionException}
  *       during a read as fatal, and then passes it to {@link StorageEnv#reportFailure}.
@@ -26,8 +31,10 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p>Thread safety: the caller serializes the mutating methods ({@link #initialize}, {@link
  * #append}, {@link #compact}, {@link #reset}), and each call must see the effects of the previous
- * one. They may be called from different threads, including the log's own. All other methods may be
- * called concurrently from any thread.
+ * one. They may be called from different threads. A dependent stage of an append may call {@code
+ * append} and {@code compact}, but not {@code initialize}, {@code reset} or {@code close}, which
+ * may wait for the thread that runs it. All other methods may be called concurrently from any
+ * thread.
  *
  * <p>After {@link #close}, other methods throw {@link StorageException.ClosedException}.
  */
@@ -64,7 +71,8 @@ public interface RaftLog extends AutoCloseable {
 
     /**
      * Returns the highest index up to which the log is durable, that is, up to which the append
-     * futures have completed.
+     * futures have completed. An append that replaces entries lowers it to at most the index before
+     * them, from the return of that call until the batch is durable.
      */
     long durableIndex();
 
@@ -89,18 +97,24 @@ public interface RaftLog extends AutoCloseable {
      * that index onward are replaced (Raft paper, section 5.3). Committed entries cannot be
      * replaced.
      *
-     * <p>Batches appended while an fsync is in progress share the next one (group commit). An
-     * implementation may buffer batches on the heap until they are durable, so the caller must
-     * limit the number in flight.
+     * <p>Every change needs an fsync, even if it affects only the term, the vote or the commit
+     * index. The engine omits the commit indexes that it can recover, and relies on those that it
+     * writes, for example after a membership change.
      *
-     * <p>Futures complete in call order, on an internal log thread. Dependent stages must not
-     * block, but they may call this method, so the implementation must not hold a lock while it
-     * completes a future.
+     * <p>For throughput, batches appended while an fsync is in progress should share the next one
+     * (group commit). An implementation may buffer batches on the heap until they are durable, so
+     * the caller must limit the number in flight.
+     *
+     * <p>Futures complete in call order, on any thread, and may be complete on return. Dependent
+     * stages must not block, but they may call this method, so the implementation must not hold a
+     * lock while it completes a future.
      *
      * <p>If the future fails with {@link StorageException.NoSpaceException}, this batch and all
      * later ones have been rolled back, and the log behaves as if they had never been appended.
      * Like any unacknowledged batch, they may reappear if a crash occurs before the next successful
-     * append.
+     * append. The rollback includes the batches that were queued during the failed write, even if
+     * they would fit. An append after the rollback is validated against the remaining log, so it is
+     * rejected if it leaves a gap. Appends succeed again when there is space, without a reopen.
      *
      * @param entries entries with consecutive indexes; may be empty
      * @param hardState the new hard state, or null to keep the current one
@@ -142,6 +156,9 @@ public interface RaftLog extends AutoCloseable {
      * Discards all entries and sets the base index and term, after a snapshot has been installed.
      * The change is durable on return. The hard state is kept, except that its commit index is
      * raised to at least {@code index}.
+     *
+     * <p>Appends may be pending. They take effect before the reset, and their futures complete as
+     * usual. This method blocks, so a dependent stage of an append must not call it.
      *
      * @param index the index of the snapshot
      * @param term the term of the snapshot

@@ -37,7 +37,10 @@ public interface ReadView extends AutoCloseable {
             byte @Nullable [] toExclusive,
             boolean descending);
 
-    /** Releases the view and invalidates its cursors. Idempotent. */
+    /**
+     * Releases the view and invalidates its cursors. Idempotent. A concurrent read either returns
+     * its correct result or throws {@link StorageException.ClosedException}.
+     */
     @Override
     void close();
 }

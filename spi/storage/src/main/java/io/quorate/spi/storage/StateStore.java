@@ -39,7 +39,8 @@ public interface StateStore extends AutoCloseable {
 
     /**
      * Returns the position of the last commit that is known to be durable. After a crash, the store
-     * recovers to this position or a later one.
+     * recovers to this position or a later one. This also holds directly after the store is opened,
+     * when data that a killed process wrote may be only in the page cache.
      */
     LogPosition durableApplied();
 
@@ -47,11 +48,10 @@ public interface StateStore extends AutoCloseable {
      * Applies a batch and records its log position atomically. The changes are visible to new views
      * when this method returns.
      *
-     * <p>With {@link Durability#SYNC}, the future completes on an internal store thread when this
-     * commit and all earlier ones are durable; dependent stages must not block. With {@link
-     * Durability#LAZY}, the future is already complete, and the backend decides when to sync, which
-     * may be at once. A backend that syncs before it returns may return a completed future in both
-     * cases.
+     * <p>With {@link Durability#SYNC}, the future completes on any thread when this commit and all
+     * earlier ones are durable; dependent stages must not block. With {@link Durability#LAZY}, the
+     * future is already complete, and the backend decides when to sync, which may be at once. A
+     * backend that syncs before it returns may return a completed future in both cases.
      *
      * <p>If the future fails with {@link StorageException.NoSpaceException}, the commit remains
      * visible but is not durable, as if it had been lazy. The next synced commit retries it.
