@@ -28,6 +28,7 @@ public final class BrokenProvider extends FaultyBackends.DelegatingProvider {
     private final AtomicInteger calls = new AtomicInteger();
     private volatile boolean skipsFsync;
     private volatile StateStore store;
+    private volatile Path directory;
 
     @Override
     public Capabilities capabilities() {
@@ -49,6 +50,7 @@ public final class BrokenProvider extends FaultyBackends.DelegatingProvider {
             return target;
         }
         if (target instanceof StateStore opened) store = opened;
+        if (target instanceof StorageEnv env) directory = env.directory();
         return Proxy.newProxyInstance(
                 type.getClassLoader(),
                 new Class<?>[] {type},
@@ -91,7 +93,7 @@ public final class BrokenProvider extends FaultyBackends.DelegatingProvider {
         }
 
         Path directory() {
-            return ((StorageEnv) arguments[0]).directory();
+            return directory;
         }
 
         List<LogEntry> entries() {

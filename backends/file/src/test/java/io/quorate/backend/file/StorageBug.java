@@ -17,7 +17,11 @@ import io.quorate.spi.storage.StorageException.NoSpaceException;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.WriteBatch;
 
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -140,6 +144,14 @@ enum StorageBug {
             "the log is locked",
             "RaftLog.(append|lastIndex)",
             StorageBug::completeInMonitor),
+    COMPACT_FAILS_IN_CALLBACK(
+            "Log.allowsAppendFromCompletionCallback",
+            "planted",
+            "RaftLog.compact",
+            c ->
+                    Thread.currentThread().getName().startsWith("quorate-log")
+                            ? fatal()
+                            : c.proceed()),
     TERM_READS_ENTRY(
             "Fault.termPerformsNoIo",
             "disk operations",
@@ -171,6 +183,49 @@ enum StorageBug {
             "corrupt read",
             "RaftLog.read",
             c -> c.on(CorruptionException.class, _ -> List.of())),
+    VOTE_HAS_NO_CHECKSUM(
+            "BlackBox.logDetectsCorruptionOfEachField",
+            "hard state",
+            "RaftLog.hardState",
+            c -> {
+                HardState state = c.log().hardState();
+                return new HardState(
+                        state.term(), unchecked(c, state.vote(), new byte[0]), state.commit());
+            }),
+    TYPE_HAS_NO_CHECKSUM(
+            "BlackBox.logDetectsCorruptionOfEachField",
+            "entry type",
+            "RaftLog.read",
+            c -> {
+                List<Object> entries = new ArrayList<>((List<?>) c.proceed());
+                LogEntry first = (LogEntry) entries.getFirst();
+                int type = (int) unchecked(c, first.type(), first.data());
+                entries.set(0, new LogEntry(first.index(), first.term(), type, first.data()));
+                return entries;
+            }),
+    REPLACEMENT_KEEPS_DURABLE_INDEX(
+            "Fault.replacementLowersDurableIndexUntilItIsSynced",
+            "but was: <6>",
+            "RaftLog.(append|durableIndex)",
+            c -> {
+                long highest =
+                        c.counter().accumulateAndGet((int) c.log().durableIndex(), Math::max);
+                return c.arguments == null ? highest : c.proceed();
+            }),
+    RESET_OVERTAKES_APPEND(
+            "Reopen.resetTakesEffectAfterPendingAppends",
+            "hard state",
+            "RaftLog.reset",
+            c -> {
+                HardState pending = c.log().hardState();
+                c.proceed();
+                return c.log().append(List.of(), pending).join();
+            }),
+    LOG_GROWS_ON_REOPEN(
+            "Reopen.reopeningDoesNotGrowLogFiles",
+            "bytes after",
+            "StorageProvider.openLog",
+            StorageBug::openAndLeak),
     LOG_EXCEEDS_BUDGET(
             "Resource.logStaysWithinMemoryBudget",
             "memory in use",
@@ -358,6 +413,34 @@ enum StorageBug {
             c -> c.on(ClosedException.class, _ -> null)),
     LEAKS_ABANDONED_INSTALL(
             "Reopen.abandonedInstallIsCleanedUp", "bytes after", "FileIo.delete", _ -> null),
+    STATE_GROWS_ON_REOPEN(
+            "Reopen.reopeningDoesNotGrowStateFiles",
+            "bytes after",
+            "StorageProvider.openState",
+            StorageBug::openAndLeak),
+    NEVER_RECLAIMS_RECORDS(
+            "Resource.idleStateStoreReclaimsSpaceOfDeletedRecords",
+            "bytes on disk",
+            "FileIo.delete",
+            _ -> null),
+    CLOSE_ENDS_SCAN_SILENTLY(
+            "State.readDuringCloseOfViewIsCorrectOrRejected",
+            "read during close",
+            "Cursor.next",
+            c -> {
+                // Stands for I/O, during which another thread runs even on one core.
+                LockSupport.parkNanos(100_000);
+                return c.on(ClosedException.class, _ -> false);
+            }),
+    POSITION_HAS_NO_CHECKSUM(
+            "BlackBox.stateDetectsCorruptionOfKeyAndPosition",
+            "no checksum covers",
+            "(StateStore|ReadView).applied",
+            c -> {
+                LogPosition position = (LogPosition) c.proceed();
+                return new LogPosition(
+                        unchecked(c, position.index(), new byte[0]), position.term());
+            }),
     GET_HIDES_CORRUPTION(
             "BlackBox.stateDetectsCorruptionInReadsAndVerify",
             "corrupt read",
@@ -442,6 +525,31 @@ enum StorageBug {
             "after RESET",
             "RaftLog.reset",
             c -> c.withoutFsyncIf(true)),
+    TERM_NOT_SYNCED(
+            "BlackBox.acknowledgedLogWriteSurvivesPowerLoss.8",
+            "after TERM_ONLY",
+            "RaftLog.append",
+            c -> c.withoutFsyncIf(c.arguments[1] instanceof HardState state && state.vote() == 0)),
+    COMMIT_INDEX_NOT_SYNCED(
+            "BlackBox.acknowledgedLogWriteSurvivesPowerLoss.9",
+            "after COMMIT_ONLY",
+            "RaftLog.append",
+            c -> c.withoutFsyncIf(onlyCommits(c))),
+    LAST_BATCH_DECIDES_FSYNC(
+            "BlackBox.acknowledgedLogWriteSurvivesPowerLoss.10",
+            "after GROUP_ENDING",
+            "RaftLog.append",
+            c -> c.withoutFsyncIf(c.counter().getAndSet(c.entries().size()) > 0 && onlyCommits(c))),
+    FIRST_BATCH_DECIDES_FSYNC(
+            "BlackBox.acknowledgedLogWriteSurvivesPowerLoss.11",
+            "after GROUP_STARTING",
+            "RaftLog.append",
+            c -> c.withoutFsyncIf(c.counter().getAndSet(onlyCommits(c) ? 1 : 0) == 1)),
+    RECOVERED_LOG_NOT_SYNCED(
+            "BlackBox.recoveredDataSurvivesPowerLoss.0",
+            "after recovery",
+            "StorageProvider.openLog",
+            c -> c.withoutFsyncIf(Files.exists(c.directory().resolve("STAMP")))),
     COMMIT_NOT_SYNCED(
             "BlackBox.durableStateSurvivesPowerLoss.0",
             "after SYNC",
@@ -487,6 +595,14 @@ enum StorageBug {
             "must cause NoSpace",
             "RaftLog.append",
             c -> c.on(NoSpaceException.class, _ -> fatal())),
+    BATCH_SURVIVES_FAILED_PREDECESSOR(
+            "BlackBox.logSurvivesFullDisk",
+            "an earlier one failed",
+            "RaftLog.append",
+            c ->
+                    c.entries().getFirst().index() > c.log().lastIndex() + 1
+                            ? done()
+                            : c.on(NoSpaceException.class, _ -> noSpace())),
     FULL_STORE_IS_FATAL(
             "BlackBox.stateSurvivesFullDisk",
             "must cause NoSpace",
@@ -522,6 +638,35 @@ enum StorageBug {
 
     private static Object fatal() {
         throw new FatalException("planted", null);
+    }
+
+    private static Object noSpace() {
+        return CompletableFuture.failedFuture(new NoSpaceException("planted", null));
+    }
+
+    private static boolean onlyCommits(Call call) {
+        HardState current = call.log().hardState();
+        return call.entries().isEmpty()
+                && call.arguments[1] instanceof HardState state
+                && state.term() == current.term()
+                && state.vote() == current.vote();
+    }
+
+    /** Reads a field from a file without a checksum, which the first call writes. */
+    private static long unchecked(Call call, long field, byte[] payload) throws IOException {
+        Path file = call.directory().resolve("field");
+        if (!Files.exists(file)) {
+            Files.write(
+                    file,
+                    ByteBuffer.allocate(8 + payload.length).putLong(field).put(payload).array());
+        }
+        return ByteBuffer.wrap(Files.readAllBytes(file)).getLong();
+    }
+
+    private static Object openAndLeak(Call call) throws Throwable {
+        Object opened = call.proceed();
+        Files.write(Files.createTempFile(call.directory(), "leak", ""), new byte[4096]);
+        return opened;
     }
 
     private static boolean replaces(Call call) {

@@ -58,8 +58,7 @@ class StorageBugsIT {
         assertEquals(1, results.size());
         TestExecutionResult result = results.getFirst();
         String failure = result.getThrowable().map(Throwable::toString).orElse("");
-        assumeFalse(
-                failure.matches("(?s).*TestAborted.*(NOT CHECKED|Linux).*"), failure);
+        assumeFalse(failure.matches("(?s).*TestAborted.*(NOT CHECKED|Linux).*"), failure);
         assertEquals(TestExecutionResult.Status.FAILED, result.getStatus(), failure);
         assertTrue(failure.contains(bug.failure), "failed for an unexpected reason: " + failure);
     }

@@ -11,9 +11,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
 import io.quorate.spi.storage.HardState;
+import io.quorate.spi.storage.LogEntry;
+import io.quorate.spi.storage.LogIdentity;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.ReadView;
@@ -42,8 +42,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 
 /**
  * Corruption and power-loss tests that work directly on a backend's files, so they also apply to
@@ -111,27 +114,27 @@ public abstract class BlackBoxContract {
         Random workloadRandom = new Random(21);
         StateModel model = StateModel.of(store);
         for (int i = 0; i < 120; i++) model = model.randomStep(workloadRandom, store);
-        LogPosition position = new LogPosition(model.applied().index() + 1, model.applied().term());
-        store.commit(new WriteBatch(), position, Durability.SYNC).join();
-        StateModel expected = new StateModel(position, model.keyspaces());
+        byte[] value = RaftLogContract.entry(1, 1, 64).data();
+        StateModel expected = model.withPut(KEYS, WriterProcess.key(1), value);
+        WriteBatch batch = new WriteBatch();
+        batch.put(KEYS, WriterProcess.key(1), value);
+        store.commit(batch, expected.applied(), Durability.SYNC).join();
         store.close();
         TreeMap<String, byte[]> image = capture(storeDirectory);
         AtomicInteger detectedCount = new AtomicInteger();
         Seeds.forEachSeed(
                 TRIALS,
                 seed -> {
-                    Path path = writeImage(flipRandomBit(image, new Random(seed)));
-                    try {
-                        try (StateStore reopened = openState(path)) {
-                            assertEquals("", expected.difference(reopened));
-                            reopened.verify();
-                        }
-                    } catch (StorageException.CorruptionException e) {
+                    if (detects(flipRandomBit(image, new Random(seed)), expected)) {
                         detectedCount.incrementAndGet();
                     }
-                    delete(path);
                 });
-        assertTrue(detectedCount.get() > 0 || Seeds.isQuickCheck(), "no corruption was detected");
+        // Random flips may all miss the live data.
+        for (byte[] file : image.values()) {
+            for (int at : StoredValues.findBytes(file, value)) file[at] ^= 1;
+        }
+        assertTrue(
+                detects(image, expected) || detectedCount.get() > 0, "no corruption was detected");
     }
 
     @Test
@@ -225,6 +228,122 @@ public abstract class BlackBoxContract {
         });
     }
 
+    /** Random flips rarely hit a field of a few bytes. */
+    @Test
+    @FullRunOnly
+    void logDetectsCorruptionOfEachField() throws IOException {
+        assumePart(Part.LOG);
+        LogIdentity identity = new LogIdentity(0x11_9d3c_62e5L, 0x12_4be7_a817L);
+        LogPosition base = new LogPosition(0x13_c58a_3d70L, 0x14_27f1_9b4dL);
+        byte[] payload = RaftLogContract.entry(1, 1, 32).data();
+        LogEntry entry = new LogEntry(base.index() + 1, 0x15_e639_54abL, 0x5b, payload);
+        HardState state = new HardState(0x16_7ad2_c193L, 0x17_b46e_0fd9L, entry.index());
+        Path storeDirectory = Files.createDirectory(directory.resolve("store"));
+        LogModel withoutLastBatch;
+        LogModel complete;
+        try (RaftLog log = openLog(storeDirectory)) {
+            log.initialize(identity);
+            log.reset(base.index(), base.term());
+            await(log.append(List.of(entry), state));
+            withoutLastBatch = LogModel.of(log);
+            // Corruption of the last synced batch is indistinguishable from a torn write.
+            await(
+                    log.append(
+                            List.of(RaftLogContract.entry(entry.index() + 1, entry.term(), 200)),
+                            null));
+            complete = LogModel.of(log);
+        }
+        corruptEachField(
+                storeDirectory,
+                List.of(
+                        identity.clusterId(),
+                        identity.memberId(),
+                        base.index(),
+                        base.term(),
+                        entry.index(),
+                        entry.term(),
+                        state.term(),
+                        state.vote()),
+                file -> StoredValues.findByteNear(file, entry.type(), payload),
+                path -> {
+                    try (RaftLog log = openLog(path)) {
+                        return (log.lastIndex() == entry.index() ? withoutLastBatch : complete)
+                                .difference(log);
+                    }
+                });
+    }
+
+    @Test
+    @FullRunOnly
+    void stateDetectsCorruptionOfKeyAndPosition() throws IOException {
+        assumePart(Part.STATE);
+        LogPosition position = new LogPosition(0x13_c58a_3d70L, 0x14_27f1_9b4dL);
+        byte[] key = RaftLogContract.entry(1, 1, 32).data();
+        Path storeDirectory = Files.createDirectory(directory.resolve("store"));
+        StateModel model;
+        try (StateStore store = openState(storeDirectory)) {
+            WriteBatch batch = new WriteBatch();
+            batch.put(KEYS, key, new byte[1]);
+            await(store.commit(batch, position, Durability.SYNC));
+            model = StateModel.of(store);
+        }
+        corruptEachField(
+                storeDirectory,
+                List.of(position.index(), position.term()),
+                file -> StoredValues.findBytes(file, key),
+                path -> {
+                    try (StateStore store = openState(path)) {
+                        return model.difference(store);
+                    }
+                });
+    }
+
+    /**
+     * Flips a bit in one stored field at a time. Skips the test if no field is found.
+     *
+     * @param numbers the values of the numeric fields
+     * @param otherFields returns the offsets of other fields in a file
+     * @param difference opens a directory, and describes how it differs from what was written
+     */
+    private void corruptEachField(
+            Path storeDirectory,
+            List<Long> numbers,
+            Function<byte[], List<Integer>> otherFields,
+            Function<Path, String> difference)
+            throws IOException {
+        Map<String, byte[]> image = capture(storeDirectory);
+        boolean found = false;
+        for (Map.Entry<String, byte[]> file : image.entrySet()) {
+            byte[] bytes = file.getValue();
+            Set<Integer> offsets = new TreeSet<>(otherFields.apply(bytes));
+            for (long number : numbers) offsets.addAll(StoredValues.findNumber(bytes, number));
+            for (int at : offsets) {
+                bytes[at] ^= 1;
+                Path path = writeImage(image);
+                bytes[at] ^= 1;
+                String message = "no checksum covers offset " + at + " of " + file.getKey();
+                assertIntactOrDetected(() -> assertEquals("", difference.apply(path), message));
+                delete(path);
+                found = true;
+            }
+        }
+        assumeTrue(found, "the backend does not store fields verbatim");
+    }
+
+    /** Returns true if the store reports corruption, and otherwise asserts that it is intact. */
+    private boolean detects(Map<String, byte[]> image, StateModel expected) throws IOException {
+        Path path = writeImage(image);
+        try (StateStore store = openState(path)) {
+            assertEquals("", expected.difference(store));
+            store.verify();
+            return false;
+        } catch (StorageException.CorruptionException e) {
+            return true;
+        } finally {
+            delete(path);
+        }
+    }
+
     private static void assertIntactOrDetected(Runnable assertIntact) {
         try {
             assertIntact.run();
@@ -233,17 +352,15 @@ public abstract class BlackBoxContract {
         }
     }
 
-    /** Flips a bit in each stored copy of a random value. Skips the test if there is none. */
+    /** Flips bits in each stored copy of a random value. Skips the test if there is none. */
     private void corrupt(byte[] value) throws IOException {
         boolean found = false;
         for (Map.Entry<String, byte[]> file : DirectoryImages.captureLive(directory).entrySet()) {
-            String content = new String(file.getValue(), ISO_8859_1);
-            String part = new String(value, value.length / 2, 8, ISO_8859_1);
-            for (int at = content.indexOf(part); at >= 0; at = content.indexOf(part, at + 1)) {
+            for (int at : StoredValues.findBytes(file.getValue(), value)) {
                 try (var out =
                         new RandomAccessFile(directory.resolve(file.getKey()).toFile(), "rw")) {
                     out.seek(at);
-                    out.write(part.charAt(0) ^ 1);
+                    out.write(file.getValue()[at] ^ 1);
                 }
                 found = true;
             }
@@ -296,6 +413,32 @@ public abstract class BlackBoxContract {
             assertDoesNotThrow(
                     () -> assertRecovered(disk.directory(), durable),
                     "not durable after " + cut + "; check for a missing fsync");
+        }
+    }
+
+    /** A member acknowledges what it finds after a crash without writing it again. */
+    @ParameterizedTest
+    @EnumSource
+    @FullRunOnly
+    void recoveredDataSurvivesPowerLoss(Part part) throws Exception {
+        assumeTrue(SyncTrap.supportsArchitecture(), "requires Linux on x86-64 or AArch64");
+        try (LoopDisk disk = mount(part)) {
+            Path data = disk.directory();
+            long acknowledged = start("unsynced:" + part, part, disk).awaitSyncTrap();
+            long recovered = start("recovery-cut:" + part, part, disk).awaitPowerCut(data);
+            long durable = Math.max(acknowledged, recovered);
+            disk.restart();
+            assertDoesNotThrow(
+                    () -> {
+                        if (part == Part.STATE) {
+                            assertRecovered(data, durable);
+                            return;
+                        }
+                        try (RaftLog log = openLog(data)) {
+                            Workload.SMALL_BATCHES.assertRecovered(log, durable);
+                        }
+                    },
+                    "not durable after recovery; sync the data that a killed process left");
         }
     }
 

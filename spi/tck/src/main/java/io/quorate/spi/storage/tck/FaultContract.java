@@ -384,6 +384,27 @@ public abstract class FaultContract extends SimulatedDiskContract {
         log.close();
     }
 
+    @Test
+    @FullRunOnly
+    void replacementLowersDurableIndexUntilItIsSynced() {
+        SimulatedDisk disk = new SimulatedDisk();
+        try (RaftLog log = openLog(disk)) {
+            RaftLogContract.await(log.append(RaftLogContract.entries(1, 6, 1), null));
+            CompletableFuture<Void> releaseSync = new CompletableFuture<>();
+            disk.injectFaults((operation, path) -> {
+                if (operation.isSync()) awaitCompletion(releaseSync);
+            });
+            CompletableFuture<Void> pending = log.append(RaftLogContract.entries(4, 6, 2), null);
+            try {
+                assertEquals(3, log.durableIndex());
+            } finally {
+                releaseSync.complete(null);
+            }
+            RaftLogContract.await(pending);
+            assertEquals(6, log.durableIndex());
+        }
+    }
+
     // ---- calls that must not wait for the disk ----
 
     @Test
@@ -671,9 +692,11 @@ public abstract class FaultContract extends SimulatedDiskContract {
         Random random = new Random(12);
         StateModel model = StateModel.of(store);
         for (int i = 0; i < 150; i++) model = model.randomStep(random, store);
-        LogPosition position = new LogPosition(model.applied().index() + 1, model.applied().term());
-        store.commit(new WriteBatch(), position, Durability.SYNC).join();
-        StateModel expected = new StateModel(position, model.keyspaces());
+        byte[] value = RaftLogContract.entry(1, 1, 64).data();
+        StateModel expected = model.withPut(StateStoreContract.KEYS, WriterProcess.key(1), value);
+        WriteBatch batch = new WriteBatch();
+        batch.put(StateStoreContract.KEYS, WriterProcess.key(1), value);
+        store.commit(batch, expected.applied(), Durability.SYNC).join();
         store.close();
         AtomicInteger detectedCount = new AtomicInteger();
         Seeds.forEachSeed(
@@ -681,16 +704,26 @@ public abstract class FaultContract extends SimulatedDiskContract {
                 seed -> {
                     SimulatedDisk corruptedDisk = disk.copy();
                     flipRandomBit(corruptedDisk, new Random(seed));
-                    try {
-                        try (StateStore reopened = openState(corruptedDisk)) {
-                            assertEquals("", expected.difference(reopened));
-                            reopened.verify();
-                        }
-                    } catch (StorageException.CorruptionException e) {
-                        detectedCount.incrementAndGet();
-                    }
+                    if (detects(corruptedDisk, expected)) detectedCount.incrementAndGet();
                 });
-        assertTrue(detectedCount.get() > 0 || Seeds.isQuickCheck(), "no bit flip was detected");
+        // Random flips may all miss the live data.
+        for (Path path : disk.files().keySet()) {
+            for (int at : StoredValues.findBytes(disk.content(path), value)) {
+                disk.flipBit(path, at, 0);
+            }
+        }
+        assertTrue(detects(disk, expected) || detectedCount.get() > 0, "no bit flip was detected");
+    }
+
+    /** Returns true if the store reports corruption, and otherwise asserts that it is intact. */
+    private boolean detects(SimulatedDisk disk, StateModel expected) {
+        try (StateStore store = openState(disk)) {
+            assertEquals("", expected.difference(store));
+            store.verify();
+            return false;
+        } catch (StorageException.CorruptionException e) {
+            return true;
+        }
     }
 
     private static void flipRandomBit(SimulatedDisk disk, Random random) {

@@ -126,7 +126,11 @@ final class FileLossInjector {
         } catch (StorageException.CorruptionException e) {
             // A supervisor would restart the member, so the second open must fail too: the first
             // one must not have hidden the loss.
-            assertThrows(StorageException.CorruptionException.class, () -> verifier.accept(path));
+            assertThrows(
+                    StorageException.CorruptionException.class,
+                    () -> verifier.accept(path),
+                    "the first open reported corruption, but the second open of the same directory"
+                            + " did not; leave corrupt files unchanged");
         }
     }
 }

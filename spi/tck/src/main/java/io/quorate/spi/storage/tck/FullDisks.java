@@ -20,6 +20,7 @@ import io.quorate.spi.storage.WriteBatch;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -34,6 +35,8 @@ final class FullDisks {
     private static final long MAX_WRITES = LoopDisk.SIZE_BYTES / VALUE_BYTES;
 
     private static final int REJECTIONS = 3;
+    private static final int QUEUE_TRIALS = 5;
+    private static final int MAX_QUEUED_BATCHES = 200;
 
     private FullDisks() {}
 
@@ -63,6 +66,8 @@ final class FullDisks {
                 model[0] = model[0].append(suffix, state);
             }
             assertEquals("", model[0].difference(log), "a replaced suffix was not restored");
+            LoopDisk.shrink(filler, 4L * VALUE_BYTES);
+            for (int i = 0; i < QUEUE_TRIALS; i++) model[0] = appendBehindLargeBatch(log, model[0]);
             LoopDisk.free(filler);
             repeatUntilAccepted(append);
         }
@@ -75,6 +80,33 @@ final class FullDisks {
             LoopDisk.free(filler);
         }
         assertEquals(List.of(), env.reportedFailures(), "a full disk must not be reported");
+    }
+
+    /** Queues batches that fit while the log writes one that does not. Returns the new content. */
+    private static LogModel appendBehindLargeBatch(RaftLog log, LogModel before) {
+        List<LogEntry> entries = new ArrayList<>();
+        List<CompletableFuture<Void>> futures = new ArrayList<>();
+        for (int i = 0; i < MAX_QUEUED_BATCHES && (i < 2 || !futures.getFirst().isDone()); i++) {
+            int bytes = i == 0 ? 16 * VALUE_BYTES : 1;
+            entries.add(entry(before.lastIndex() + 1 + i, before.hardState().term(), bytes));
+            try {
+                futures.add(log.append(List.of(entries.getLast()), null));
+            } catch (StorageException.NoSpaceException | IllegalArgumentException e) {
+                // After the rollback, the entry leaves a gap.
+                break;
+            }
+            LockSupport.parkNanos(200_000);
+        }
+        int accepted = 0;
+        for (int i = 0; i < futures.size(); i++) {
+            CompletableFuture<Void> future = futures.get(i);
+            if (!fits(() -> await(future))) continue;
+            assertEquals(i, accepted, "a batch was acknowledged although an earlier one failed");
+            accepted++;
+        }
+        LogModel after = before.append(entries.subList(0, accepted), null);
+        assertEquals("", after.difference(log), "queued batches were not rolled back");
+        return after;
     }
 
     static void runState(StorageProvider provider, TestStorageEnv env) throws IOException {

@@ -133,6 +133,11 @@ final class LoopDisk implements AutoCloseable {
         return filler;
     }
 
+    /** Releases a part of the result of {@link #fill}. */
+    static void shrink(Path filler, long bytes) throws IOException {
+        run("truncate -s -$2 \"$1\"; sync -f \"$1\"", filler, bytes);
+    }
+
     /** Deletes the result of {@link #fill}, and waits until its space is available. */
     static void free(Path filler) throws IOException {
         run("rm \"$1\"; sync -f \"${1%/*}\"", filler);
@@ -170,7 +175,7 @@ final class LoopDisk implements AutoCloseable {
         assertNotEquals(imageDevice, Files.getAttribute(directory, "unix:dev"), "not mounted");
     }
 
-    private static int call(MethodHandle function, Object... arguments) {
+    static int call(MethodHandle function, Object... arguments) {
         try {
             return (Integer) function.invokeWithArguments(arguments);
         } catch (Throwable e) {

@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Function;
 
 /**
  * Scenarios for a child process on a {@link LoopDisk}. Each cuts the power as soon as one kind of
@@ -36,6 +37,9 @@ final class PowerCuts {
     private static final long LAST_INDEX = WORKLOAD.lastIndex(BATCHES);
     private static final long COMMIT_INDEX = WORKLOAD.hardState(BATCHES).commit();
     private static final HardState NEW_VOTE = new HardState(BATCHES, 7, COMMIT_INDEX);
+    private static final HardState NEW_TERM = new HardState(BATCHES + 1, 0, COMMIT_INDEX);
+    private static final HardState NEW_COMMIT =
+            new HardState(BATCHES, WORKLOAD.hardState(BATCHES).vote(), COMMIT_INDEX + 1);
 
     private PowerCuts() {}
 
@@ -48,7 +52,11 @@ final class PowerCuts {
         REPLACE_SUFFIX,
         DURABLE_INDEX,
         COMPACT,
-        RESET
+        RESET,
+        TERM_ONLY,
+        COMMIT_ONLY,
+        GROUP_ENDING_WITH_COMMIT,
+        GROUP_STARTING_WITH_COMMIT
     }
 
     /** The last operation on a state store before the cut. */
@@ -63,6 +71,13 @@ final class PowerCuts {
 
     private static List<LogEntry> newEntries() {
         return RaftLogContract.entries(LAST_INDEX + 1, LAST_INDEX + 2, BATCHES);
+    }
+
+    /**
+     * Takes so long to write that the cut precedes its fsync if the durable index does not drop.
+     */
+    private static List<LogEntry> largeReplacement() {
+        return List.of(RaftLogContract.entry(LAST_INDEX, BATCHES + 1, 16 << 20));
     }
 
     static void run(LogCut cut, StorageProvider provider, StorageEnv env) throws IOException {
@@ -80,15 +95,63 @@ final class PowerCuts {
             case VOTE_ONLY -> last = log.append(List.of(), NEW_VOTE);
             case REPLACE_SUFFIX -> last = WORKLOAD.append(log, BATCHES + 1);
             case DURABLE_INDEX -> {
-                CompletableFuture<Void> pending = WORKLOAD.append(log, BATCHES + 1);
+                CompletableFuture<Void> pending = log.append(largeReplacement(), NEW_TERM);
                 while (!pending.isDone() && log.durableIndex() < log.lastIndex()) {
                     Thread.onSpinWait();
                 }
             }
             case COMPACT -> log.compact(COMMIT_INDEX);
             case RESET -> log.reset(LAST_INDEX + 9, BATCHES);
+            case TERM_ONLY -> last = log.append(List.of(), NEW_TERM);
+            case COMMIT_ONLY -> last = log.append(List.of(), NEW_COMMIT);
+            case GROUP_ENDING_WITH_COMMIT -> last = appendGroup(log, newEntries(), List.of());
+            case GROUP_STARTING_WITH_COMMIT -> last = appendGroup(log, List.of(), newEntries());
         }
         await(last.thenRun(powerOff));
+    }
+
+    /**
+     * Appends two batches from a callback, which typically occupies the log's writer thread, so
+     * that they share an fsync. A batch without entries advances the commit index.
+     */
+    private static CompletableFuture<Void> appendGroup(
+            RaftLog log, List<LogEntry> first, List<LogEntry> second) {
+        Function<Void, CompletableFuture<Void>> group =
+                _ ->
+                        CompletableFuture.allOf(
+                                log.append(first, first.isEmpty() ? NEW_COMMIT : null),
+                                log.append(second, second.isEmpty() ? NEW_COMMIT : null));
+        // Repeating the last batch does not change the content.
+        return WORKLOAD.append(log, BATCHES).thenCompose(group);
+    }
+
+    /** Ends the process while its last batch is only in the page cache. */
+    static void crashBeforeSync(Part part, StorageProvider provider, StorageEnv env) {
+        if (part == Part.LOG) {
+            RaftLog log = provider.openLog(env);
+            log.initialize(Workload.IDENTITY);
+            // The first writes to a file, and large ones, may sync metadata before their data.
+            for (long n = 1; n <= 5; n++) await(Workload.SMALL_BATCHES.append(log, n));
+            WriterProcess.report(5);
+            SyncTrap.killAtNextSync();
+            await(Workload.SMALL_BATCHES.append(log, 6));
+        } else {
+            StateStore store = provider.openState(env);
+            await(WORKLOAD.commit(store, 1, Durability.SYNC));
+            WriterProcess.report(1);
+            SyncTrap.killAtNextSync();
+            await(WORKLOAD.commit(store, 2, Durability.SYNC));
+        }
+    }
+
+    /** Reports the last batch that is durable according to recovery, and cuts the power. */
+    static void recover(Part part, StorageProvider provider, StorageEnv env) throws IOException {
+        Runnable powerOff = LoopDisk.powerSwitch(env.directory());
+        WriterProcess.report(
+                part == Part.LOG
+                        ? provider.openLog(env).hardState().term()
+                        : provider.openState(env).durableApplied().index());
+        powerOff.run();
     }
 
     static LogModel expected(LogCut cut) {
@@ -98,9 +161,14 @@ final class PowerCuts {
             case GROUP_COMMIT -> before;
             case ENTRIES_ONLY -> before.append(newEntries(), null);
             case VOTE_ONLY -> before.append(List.of(), NEW_VOTE);
-            case REPLACE_SUFFIX, DURABLE_INDEX -> WORKLOAD.logAfter(BATCHES + 1, 0);
+            case REPLACE_SUFFIX -> WORKLOAD.logAfter(BATCHES + 1, 0);
+            case DURABLE_INDEX -> before.append(largeReplacement(), NEW_TERM);
             case COMPACT -> before.compact(COMMIT_INDEX);
             case RESET -> before.reset(LAST_INDEX + 9, BATCHES);
+            case TERM_ONLY -> before.append(List.of(), NEW_TERM);
+            case COMMIT_ONLY -> before.append(List.of(), NEW_COMMIT);
+            case GROUP_ENDING_WITH_COMMIT, GROUP_STARTING_WITH_COMMIT ->
+                    before.append(newEntries(), NEW_COMMIT);
         };
     }
 

@@ -89,7 +89,7 @@ public abstract class RaftLogContract {
             LogEntry actualEntry = actual.get(i);
             assertEquals(expectedEntry.index(), actualEntry.index());
             assertEquals(expectedEntry.term(), actualEntry.term());
-            assertEquals(expectedEntry.type(), actualEntry.type());
+            assertEquals(expectedEntry.type(), actualEntry.type(), "entry type");
             assertArrayEquals(expectedEntry.data(), actualEntry.data());
         }
     }
@@ -352,8 +352,8 @@ public abstract class RaftLogContract {
     }
 
     /**
-     * The engine appends from a completion callback when it runs the Raft event loop inline on the
-     * thread that completes an append.
+     * The engine appends and compacts from a completion callback when it runs the Raft event loop
+     * inline on the thread that completes an append.
      */
     @Test
     void allowsAppendFromCompletionCallback() {
@@ -370,6 +370,7 @@ public abstract class RaftLogContract {
 
     private void appendNext(long index, int lastIndex, CompletableFuture<Void> finished) {
         try {
+            if (index % 20 == 0) log.compact(index - 2);
             log.append(List.of(entry(index, 1, 30)), new HardState(1, 1, index - 1))
                     .whenComplete((done, thrown) -> {
                         if (thrown != null) finished.completeExceptionally(thrown);

@@ -32,10 +32,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.ObjLongConsumer;
 
 /**
@@ -332,6 +334,26 @@ public abstract class ReopenContract {
             log.reset(10, 2);
             model.assertMatches(log);
             assertEquals(10, log.durableIndex());
+        }
+        try (RaftLog log = openLog()) {
+            model.assertMatches(log);
+        }
+    }
+
+    @Test
+    @FullRunOnly
+    void resetTakesEffectAfterPendingAppends() {
+        Workload workload = Workload.SNAPSHOTS;
+        long index = workload.lastIndex(20) - 1;
+        LogModel model = workload.logAfter(20, 0).reset(index, 20);
+        try (RaftLog log = openLog()) {
+            log.initialize(Workload.IDENTITY);
+            List<CompletableFuture<Void>> pending = new ArrayList<>();
+            for (long n = 1; n <= 20; n++) pending.add(workload.append(log, n));
+            log.reset(index, 20);
+            pending.forEach(RaftLogContract::await);
+            model.assertMatches(log);
+            assertEquals(index, log.durableIndex());
         }
         try (RaftLog log = openLog()) {
             model.assertMatches(log);

@@ -314,6 +314,12 @@ public final class SimulatedDisk implements FileIo {
         if (offset < inode.syncedSize) inode.syncedBytes[offset] ^= (byte) (1 << bit);
     }
 
+    /** Returns a copy of the content of a file. */
+    synchronized byte[] content(Path path) {
+        Inode inode = Objects.requireNonNull(files.get(path), "no such file");
+        return Arrays.copyOf(inode.bytes, inode.size);
+    }
+
     /** Returns the total size of all files in bytes. */
     public synchronized long totalBytes() {
         long sum = 0;

@@ -870,4 +870,31 @@ public abstract class StateStoreContract {
             assertKeys(List.of(), readKeys(view, KEYS, null, null, false));
         }
     }
+
+    /** A scan that silently ends early would send an incomplete snapshot. */
+    @Test
+    @FullRunOnly
+    void readDuringCloseOfViewIsCorrectOrRejected() {
+        await(Workload.SNAPSHOTS.commit(store, 1, Durability.SYNC));
+        StateModel expected = Workload.SNAPSHOTS.stateAfter(1);
+        for (int i = 0; i < Seeds.scaled(50); i++) {
+            ReadView view = store.view();
+            CompletableFuture<Void> reading = new CompletableFuture<>();
+            Races.readWhile(
+                    () -> {
+                        try {
+                            assertEquals("", expected.difference(view), "read during close");
+                        } catch (StorageException.ClosedException e) {
+                            // Expected: the view was closed first.
+                        } finally {
+                            reading.complete(null);
+                        }
+                    },
+                    () -> {
+                        await(reading);
+                        view.close();
+                    });
+        }
+        assertEquals("", expected.difference(store));
+    }
 }

@@ -75,6 +75,7 @@ enum Workload {
     }
 
     void writeForever(RaftLog log) {
+        SyncTrap.delaySyncs();
         log.initialize(IDENTITY);
         for (long n = 1; ; n++) {
             append(log, n).join();
@@ -139,6 +140,7 @@ enum Workload {
     }
 
     void writeForever(StateStore store) {
+        SyncTrap.delaySyncs();
         for (long n = 1; ; n++) WriterProcess.report(write(store, n));
     }
 

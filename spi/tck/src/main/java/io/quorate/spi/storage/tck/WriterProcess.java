@@ -172,6 +172,11 @@ final class WriterProcess implements AutoCloseable {
         return acknowledged;
     }
 
+    /** Like {@link #awaitSuccess}, but accepts that a {@link SyncTrap} kills the child. */
+    long awaitSyncTrap() throws IOException, InterruptedException {
+        return waitForExit() == SyncTrap.EXIT_STATUS ? acknowledged : awaitSuccess();
+    }
+
     /** Like {@link #awaitSuccess}, but accepts a crash once the directory's disk has failed. */
     long awaitPowerCut(Path directory) throws IOException, InterruptedException {
         if (waitForExit() != ABORTED) awaitSuccess();
@@ -356,6 +361,8 @@ final class WriterProcess implements AutoCloseable {
             case "budget" -> ResourceContract.runInChild(provider, Part.valueOf(mode[1]), env);
             case "log-cut" -> PowerCuts.run(PowerCuts.LogCut.valueOf(mode[1]), provider, env);
             case "state-cut" -> PowerCuts.run(PowerCuts.StateCut.valueOf(mode[1]), provider, env);
+            case "unsynced" -> PowerCuts.crashBeforeSync(Part.valueOf(mode[1]), provider, env);
+            case "recovery-cut" -> PowerCuts.recover(Part.valueOf(mode[1]), provider, env);
             case "lazy" -> PowerCuts.commitWithLazyTail(provider.openState(env));
             case "cut" -> LoopDisk.powerSwitch(env.directory()).run();
             case "failed-disk" -> PowerCuts.writeToFailedDisk(Part.valueOf(mode[1]), provider, env);
