@@ -243,7 +243,8 @@ final class WriterProcess implements AutoCloseable {
         for (int i = 0; i < count; i++) {
             if (readReport()) continue;
             close();
-            throw new AssertionError("the child process failed: " + failure);
+            int status = process.exitValue();
+            throw new AssertionError("the child process failed (exit " + status + "): " + failure);
         }
     }
 
