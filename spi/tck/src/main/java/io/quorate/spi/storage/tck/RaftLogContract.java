@@ -89,7 +89,7 @@ public abstract class RaftLogContract {
             LogEntry actualEntry = actual.get(i);
             assertEquals(expectedEntry.index(), actualEntry.index());
             assertEquals(expectedEntry.term(), actualEntry.term());
-            assertEquals(expectedEntry.type(), actualEntry.type());
+            assertEquals(expectedEntry.type(), actualEntry.type(), "entry type");
             assertArrayEquals(expectedEntry.data(), actualEntry.data());
         }
     }
@@ -352,8 +352,8 @@ public abstract class RaftLogContract {
     }
 
     /**
-     * The engine appends from a completion callback when it runs the Raft event loop inline on the
-     * thread that completes an append.
+     * The engine appends and compacts from a completion callback when it runs the Raft event loop
+     * inline on the thread that completes an append.
      */
     @Test
     void allowsAppendFromCompletionCallback() {
@@ -370,6 +370,7 @@ public abstract class RaftLogContract {
 
     private void appendNext(long index, int lastIndex, CompletableFuture<Void> finished) {
         try {
+            if (index % 20 == 0) log.compact(index - 2);
             log.append(List.of(entry(index, 1, 30)), new HardState(1, 1, index - 1))
                     .whenComplete((done, thrown) -> {
                         if (thrown != null) finished.completeExceptionally(thrown);
@@ -445,8 +446,8 @@ public abstract class RaftLogContract {
     }
 
     @Test
+    @FullRunOnly
     void diskUseStaysBoundedWhileAppendingAndCompacting() {
-        Seeds.assumeFullRun();
         for (int round = 0; round < 4; round++) appendAndCompact();
         long maxDiskBytes = 3 * log.sizeOnDisk() + (1 << 20);
         // Background cleanup may lag. So may preallocation, in which case the first size was too
@@ -486,12 +487,14 @@ public abstract class RaftLogContract {
     }
 
     @Test
+    @FullRunOnly
     void rejectsUnknownSetting(@TempDir Path other) {
         StorageEnv env = TestStorageEnv.forDirectory(other).with("no-such-setting", "1");
         assertThrows(RuntimeException.class, () -> provider().openLog(env).close());
     }
 
     @Test
+    @FullRunOnly
     void sizeOnDiskCoversEntries() {
         await(log.append(List.of(entry(1, 1, 200_000)), null));
         assertTrue(
@@ -501,6 +504,7 @@ public abstract class RaftLogContract {
 
     /** A reentrant lock lets the callback itself append, but can deadlock with the engine's. */
     @Test
+    @FullRunOnly
     void completesFuturesWithoutHoldingLock() {
         for (int i = 1; i <= Seeds.repetitions(20); i++) {
             await(
@@ -517,6 +521,7 @@ public abstract class RaftLogContract {
     }
 
     @Test
+    @FullRunOnly
     void pendingReplacementsAreVisibleAtOnce() {
         log.initialize(Workload.IDENTITY);
         for (long n = 1; n <= 30; n++) {
@@ -528,8 +533,8 @@ public abstract class RaftLogContract {
     }
 
     @Test
+    @FullRunOnly
     void supportsConcurrentReadsDuringAppendsAndCompaction() {
-        Seeds.assumeFullRun();
         await(log.append(entries(1, 100, 1), null));
         Races.readWhile(
                 () -> {

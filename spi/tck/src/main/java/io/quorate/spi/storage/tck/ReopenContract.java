@@ -32,10 +32,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.ObjLongConsumer;
 
 /**
@@ -280,6 +282,7 @@ public abstract class ReopenContract {
 
     @ParameterizedTest
     @EnumSource
+    @FullRunOnly
     void rejectsDirectoryOfAnotherPlugin(Part part) throws IOException {
         assumePart(part);
         new FormatMarker("another", part, 1).verifyOrCreate(new NioFileIo(), directory);
@@ -290,6 +293,7 @@ public abstract class ReopenContract {
 
     @ParameterizedTest
     @EnumSource
+    @FullRunOnly
     void leavesForeignSubdirectoriesAlone(Part part) throws Exception {
         Path foreign = Files.createDirectory(directory.resolve("lost+found")).resolve("file");
         Files.createFile(foreign);
@@ -299,6 +303,7 @@ public abstract class ReopenContract {
     }
 
     @Test
+    @FullRunOnly
     void logKeepsFullRangeOfFieldsAndItsChecksAfterReopen() {
         long big = 1L << 40;
         List<LogEntry> entries =
@@ -320,6 +325,7 @@ public abstract class ReopenContract {
     }
 
     @Test
+    @FullRunOnly
     void resetInsideLogDiscardsLaterEntriesPermanently() {
         LogModel model;
         try (RaftLog log = openLog()) {
@@ -335,6 +341,27 @@ public abstract class ReopenContract {
     }
 
     @Test
+    @FullRunOnly
+    void resetTakesEffectAfterPendingAppends() {
+        Workload workload = Workload.SNAPSHOTS;
+        long index = workload.lastIndex(20) - 1;
+        LogModel model = workload.logAfter(20, 0).reset(index, 20);
+        try (RaftLog log = openLog()) {
+            log.initialize(Workload.IDENTITY);
+            List<CompletableFuture<Void>> pending = new ArrayList<>();
+            for (long n = 1; n <= 20; n++) pending.add(workload.append(log, n));
+            log.reset(index, 20);
+            pending.forEach(RaftLogContract::await);
+            model.assertMatches(log);
+            assertEquals(index, log.durableIndex());
+        }
+        try (RaftLog log = openLog()) {
+            model.assertMatches(log);
+        }
+    }
+
+    @Test
+    @FullRunOnly
     void positionAndSizeInUseSurviveInstallAndReopen() {
         StateModel model = Workload.LARGE_BATCHES.stateAfter(1L << 40);
         try (StateStore store = openState()) {
@@ -352,6 +379,7 @@ public abstract class ReopenContract {
 
     @ParameterizedTest
     @EnumSource
+    @FullRunOnly
     void logWritesAreAtomicAtAnyCrashPoint(Workload workload) throws IOException {
         assumePart(Part.LOG);
         forEachCrashImage(
@@ -367,6 +395,7 @@ public abstract class ReopenContract {
 
     @ParameterizedTest
     @EnumSource
+    @FullRunOnly
     void stateWritesAreAtomicAtAnyCrashPoint(Workload workload) throws IOException {
         assumePart(Part.STATE);
         forEachCrashImage(
@@ -387,7 +416,6 @@ public abstract class ReopenContract {
             Map<String, String> settings,
             ObjLongConsumer<Path> verifier)
             throws IOException {
-        Seeds.assumeFullRun();
         assumeTrue(Files.exists(Path.of("/proc/self/task")), "suspending a process requires Linux");
         Path data = Files.createDirectory(directory.resolve("store"));
         try (WriterProcess child =
