@@ -47,10 +47,8 @@ public final class TlsContexts {
     private final Optional<ReloadingCaFile> caFile;
     private final AddressCheck addressCheck;
 
-    /** Shared with the copies of this object. */
-    private final Map<Use, Cached> cache;
-
-    private record Use(boolean inbound, AddressCheck addressCheck) {}
+    /** By direction and address check. Shared with the copies of this object. */
+    private final Map<List<?>, Cached> cache;
 
     /** A context, and the managers for the content of the files, which are compared by identity. */
     private record Cached(List<Object> sources, SSLContext context) {}
@@ -276,7 +274,7 @@ public final class TlsContexts {
             throws IOException, GeneralSecurityException {
         Optional<GoTrustManager> roots = caFile.map(ReloadingCaFile::currentTrustManager);
         List<Object> sources = List.of(keys, roots);
-        var use = new Use(inbound, addressCheck);
+        List<?> use = List.of(inbound, addressCheck);
         Cached cached = cache.get(use);
         if (cached != null && cached.sources.equals(sources)) return cached.context;
 

@@ -133,6 +133,8 @@ public final class AotWarmup {
                             member.name + "/secure/"));
         }
         clientFutures.forEach(CompletableFuture::join);
+        WarmupWorkload.runConnections(
+                ClientConfig.of(members.getFirst().plainUrl).withTimeouts(TIMEOUT, TIMEOUT));
         WarmupWorkload.runHttp(members.getFirst().plainUrl);
         var proxy = OptionalModules.find(ProxyProvider.class, ProxyProvider.MODULE);
         if (proxy.isPresent()) proxy.get().warmUp(members.getFirst().plainUrl);

@@ -28,6 +28,7 @@ final class WarmupWorkload {
      */
     private static final int GRPC_ROUNDS = 120;
 
+    private static final int CONNECTIONS = 600;
     private static final int KEY_COUNT = 20;
     private static final int JSON_ROUNDS = 20;
     private static final ByteString VALUE = ByteString.copyFrom(new byte[256]);
@@ -76,6 +77,15 @@ final class WarmupWorkload {
             client.leases().revoke(leaseId);
             client.maintenance().status();
             client.cluster().list(true);
+        }
+    }
+
+    /** Opens and closes connections, as all clients do after a restart. */
+    static void runConnections(ClientConfig config) {
+        for (int i = 0; i < CONNECTIONS; i++) {
+            try (Client client = Client.connect(config)) {
+                client.kv().get("key");
+            }
         }
     }
 
