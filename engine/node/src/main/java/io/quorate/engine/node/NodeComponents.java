@@ -581,7 +581,7 @@ final class NodeComponents {
                 identityGate,
                 timelines,
                 roles,
-                peerClient::tryHandle,
+                peerClient::handle,
                 snapshots,
                 appendStatistics,
                 handler -> transport.open(identity.clusterId(), self, handler));

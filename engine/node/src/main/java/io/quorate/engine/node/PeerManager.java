@@ -6,7 +6,12 @@ import static java.util.Objects.requireNonNull;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.engine.node.codec.Envelope;
+import io.quorate.engine.node.codec.IdentityRefusal;
+import io.quorate.engine.node.codec.PeerCall;
+import io.quorate.engine.node.codec.PeerMessage;
+import io.quorate.engine.node.codec.RaftMessage;
 import io.quorate.engine.node.codec.RaftMessageCodec;
+import io.quorate.engine.node.codec.TimelineNotice;
 import io.quorate.engine.node.membership.IdentityGate;
 import io.quorate.engine.node.metrics.AppendStatistics;
 import io.quorate.engine.node.peer.PeerHandler;
@@ -44,7 +49,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.BiPredicate;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -94,7 +99,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
 
     private final VoterConnections voterConnections;
     private final PeerRoles roles;
-    private final BiPredicate<Long, Message> requestHandler;
+    private final BiConsumer<Long, PeerCall> callHandler;
     private final Transport transport;
 
     // Encoded messages awaiting the next flush, by member ID. Confined to the Raft thread.
@@ -117,7 +122,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
      * @param raftEventSink receives the incoming messages
      * @param shutdown notified, possibly repeatedly, when a peer reports that this member was
      *     removed, and if the data directory is not that of this member
-     * @param requestHandler gets each message and its sender, and returns false if it is for Raft
+     * @param callHandler gets each call, and the member ID of its connection
      * @param transportOpener opens the transport, given the handler of its callbacks
      */
     PeerManager(
@@ -128,7 +133,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
             IdentityGate identityGate,
             TimelineGate timelines,
             PeerRoles roles,
-            BiPredicate<Long, Message> requestHandler,
+            BiConsumer<Long, PeerCall> callHandler,
             SnapshotTransfers snapshots,
             AppendStatistics appendStatistics,
             Function<PeerHandler, Transport> transportOpener) {
@@ -140,7 +145,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
         this.identityGate = identityGate;
         this.timelines = timelines;
         this.roles = roles;
-        this.requestHandler = requestHandler;
+        this.callHandler = callHandler;
         this.snapshots = snapshots;
         this.appendStatistics = appendStatistics;
         this.voterConnections = new VoterConnections(localId, VOTER_LIST_TICKS, this::isConnected);
@@ -182,10 +187,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
     /** Called at each Raft tick. */
     void tick() {
         identityGate.tick(this::sendNow, shutdown::fail);
-        timelines
-                .pollNotice()
-                .filter(notice -> isConnected(notice.to()))
-                .ifPresent(notice -> sendNow(Envelope.of(notice, false)));
+        timelines.pollNotice().filter(notice -> isConnected(notice.to())).ifPresent(this::sendNow);
         voterConnections.tick(
                 state.membership().members().stream()
                         .filter(member -> !member.learner())
@@ -206,28 +208,27 @@ final class PeerManager implements PeerSender, AutoCloseable {
 
     @Override
     public void send(Message message) {
-        Optional<Envelope> envelope = gate.wrap(message).filter(this::isDeliverable);
-        if (envelope.isEmpty()) return;
-        byte[] bytes = encode(roles.addTo(voterConnections.addTo(envelope.get())));
+        Optional<RaftMessage> wrapped = gate.wrap(message).filter(this::isDeliverable);
+        if (wrapped.isEmpty()) return;
+        byte[] bytes = encode(roles.addTo(voterConnections.addTo(wrapped.get())));
         appendStatistics.sent(message, bytes.length);
         unsentMessages.computeIfAbsent(message.to(), to -> new ArrayList<>()).add(bytes);
     }
 
     /** Sends a message that is not from Raft. Thread-safe; does not block. */
-    void sendNow(Envelope envelope) {
-        transport.send(envelope.message().to(), encode(envelope));
+    void sendNow(PeerMessage message) {
+        transport.send(message.to(), encode(message));
     }
 
     /** Encodes an outgoing message, with this member's cluster identity and timeline. */
-    private byte[] encode(Envelope envelope) {
+    private byte[] encode(PeerMessage message) {
         return RaftMessageCodec.encode(
-                envelope.withIdentity(identityGate.identity())
-                        .withTimelineId(timelines.idFor(envelope.message().to())));
+                new Envelope(message, identityGate.identity(), timelines.idFor(message.to())));
     }
 
-    private boolean isDeliverable(Envelope envelope) {
-        if (!gate.isUndeliverable(envelope)) return true;
-        warnOnce(envelope.message().to(), ETCD_PEER_WARNING);
+    private boolean isDeliverable(RaftMessage message) {
+        if (!gate.isUndeliverable(message)) return true;
+        warnOnce(message.to(), ETCD_PEER_WARNING);
         return false;
     }
 
@@ -240,8 +241,8 @@ final class PeerManager implements PeerSender, AutoCloseable {
     @Override
     public void sendSnapshot(Message message, ReadView view) {
         long to = message.to();
-        Envelope envelope = gate.wrapSnapshot(message, ClusterProtocol.load(view).version());
-        if (!isDeliverable(envelope)) {
+        RaftMessage header = gate.wrapSnapshot(message, ClusterProtocol.load(view).version());
+        if (!isDeliverable(header)) {
             view.close();
             raftEventSink.accept(new RaftEvent.SnapshotSent(to, false));
             return;
@@ -250,7 +251,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
         synchronized (this) {
             registry.addAnnouncedUrls(to);
         }
-        snapshots.send(transport, message, encode(envelope), view);
+        snapshots.send(transport, message, encode(header), view);
     }
 
     /**
@@ -371,25 +372,34 @@ final class PeerManager implements PeerSender, AutoCloseable {
             try {
                 Envelope envelope = RaftMessageCodec.decodeEnvelope(bytes);
                 if (!hasSameIdentity(from, envelope) || !timelines.admit(from, envelope)) return;
-                Message message = envelope.message();
-                if (requestHandler.test(from, message)) return;
-                PeerMessageValidator.validate(message, false);
-                if (message.to() != localId) return;
-                if (!gate.accept(from, envelope)) {
-                    warnOnce(
-                            from,
-                            "dropped a forwarded proposal that the etcd members of the cluster cannot apply");
-                    return;
+                switch (envelope.message()) {
+                    case RaftMessage raft -> addRaftMessage(from, raft, bytes.length, target);
+                    case PeerCall call -> callHandler.accept(from, call);
+                    case TimelineNotice notice -> timelines.onNotice(from, notice);
+                    // The identity check acts on a refusal. One that passes it is obsolete.
+                    case IdentityRefusal _ -> {}
                 }
-                voterConnections.onReceived(from, envelope);
-                roles.onReceived(from, envelope);
-                appendStatistics.received(message, bytes.length);
-                if (message.type() == MessageType.PROP) {
-                    addValidProposalEntries(from, message, target);
-                } else target.add(message);
             } catch (IllegalArgumentException e) {
                 warnOnce(from, "dropped an invalid or unknown Raft message: " + e.getMessage());
             }
+        }
+
+        private void addRaftMessage(long from, RaftMessage raft, int size, List<Message> target) {
+            Message message = raft.message();
+            PeerMessageValidator.validate(message, false);
+            if (message.to() != localId) return;
+            if (!gate.accept(from, raft)) {
+                warnOnce(
+                        from,
+                        "dropped a forwarded proposal that the etcd members of the cluster cannot apply");
+                return;
+            }
+            voterConnections.onReceived(from, raft);
+            roles.onReceived(from, raft);
+            appendStatistics.received(message, size);
+            if (message.type() == MessageType.PROP) {
+                addValidProposalEntries(from, message, target);
+            } else target.add(message);
         }
 
         /** Drops the invalid entries of a forwarded proposal; their clients time out. */
@@ -433,7 +443,10 @@ final class PeerManager implements PeerSender, AutoCloseable {
                 if (!timelines.admit(from, envelope)) {
                     throw new IOException("the snapshot is from another timeline");
                 }
-                Message message = envelope.message();
+                if (!(envelope.message() instanceof RaftMessage raft)) {
+                    throw new IOException("the snapshot header is not a Raft message");
+                }
+                Message message = raft.message();
                 PeerMessageValidator.validate(message, true);
                 if (message.to() == localId) return message;
                 throw new IOException("the snapshot is addressed to another member");

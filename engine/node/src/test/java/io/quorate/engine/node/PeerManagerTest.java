@@ -9,7 +9,9 @@ import com.google.protobuf.ByteString;
 
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.backend.memory.MemoryStorageProvider;
+import io.quorate.engine.node.codec.Envelope;
 import io.quorate.engine.node.codec.MemberRole;
+import io.quorate.engine.node.codec.PeerCall;
 import io.quorate.engine.node.codec.RaftMessageCodec;
 import io.quorate.engine.node.membership.ClusterEnvironment;
 import io.quorate.engine.node.membership.IdentityGate;
@@ -66,6 +68,7 @@ final class PeerManagerTest {
             new Member(1, "a", List.of("http://member:1"), List.of(), false);
 
     private final List<RaftEvent> events = new ArrayList<>();
+    private final List<PeerCall> calls = new ArrayList<>();
     private final ShutdownCoordinator shutdown =
             new ShutdownCoordinator(1, false, TestMember.CONFIG.tick(), failure -> {}, () -> {});
 
@@ -107,6 +110,35 @@ final class PeerManagerTest {
                             new Member(2, "b", List.of("http://member:2"), List.of(), false)));
             assertEquals(List.of(connectingPeer), transport.dialedPeers);
             peerManager.close();
+        }
+    }
+
+    @Test
+    void callIsHandledOnlyAfterTheIdentityCheckAndIsNoSnapshotHeader() {
+        List<PeerHandler> handlers = new ArrayList<>();
+        try (StateWriter state =
+                        StateWriter.open(
+                                new MemoryStorageProvider().openState(TestStorage.env(null)));
+                PeerManager _ =
+                        peerManager(
+                                state,
+                                false,
+                                handler -> {
+                                    handlers.add(handler);
+                                    return new RecordingTransport();
+                                })) {
+            PeerHandler handler = handlers.getFirst();
+            var call = new PeerCall(1, 2, PeerCall.Kind.RENEW, 3, new long[] {7});
+            byte[] bytes = RaftMessageCodec.encode(Envelope.of(call));
+            handler.onMessage(2, withIdentity(bytes, identityGate(state, false).identity()));
+            assertThrows(
+                    IOException.class,
+                    () -> handler.receiveSnapshot(2, bytes, InputStream.nullInputStream()));
+            assertEquals(List.of(), calls);
+
+            handler.onMessage(2, bytes);
+            assertEquals(1, calls.size());
+            assertEquals(List.of(), events);
         }
     }
 
@@ -333,7 +365,7 @@ final class PeerManagerTest {
                         NodeRuntime.system(),
                         () -> {}),
                 new PeerRoles(MemberRole.DEFAULT, () -> ConfState.EMPTY),
-                (_, _) -> false,
+                (_, call) -> calls.add(call),
                 snapshots,
                 new AppendStatistics(() -> 0),
                 opener);
@@ -355,7 +387,10 @@ final class PeerManagerTest {
 
     private static byte[] withIdentity(byte[] message, ByteString identity) {
         return RaftMessageCodec.encode(
-                RaftMessageCodec.decodeEnvelope(message).withIdentity(identity));
+                new Envelope(
+                        RaftMessageCodec.decodeEnvelope(message).message(),
+                        identity,
+                        Envelope.NO_TIMELINE));
     }
 
     private static byte[] encode(MessageType type) {

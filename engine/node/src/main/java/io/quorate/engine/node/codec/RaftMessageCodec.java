@@ -17,18 +17,18 @@ import io.quorate.engine.raft.protocol.MessageType;
 import io.quorate.engine.raft.protocol.Snapshot;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Encodes Raft messages as etcd's {@code raftpb.Message}, for all transports (ADR 23). Fields are
- * written directly into an array of the exact size; generated classes would allocate objects for
- * each entry and copy its data once more.
+ * Encodes {@link PeerMessage}s as etcd's {@code raftpb.Message}, for all transports (ADR 23).
+ * Fields are written directly into an array of the exact size; generated classes would allocate
+ * objects for each entry and copy its data once more.
  *
  * <p>The type is written first, so that a transport can inspect it. Numeric fields are written even
  * if they are 0, as in etcd 3.5 and 3.6, and are optional when decoding. The responses of storage
- * messages are local and are not encoded. An {@link Envelope} adds its own fields, which etcd
- * ignores, and may add an offset to the type.
+ * messages are local and are not encoded. {@link Envelope} lists the extensions.
  */
 public final class RaftMessageCodec {
     private static final int VARINT = WireFormat.WIRETYPE_VARINT;
@@ -85,18 +85,19 @@ public final class RaftMessageCodec {
 
     /** Encodes a message without extensions. */
     public static byte[] encode(Message message) {
-        return encode(Envelope.of(message, false));
+        return encode(Envelope.of(RaftMessage.of(message, false)));
     }
 
     /** Encodes a message with its extensions. */
     public static byte[] encode(Envelope envelope) {
-        Message message = envelope.message();
+        RaftMessage wire = toWire(envelope.message());
+        Message message = wire.message();
         var snapshot =
                 message.snapshot() == null
                         ? null
                         : SnapshotMetadataCodec.toProto(message.snapshot());
         int snapshotBytes = snapshot == null ? 0 : 1 + computeMessageSizeNoTag(snapshot);
-        long role = envelope.role().encode();
+        long role = wire.role().encode();
         long timeline = envelope.timelineId();
         long size =
                 encodedSize(message)
@@ -104,12 +105,12 @@ public final class RaftMessageCodec {
                         + (role == 0 ? 0 : 2 + computeUInt64SizeNoTag(role))
                         + (timeline == 0 ? 0 : 2 + computeUInt64SizeNoTag(timeline))
                         + extensionSize(envelope.identity())
-                        + extensionSize(envelope.connectedVoters())
-                        + versionSize(envelope.requestedVersion());
+                        + extensionSize(wire.connectedVoters())
+                        + versionSize(wire.requestedVersion());
         byte[] bytes = new byte[Math.toIntExact(size)];
         CodedOutputStream out = CodedOutputStream.newInstance(bytes);
         try {
-            int typeOffset = envelope.restricted() ? RESTRICTED_TYPE_OFFSET : 0;
+            int typeOffset = wire.restricted() ? RESTRICTED_TYPE_OFFSET : 0;
             writeField(out, TYPE, message.type().ordinal() + typeOffset);
             writeField(out, TO, message.to());
             writeField(out, FROM, message.from());
@@ -132,9 +133,9 @@ public final class RaftMessageCodec {
             writeField(out, CONTEXT, message.context());
             writeField(out, VOTE, message.vote());
 
-            writeVersion(out, REQUESTED_VERSION, envelope.requestedVersion());
+            writeVersion(out, REQUESTED_VERSION, wire.requestedVersion());
             writeExtension(out, IDENTITY, envelope.identity());
-            writeExtension(out, CONNECTED_VOTERS, envelope.connectedVoters());
+            writeExtension(out, CONNECTED_VOTERS, wire.connectedVoters());
             if (role != 0) out.writeUInt64(WireFormat.getTagFieldNumber(ROLE), role);
             if (timeline != 0) out.writeUInt64(WireFormat.getTagFieldNumber(TIMELINE), timeline);
         } catch (IOException e) {
@@ -158,7 +159,7 @@ public final class RaftMessageCodec {
 
     private static void writeVersion(CodedOutputStream out, int tag, int version)
             throws IOException {
-        if (version == Envelope.NO_VERSION) return;
+        if (version == RaftMessage.NO_VERSION) return;
         out.writeUInt32NoTag(tag);
         out.writeUInt32NoTag(version);
     }
@@ -173,7 +174,7 @@ public final class RaftMessageCodec {
     }
 
     private static int versionSize(int version) {
-        return version == Envelope.NO_VERSION
+        return version == RaftMessage.NO_VERSION
                 ? 0
                 : 2 + CodedOutputStream.computeUInt32SizeNoTag(version);
     }
@@ -216,17 +217,17 @@ public final class RaftMessageCodec {
     }
 
     /**
-     * Decodes a message. Protobuf has no end marker, so the transport must guarantee that the bytes
-     * are complete.
+     * Decodes the fields that etcd defines, of any kind of message. Protobuf has no end marker, so
+     * the transport must guarantee that the bytes are complete.
      *
      * @throws IllegalArgumentException if the bytes are malformed, which means that the sender is
      *     faulty or runs an incompatible release
      */
     public static Message decode(byte[] bytes) {
-        return decodeEnvelope(bytes).message();
+        return toWire(decodeEnvelope(bytes).message()).message();
     }
 
-    /** Like {@link #decode}, but also returns the extensions. */
+    /** Like {@link #decode}, but returns the typed message with its extensions. */
     public static Envelope decodeEnvelope(byte[] bytes) {
         try {
             return readMessage(CodedInputStream.newInstance(bytes));
@@ -257,7 +258,7 @@ public final class RaftMessageCodec {
         MessageType type = null;
         boolean restricted = false;
 
-        int requestedVersion = Envelope.NO_VERSION;
+        int requestedVersion = RaftMessage.NO_VERSION;
         ByteString identity = ByteString.EMPTY;
         ByteString connectedVoters = ByteString.EMPTY;
         MemberRole role = MemberRole.DEFAULT;
@@ -329,8 +330,49 @@ public final class RaftMessageCodec {
                         rejectHint,
                         context,
                         List.of());
-        return new Envelope(
-                message, restricted, requestedVersion, identity, connectedVoters, role, timeline);
+        var wire = new RaftMessage(message, restricted, requestedVersion, connectedVoters, role);
+        return new Envelope(fromWire(wire, identity, timeline), identity, timeline);
+    }
+
+    /** Reverses {@link #toWire}. Other local messages stay Raft messages, and fail validation. */
+    private static PeerMessage fromWire(RaftMessage wire, ByteString identity, long timeline) {
+        Message m = wire.message();
+        byte[] body = m.context();
+        return switch (m.type()) {
+            case SNAP_STATUS -> wire.restricted() ? PeerCall.decode(m.to(), m.from(), body) : wire;
+            case UNREACHABLE -> {
+                if (m.reject() && !identity.isEmpty() && body.length == Long.BYTES) {
+                    yield new IdentityRefusal(m.to(), m.from(), ByteBuffer.wrap(body).getLong());
+                }
+                yield !m.reject() && timeline != Envelope.NO_TIMELINE
+                        ? new TimelineNotice(m.to(), m.from(), ByteString.copyFrom(body))
+                        : wire;
+            }
+            default -> wire;
+        };
+    }
+
+    /** Implements the last rows of the table in {@link Envelope}. */
+    private static RaftMessage toWire(PeerMessage message) {
+        return switch (message) {
+            case RaftMessage raft -> raft;
+            case IdentityRefusal(long to, long from, long directoryId) -> {
+                byte[] body = ByteBuffer.allocate(Long.BYTES).putLong(directoryId).array();
+                yield carrier(MessageType.UNREACHABLE, to, from, true, body);
+            }
+            case TimelineNotice(long to, long from, ByteString timeline) ->
+                    carrier(MessageType.UNREACHABLE, to, from, false, timeline.toByteArray());
+            case PeerCall call ->
+                    carrier(MessageType.SNAP_STATUS, call.to(), call.from(), false, call.encode());
+        };
+    }
+
+    private static RaftMessage carrier(
+            MessageType type, long to, long from, boolean reject, byte[] body) {
+        return RaftMessage.of(
+                new Message(
+                        type, to, from, 0, 0, 0, List.of(), 0, 0, null, reject, 0, body, List.of()),
+                /* restricted= */ type == MessageType.SNAP_STATUS);
     }
 
     private static Entry readEntry(CodedInputStream in) throws IOException {

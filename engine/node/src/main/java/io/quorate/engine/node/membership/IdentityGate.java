@@ -11,19 +11,16 @@ import com.google.protobuf.ByteString;
 
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.node.codec.Envelope;
+import io.quorate.engine.node.codec.IdentityRefusal;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.membership.ClusterIdentity.DirectoryId;
 import io.quorate.engine.node.membership.ClusterIdentity.Origin;
 import io.quorate.engine.node.runtime.NodeRuntime;
-import io.quorate.engine.raft.protocol.Message;
-import io.quorate.engine.raft.protocol.MessageType;
 import io.quorate.engine.state.StateReader;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StorageException;
 
-import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -40,8 +37,8 @@ import java.util.regex.Pattern;
  *
  * <p>Every message carries the {@link ClusterIdentity} of its sender. The receiver stores the
  * directories that are new to it before Raft sees the message. If the two disagree about any
- * directory, it drops the message and responds with a <em>refusal</em>. Both sides do so, and
- * safety depends on nothing else. Messages of etcd have no identity and pass.
+ * directory, it drops the message and responds with an {@link IdentityRefusal}. Both sides do so,
+ * and safety depends on nothing else. Messages of etcd have no identity and pass.
  *
  * <p>The first matching row decides whether a member that receives a refusal exits:
  *
@@ -64,9 +61,6 @@ public final class IdentityGate {
 
     /** The term of the entries that a bootstrap or a restore writes. Leaders have later terms. */
     private static final long INITIAL_TERM = 1;
-
-    /** The type of a refusal. Raft never sends it, and its context names the refused directory. */
-    private static final MessageType REFUSAL = MessageType.UNREACHABLE;
 
     /** Twice the transports' default maximum reconnect delay. */
     private static final Duration FOUNDER_WAIT = Duration.ofSeconds(2);
@@ -239,9 +233,8 @@ public final class IdentityGate {
         if (!conflicts.contains(memberId) || conflicts.contains(from)) return conflicts;
         // A founder remembers the peer, in order to wait for it after a restart.
         if (state.membership().members().size() == 1) merge(ClusterIdentity.of(from, sender));
-        Message message = envelope.message();
-        if (message.type() == REFUSAL
-                && Arrays.equals(message.context(), context(ownDirectory))
+        if (envelope.message() instanceof IdentityRefusal refusal
+                && refusal.directoryId() == ownDirectory.random()
                 && mustYieldTo(requireNonNull(peer.directoryOf(memberId)))) {
             refusedBy = from;
         }
@@ -303,15 +296,11 @@ public final class IdentityGate {
      * @param sender attaches the {@link #identity} to a message, and sends it
      * @param onFailure stops the member if its directory is the wrong one
      */
-    public void tick(Consumer<Envelope> sender, Consumer<Throwable> onFailure) {
+    public void tick(Consumer<IdentityRefusal> sender, Consumer<Throwable> onFailure) {
         waitTicks.updateAndGet(ticks -> Math.max(0, ticks - 1));
         for (long to : refusals.keySet()) {
-            byte[] context = context(requireNonNull(refusals.remove(to)));
-            var refusal =
-                    new Message(
-                            REFUSAL, to, memberId, 0, 0, 0, List.of(), 0, 0, null, true, 0, context,
-                            List.of());
-            sender.accept(Envelope.of(refusal, false));
+            DirectoryId refused = requireNonNull(refusals.remove(to));
+            sender.accept(new IdentityRefusal(to, memberId, refused.random()));
         }
         if (unsaved && lock.tryLock()) {
             try {
@@ -338,10 +327,6 @@ public final class IdentityGate {
                             "member %x has run with another data directory, which member %x knows; %s. If the cluster was restored or created anew on purpose, stop and replace member %x instead"
                                     .formatted(memberId, refusedBy, advice, refusedBy)));
         }
-    }
-
-    private static byte[] context(DirectoryId directory) {
-        return ByteBuffer.allocate(Long.BYTES).putLong(directory.random()).array();
     }
 
     /** Returns the next steps for a member that was started without its data. */

@@ -1,5 +1,6 @@
 package io.quorate.engine.node.peer;
 
+import io.quorate.engine.node.codec.PeerCall;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.Member;
 import io.quorate.engine.state.mvcc.KvHash;
@@ -28,7 +29,7 @@ import java.util.concurrent.CompletableFuture;
  */
 public interface PeerClient extends AutoCloseable {
     /** The maximum number of leases for {@link #renewAll}, which makes a request of 32 KiB. */
-    int MAX_BATCH_SIZE = 4096;
+    int MAX_BATCH_SIZE = PeerCall.MAX_VALUES;
 
     /** How many renewal requests can be in flight to one peer. Other requests do not count. */
     int MAX_CONCURRENT_RENEWALS = 32;

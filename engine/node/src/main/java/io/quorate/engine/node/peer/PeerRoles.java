@@ -1,7 +1,7 @@
 package io.quorate.engine.node.peer;
 
-import io.quorate.engine.node.codec.Envelope;
 import io.quorate.engine.node.codec.MemberRole;
+import io.quorate.engine.node.codec.RaftMessage;
 import io.quorate.engine.raft.protocol.ConfState;
 import io.quorate.engine.raft.protocol.MessageType;
 
@@ -84,22 +84,22 @@ public final class PeerRoles {
     }
 
     /** Adds this member's role to an outgoing message. */
-    public Envelope addTo(Envelope envelope) {
-        return carriesRole(envelope) ? envelope.withRole(local) : envelope;
+    public RaftMessage addTo(RaftMessage raft) {
+        return carriesRole(raft) ? raft.withRole(local) : raft;
     }
 
     /** Records the role in an incoming message, if its sender is a member. */
-    public void onReceived(long from, Envelope envelope) {
-        if (envelope.message().type() == MessageType.HEARTBEAT) {
-            quorumMib = envelope.role().quorumMib();
+    public void onReceived(long from, RaftMessage raft) {
+        if (raft.message().type() == MessageType.HEARTBEAT) {
+            quorumMib = raft.role().quorumMib();
         }
-        if (!carriesRole(envelope) || envelope.role().equals(roles.get(from))) return;
-        roles.put(from, envelope.role());
+        if (!carriesRole(raft) || raft.role().equals(roles.get(from))) return;
+        roles.put(from, raft.role());
         roles.keySet().removeIf(id -> !conf.get().contains(id));
     }
 
-    private static boolean carriesRole(Envelope envelope) {
-        return switch (envelope.message().type()) {
+    private static boolean carriesRole(RaftMessage raft) {
+        return switch (raft.message().type()) {
             case APP, APP_RESP, HEARTBEAT, HEARTBEAT_RESP -> true;
             default -> false;
         };

@@ -1,7 +1,7 @@
 package io.quorate.engine.node.peer;
 
-import io.quorate.engine.node.codec.Envelope;
-import io.quorate.engine.node.peer.PeerCall.Kind;
+import io.quorate.engine.node.codec.PeerCall;
+import io.quorate.engine.node.codec.PeerCall.Kind;
 import io.quorate.engine.raft.protocol.Message;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
@@ -57,7 +57,7 @@ public final class TransportPeerClient implements PeerClient {
     private final long timeoutNanos;
     private final long retransmitNanos;
     private final Semaphore servedQueries = new Semaphore(MAX_SERVED_QUERIES);
-    private volatile Consumer<Envelope> sender = _ -> {};
+    private volatile Consumer<PeerCall> sender = _ -> {};
     private volatile @Nullable Service service;
 
     // Guarded by this. Futures are completed, and messages sent, without holding the lock.
@@ -104,7 +104,7 @@ public final class TransportPeerClient implements PeerClient {
      *
      * @param messageSender called on any thread; must not block
      */
-    public void start(Consumer<Envelope> messageSender, Service localService) {
+    public void start(Consumer<PeerCall> messageSender, Service localService) {
         sender = messageSender;
         service = localService;
     }
@@ -160,7 +160,7 @@ public final class TransportPeerClient implements PeerClient {
                         new IOException(closed ? "the client is closed" : "too many requests"));
             }
             id = nextId++;
-            request = new Request<>(peer.id(), new PeerCall(kind, id, values), decoder);
+            request = new Request<>(new PeerCall(peer.id(), localId, kind, id, values), decoder);
             requests.put(id, request);
         }
         var _ = request.future.whenComplete((_, _) -> forget(id));
@@ -180,7 +180,7 @@ public final class TransportPeerClient implements PeerClient {
     public void tick() {
         long now = nanoTime.getAsLong();
         for (Request<?> request : pendingRequests()) {
-            if (now - request.startNanos >= timeoutNanos || !servesRequests.test(request.peerId)) {
+            if (now - request.startNanos >= timeoutNanos || !servesRequests.test(request.call.to())) {
                 request.fail("the leader has not responded");
             } else if (now - request.sentNanos >= retransmitNanos) {
                 request.sentNanos = now;
@@ -190,23 +190,19 @@ public final class TransportPeerClient implements PeerClient {
     }
 
     /**
-     * Handles a message if it is a request or a response. Does not block.
+     * Handles a request or a response. Does not block.
      *
      * @param from the member ID of the connection
-     * @return false for any other message
-     * @throws IllegalArgumentException if the message is malformed
+     * @throws IllegalArgumentException if a result does not fit its request
      */
-    public boolean tryHandle(long from, Message message) {
-        if (message.type() != PeerCall.MESSAGE_TYPE) return false;
-        PeerCall call = PeerCall.decode(message.context());
+    public void handle(long from, PeerCall call) {
         Service local = service;
-        if (local == null || message.to() != localId) return true;
+        if (local == null || call.to() != localId) return;
         switch (call.kind()) {
             case RESULT, UNAVAILABLE -> onResponse(from, call);
             case RENEW -> respond(from, call.id(), local.renewAll(call.values()));
             case TIME_TO_LIVE, CHECK_PROMOTION -> respond(from, call.id(), query(local, call));
         }
-        return true;
     }
 
     private void onResponse(long from, PeerCall response) {
@@ -214,7 +210,7 @@ public final class TransportPeerClient implements PeerClient {
         synchronized (this) {
             request = requests.get(response.id());
         }
-        if (request == null || request.peerId != from) return;
+        if (request == null || request.call.to() != from) return;
         if (response.kind() == Kind.RESULT) request.complete(response.values());
         else request.fail("the leader cannot serve the request now");
     }
@@ -250,9 +246,9 @@ public final class TransportPeerClient implements PeerClient {
                 result.whenComplete((values, thrown) -> {
                     PeerCall response =
                             thrown == null
-                                    ? new PeerCall(Kind.RESULT, id, values)
-                                    : new PeerCall(Kind.UNAVAILABLE, id, NO_VALUES);
-                    sender.accept(response.encode(localId, to));
+                                    ? new PeerCall(to, localId, Kind.RESULT, id, values)
+                                    : new PeerCall(to, localId, Kind.UNAVAILABLE, id, NO_VALUES);
+                    sender.accept(response);
                 });
     }
 
@@ -302,7 +298,6 @@ public final class TransportPeerClient implements PeerClient {
 
     /** A request that waits for its response. */
     private final class Request<T> {
-        private final long peerId;
         private final PeerCall call;
         private final Function<long[], T> decoder;
         private final CompletableFuture<T> future = new CompletableFuture<>();
@@ -311,14 +306,13 @@ public final class TransportPeerClient implements PeerClient {
         /** Confined to the ticker. */
         private long sentNanos = startNanos;
 
-        Request(long peerId, PeerCall call, Function<long[], T> decoder) {
-            this.peerId = peerId;
+        Request( PeerCall call, Function<long[], T> decoder) {
             this.call = call;
             this.decoder = decoder;
         }
 
         void transmit() {
-            sender.accept(call.encode(localId, peerId));
+            sender.accept(call);
         }
 
         void complete(long[] values) {

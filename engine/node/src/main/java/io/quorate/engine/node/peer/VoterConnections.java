@@ -2,7 +2,7 @@ package io.quorate.engine.node.peer;
 
 import com.google.protobuf.ByteString;
 
-import io.quorate.engine.node.codec.Envelope;
+import io.quorate.engine.node.codec.RaftMessage;
 import io.quorate.engine.raft.protocol.MessageType;
 
 import java.nio.ByteBuffer;
@@ -66,16 +66,16 @@ public final class VoterConnections {
     }
 
     /** Adds this member's list to an outgoing heartbeat or heartbeat response. */
-    public Envelope addTo(Envelope envelope) {
-        MessageType type = envelope.message().type();
+    public RaftMessage addTo(RaftMessage raft) {
+        MessageType type = raft.message().type();
         return type == MessageType.HEARTBEAT || type == MessageType.HEARTBEAT_RESP
-                ? envelope.withConnectedVoters(localReport)
-                : envelope;
+                ? raft.withConnectedVoters(localReport)
+                : raft;
     }
 
     /** Records the list in an incoming message, if there is one. */
-    public void onReceived(long from, Envelope envelope) {
-        ByteString ids = envelope.connectedVoters();
+    public void onReceived(long from, RaftMessage raft) {
+        ByteString ids = raft.connectedVoters();
         if (passed || ids.isEmpty() || ids.size() > MAX_VOTERS * Long.BYTES) return;
         synchronized (this) {
             if (reports.size() < MAX_VOTERS) reports.put(from, new Report(ids, ticks));

@@ -1,7 +1,7 @@
 package io.quorate.engine.node.protocol;
 
 import io.quorate.engine.node.codec.CommandCodec;
-import io.quorate.engine.node.codec.Envelope;
+import io.quorate.engine.node.codec.RaftMessage;
 import io.quorate.engine.raft.protocol.Entry;
 import io.quorate.engine.raft.protocol.EntryType;
 import io.quorate.engine.raft.protocol.Message;
@@ -16,8 +16,8 @@ import java.util.Optional;
  * Thread-safe.
  *
  * <p>Any peer can be replaced by etcd while a message is in flight. The gate therefore marks each
- * message that etcd must not process as {@linkplain Envelope#restricted restricted}, regardless of
- * what the receiver was last known to run.
+ * message that etcd must not process as {@linkplain RaftMessage#restricted restricted}, regardless
+ * of what the receiver was last known to run.
  *
  * <p>A message with an entry that changes the version is always restricted. By the log matching
  * property (Raft paper, section 5.3), etcd then accepts no later entry either.
@@ -36,7 +36,7 @@ public final class ProtocolGate {
      *
      * @return empty if the receiver needs a snapshot instead, which Raft is about to find out
      */
-    public Optional<Envelope> wrap(Message message) {
+    public Optional<RaftMessage> wrap(Message message) {
         if (message.type() == MessageType.APP && message.index() < state.protocol().sinceIndex()) {
             return Optional.empty();
         }
@@ -45,13 +45,13 @@ public final class ProtocolGate {
         boolean restricted = hasNativeEntry(message);
         return Optional.of(
                 carriesVersion(message)
-                        ? new Envelope(message, restricted, negotiator.requestedVersion())
-                        : Envelope.of(message, restricted));
+                        ? new RaftMessage(message, restricted, negotiator.requestedVersion())
+                        : RaftMessage.of(message, restricted));
     }
 
     /** Wraps the message of a snapshot whose state is at the given protocol version. */
-    public Envelope wrapSnapshot(Message message, int version) {
-        return Envelope.of(message, version != ClusterProtocol.ETCD);
+    public RaftMessage wrapSnapshot(Message message, int version) {
+        return RaftMessage.of(message, version != ClusterProtocol.ETCD);
     }
 
     /**
@@ -63,14 +63,14 @@ public final class ProtocolGate {
     }
 
     /** Returns whether the receiver is known to discard a message. */
-    public boolean isUndeliverable(Envelope envelope) {
-        return envelope.restricted() && negotiator.isEtcdPeer(envelope.message().to());
+    public boolean isUndeliverable(RaftMessage raft) {
+        return raft.restricted() && negotiator.isEtcdPeer(raft.to());
     }
 
     /** Records the version that the sender requests, and returns whether to process its message. */
-    public boolean accept(long from, Envelope envelope) {
-        Message message = envelope.message();
-        if (carriesVersion(message)) negotiator.onPeerRequest(from, envelope.requestedVersion());
+    public boolean accept(long from, RaftMessage raft) {
+        Message message = raft.message();
+        if (carriesVersion(message)) negotiator.onPeerRequest(from, raft.requestedVersion());
         // A quorum that includes etcd members could not commit a native entry.
         return message.type() != MessageType.PROP
                 || !state.protocol().isEtcdCompatible()

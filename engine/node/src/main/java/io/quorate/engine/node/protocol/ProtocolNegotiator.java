@@ -3,7 +3,7 @@ package io.quorate.engine.node.protocol;
 import static java.lang.System.Logger.Level.INFO;
 
 import io.quorate.api.common.LogFields;
-import io.quorate.engine.node.codec.Envelope;
+import io.quorate.engine.node.codec.RaftMessage;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.model.EtcdError;
@@ -24,7 +24,7 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class ProtocolNegotiator {
     private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
-    /** The version in a peer's latest message, or {@link Envelope#NO_VERSION}. */
+    /** The version in a peer's latest message, or {@link RaftMessage#NO_VERSION}. */
     private record PeerRequest(int version, long tick) {}
 
     private final long memberId;
@@ -66,7 +66,7 @@ public final class ProtocolNegotiator {
     /** Returns whether a peer is known to run etcd, which requests no version. */
     boolean isEtcdPeer(long peerId) {
         PeerRequest request = peerRequests.get(peerId);
-        return request != null && request.version == Envelope.NO_VERSION;
+        return request != null && request.version == RaftMessage.NO_VERSION;
     }
 
     boolean hasEtcdPeer() {

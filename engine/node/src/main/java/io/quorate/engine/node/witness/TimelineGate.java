@@ -1,5 +1,7 @@
 package io.quorate.engine.node.witness;
 
+import io.quorate.engine.node.codec.RaftMessage;
+import io.quorate.engine.node.codec.TimelineNotice;
 import static io.quorate.engine.node.codec.Envelope.NO_TIMELINE;
 
 import static java.lang.System.Logger.Level.ERROR;
@@ -35,7 +37,7 @@ import java.util.concurrent.atomic.AtomicReference;
  * in time or its store is faulty (ADR 50).
  *
  * <p>Every message carries the ID of its sender's {@link Timeline}, and reaches Raft only on the
- * same one. Otherwise the members send each other their timelines in a <em>notice</em>:
+ * same one. Otherwise the members send each other their timelines in a {@link TimelineNotice}:
  *
  * <pre>
  * the peer's timeline                                   action
@@ -52,8 +54,7 @@ import java.util.concurrent.atomic.AtomicReference;
 public final class TimelineGate {
     private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
-    /** The type of a notice. Raft never sends it, and its context is the timeline. */
-    private static final MessageType NOTICE = MessageType.UNREACHABLE;
+    
 
     /** The ID of a timeline that is not durable yet, or has diverged. It matches none. */
     private static final long UNUSABLE = -1;
@@ -117,19 +118,15 @@ public final class TimelineGate {
     }
 
     /**
-     * Returns whether an incoming message or snapshot may reach Raft.
+     * Returns whether an incoming message or snapshot may be processed. A notice always may.
      *
      * @param from the member ID of the connection
-     * @throws IllegalArgumentException if it is a malformed notice
      */
     public boolean admit(long from, Envelope envelope) {
-        Message message = envelope.message();
-        long id = envelope.timelineId();
-        boolean isNotice = message.type() == NOTICE && !message.reject() && id != NO_TIMELINE;
-        if (!isInUse()) return !isNotice;
+        if (!isInUse()) return true;
 
-        Timeline own = current;
-        boolean fromPeer = from == own.peerId();
+        long id = envelope.timelineId();
+Timeline own = current; boolean fromPeer = from == own.peerId();
         if (fromPeer || from == otherVoterId) lastContact = new Contact(from, id);
         boolean matches =
                 id == NO_TIMELINE
@@ -137,18 +134,27 @@ public final class TimelineGate {
         if (fromPeer && matches) unsharedForkTerm = Long.MAX_VALUE;
         if (fromPeer && !matches) noticeDue.set(true);
 
-        if (isNotice) {
-            receive(Timeline.decode(ByteBuffer.wrap(message.context())).withPeer(from));
-            return false;
-        }
-        if (!fromPeer && revealsLaterConfiguration(message)) {
+        if (envelope.message() instanceof TimelineNotice) return true;
+Message message = envelope.message() instanceof RaftMessage raft ? raft.message() : null;
+if (!fromPeer && message != null && revealsLaterConfiguration(message)) {
             receive(own.asDiverged());
             return false;
         }
         if (hasDiverged() || (fromPeer && own.diverged())) return false;
         // A forwarded proposal says nothing about its sender's log, and is not sent again.
-        return matches || message.type() == MessageType.PROP;
-    }
+        return matches || (message != null && message.type() == MessageType.PROP);
+}
+
+/**
+ * Passes a peer's timeline to the Raft thread.
+ *
+ * @param from the member ID of the connection
+ * @throws IllegalArgumentException if the timeline is malformed
+ */
+public void onNotice(long from, TimelineNotice notice) {
+if (!isInUse()) return;
+receive(Timeline.decode(notice.timeline().asReadOnlyByteBuffer()).withPeer(from));
+}
 
     /** Only the voters of a change that this member has forgotten can elect a third member. */
     private boolean revealsLaterConfiguration(Message message) {
@@ -165,19 +171,13 @@ public final class TimelineGate {
     }
 
     /** Returns the notice to send at this tick, if any. It never has an unsaved fork. */
-    public Optional<Message> pollNotice() {
+    public Optional<TimelineNotice> pollNotice() {
         Timeline own = current.diverged() ? current : saved;
         boolean awaitsPeer = own.generation() > 0 && own.peerId() == otherVoterId && !isShared();
         if (!(noticeDue.getAndSet(false) || awaitsPeer) || own.peerId() == 0) {
             return Optional.empty();
         }
-        long to = own.peerId();
-        long from = identities.memberId();
-        byte[] context = own.encode().toByteArray();
-        return Optional.of(
-                new Message(
-                        NOTICE, to, from, 0, 0, 0, List.of(), 0, 0, null, false, 0, context,
-                        List.of()));
+        return Optional.of(new TimelineNotice(own.peerId(), identities.memberId(), own.encode()));
     }
 
     /**

@@ -15,6 +15,8 @@ import io.quorate.engine.node.MemoryIdentityStore;
 import io.quorate.engine.node.TestCluster;
 import io.quorate.engine.node.TestMember;
 import io.quorate.engine.node.codec.Envelope;
+import io.quorate.engine.node.codec.PeerMessage;
+import io.quorate.engine.node.codec.RaftMessage;
 import io.quorate.engine.node.codec.RaftMessageCodec;
 import io.quorate.engine.node.membership.ClusterIdentity.Origin;
 import io.quorate.engine.node.runtime.NodeRuntime;
@@ -191,7 +193,7 @@ final class IdentityGateTest {
 
     @Test
     void messageWithoutAnIdentityPasses() {
-        assertEquals(List.of(), a.gate.check(2, heartbeat(2, 1)));
+        assertEquals(List.of(), a.gate.check(2, Envelope.of(heartbeat(2, 1))));
     }
 
     @Test
@@ -243,7 +245,7 @@ final class IdentityGateTest {
                 sender.gate.tick(
                         refusal -> {
                             for (Directory receiver : running) {
-                                if (receiver.id == refusal.message().to()) {
+                                if (receiver.id == refusal.to()) {
                                     sender.deliver(refusal, receiver);
                                 }
                             }
@@ -254,8 +256,8 @@ final class IdentityGateTest {
         return exited;
     }
 
-    private static Envelope heartbeat(long from, long to) {
-        return Envelope.of(
+    private static RaftMessage heartbeat(long from, long to) {
+        return RaftMessage.of(
                 MessageFactory.withoutPayload(MessageType.HEARTBEAT, to, from, 2), false);
     }
 
@@ -328,8 +330,10 @@ final class IdentityGateTest {
             return deliver(heartbeat(id, receiver.id), receiver);
         }
 
-        boolean deliver(Envelope envelope, Directory receiver) {
-            byte[] bytes = RaftMessageCodec.encode(envelope.withIdentity(gate.identity()));
+        boolean deliver(PeerMessage message, Directory receiver) {
+            byte[] bytes =
+                    RaftMessageCodec.encode(
+                            new Envelope(message, gate.identity(), Envelope.NO_TIMELINE));
             return receiver.gate.check(id, RaftMessageCodec.decodeEnvelope(bytes)).isEmpty();
         }
     }

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.node.peer.PeerCall.Kind;
-import io.quorate.engine.raft.protocol.Message;
+import io.quorate.engine.node.codec.PeerCall;
+import io.quorate.engine.node.codec.PeerCall.Kind;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Member;
@@ -29,7 +29,7 @@ class TransportPeerClientTest {
     private static final long RETRANSMIT = 5;
     private static final long[] LEASES = {7, 8};
 
-    private final Deque<Message> wire = new ArrayDeque<>();
+    private final Deque<PeerCall> wire = new ArrayDeque<>();
     private final CompletableFuture<Optional<LeaseTimeToLive>> query = new CompletableFuture<>();
     private final TransportPeerClient leader = start(1, 0);
     private final TransportPeerClient follower = start(2, 0);
@@ -43,7 +43,7 @@ class TransportPeerClientTest {
         advance(RETRANSMIT - 1);
         assertTrue(wire.isEmpty());
         advance(1);
-        leader.tryHandle(2, wire.remove());
+        leader.handle(2, wire.remove());
         wire.remove();
         advance(RETRANSMIT);
         deliverAll();
@@ -64,14 +64,14 @@ class TransportPeerClientTest {
     @Test
     void responseOfAnotherPeerOrFromBeforeARestartIsIgnored() {
         var ttls = follower.renewAll(LEADER, LEASES);
-        leader.tryHandle(2, wire.remove());
-        Message response = wire.remove();
-        follower.tryHandle(3, response);
+        leader.handle(2, wire.remove());
+        PeerCall response = wire.remove();
+        follower.handle(3, response);
         assertFalse(ttls.isDone());
 
         TransportPeerClient restarted = start(2, 1000);
         var laterTtls = restarted.renewAll(LEADER, LEASES);
-        restarted.tryHandle(1, response);
+        restarted.handle(1, response);
         assertFalse(laterTtls.isDone());
     }
 
@@ -108,12 +108,12 @@ class TransportPeerClientTest {
             assertFalse(follower.timeToLive(LEADER, 7).isDone());
         }
         assertInstanceOf(IOException.class, follower.timeToLive(LEADER, 7).exceptionNow());
-        Message request = wire.remove();
+        PeerCall request = wire.remove();
         wire.clear();
         for (int i = 0; i <= TransportPeerClient.MAX_SERVED_QUERIES; i++) {
-            leader.tryHandle(2, request);
+            leader.handle(2, request);
         }
-        assertEquals(Kind.UNAVAILABLE, PeerCall.decode(wire.remove().context()).kind());
+        assertEquals(Kind.UNAVAILABLE, wire.remove().kind());
         var ttls = follower.renewAll(LEADER, LEASES);
         deliverAll();
         assertArrayEquals(LEASES, ttls.resultNow());
@@ -126,21 +126,11 @@ class TransportPeerClientTest {
     }
 
     @Test
-    void malformedMessagesAreRejected() {
+    void resultOfTheWrongLengthIsRejected() {
         var ttls = follower.renewAll(LEADER, LEASES);
-        for (PeerCall call :
-                List.of(
-                        new PeerCall(Kind.RESULT, 0, new long[1]),
-                        new PeerCall(Kind.TIME_TO_LIVE, 0, new long[0]),
-                        new PeerCall(Kind.RENEW, 0, new long[PeerClient.MAX_BATCH_SIZE + 1]))) {
-            Message message = call.encode(1, 2).message();
-            assertThrows(IllegalArgumentException.class, () -> follower.tryHandle(1, message));
-        }
+        var result = new PeerCall(2, 1, Kind.RESULT, 0, new long[1]);
+        assertThrows(IllegalArgumentException.class, () -> follower.handle(1, result));
         assertFalse(ttls.isDone());
-        byte[] unknownKind = {99, 0, 0, 0, 0, 0, 0, 0, 0};
-        for (byte[] context : List.of(new byte[0], new byte[1], new byte[10], unknownKind)) {
-            assertThrows(IllegalArgumentException.class, () -> PeerCall.decode(context));
-        }
     }
 
     private void advance(long nanos) {
@@ -150,8 +140,8 @@ class TransportPeerClientTest {
 
     private void deliverAll() {
         while (!wire.isEmpty()) {
-            Message message = wire.remove();
-            assertTrue((message.to() == 1 ? leader : follower).tryHandle(message.from(), message));
+            PeerCall message = wire.remove();
+            (message.to() == 1 ? leader : follower).handle(message.from(), message);
         }
     }
 
@@ -165,7 +155,7 @@ class TransportPeerClientTest {
                         () -> now,
                         Duration.ofNanos(TIMEOUT),
                         Duration.ofNanos(RETRANSMIT));
-        client.start(envelope -> wire.add(envelope.message()), new EchoService());
+        client.start(wire::add, new EchoService());
         return client;
     }
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.google.protobuf.ByteString;
 
 import io.quorate.engine.node.codec.Envelope;
+import io.quorate.engine.node.codec.RaftMessage;
 import io.quorate.engine.node.codec.RaftMessageCodec;
 import io.quorate.engine.raft.protocol.Message;
 import io.quorate.engine.raft.protocol.MessageType;
@@ -70,8 +71,7 @@ final class VoterConnectionsTest {
     void ignoresTruncatedId() {
         check.onReceived(
                 2,
-                envelope(MessageType.HEARTBEAT)
-                        .withConnectedVoters(ByteString.copyFromUtf8("abc")));
+                message(MessageType.HEARTBEAT).withConnectedVoters(ByteString.copyFromUtf8("abc")));
         assertEquals(Set.of(), check.missingVoters());
     }
 
@@ -79,11 +79,11 @@ final class VoterConnectionsTest {
     private void receive(MessageType type, Set<Long> connectedToSender) {
         var sender = new VoterConnections(2, LIFETIME_TICKS, connectedToSender::contains);
         sender.tick(VOTERS);
-        byte[] bytes = RaftMessageCodec.encode(sender.addTo(envelope(type)));
-        check.onReceived(2, RaftMessageCodec.decodeEnvelope(bytes));
+        byte[] bytes = RaftMessageCodec.encode(Envelope.of(sender.addTo(message(type))));
+        check.onReceived(2, (RaftMessage) RaftMessageCodec.decodeEnvelope(bytes).message());
     }
 
-    private static Envelope envelope(MessageType type) {
+    private static RaftMessage message(MessageType type) {
         var message =
                 new Message(
                         type,
@@ -100,6 +100,6 @@ final class VoterConnectionsTest {
                         0,
                         new byte[0],
                         List.of());
-        return Envelope.of(message, false);
+        return RaftMessage.of(message, false);
     }
 }

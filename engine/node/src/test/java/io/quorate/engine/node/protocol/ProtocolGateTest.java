@@ -9,6 +9,7 @@ import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.node.TestStorage;
 import io.quorate.engine.node.codec.CommandCodec;
 import io.quorate.engine.node.codec.Envelope;
+import io.quorate.engine.node.codec.RaftMessage;
 import io.quorate.engine.node.codec.RaftMessageCodec;
 import io.quorate.engine.node.snapshot.NewerClusterException;
 import io.quorate.engine.node.snapshot.SnapshotStreamCodec;
@@ -112,7 +113,8 @@ final class ProtocolGateTest {
         if (requiredProtocol > 0) data = CommandCodec.withRequiredProtocol(data, requiredProtocol);
         for (MessageType type : List.of(MessageType.APP, MessageType.PROP)) {
             byte[] bytes =
-                    RaftMessageCodec.encode(gate.wrap(message(type, 2, 100, data)).orElseThrow());
+                    RaftMessageCodec.encode(
+                            Envelope.of(gate.wrap(message(type, 2, 100, data)).orElseThrow()));
 
             assertEquals(type.ordinal() + (restricted ? 64 : 0), bytes[1]);
             assertEquals(type, RaftMessageCodec.decode(bytes).type());
@@ -149,9 +151,9 @@ final class ProtocolGateTest {
     void nativeProposalIsDroppedWhileEtcdIsAMember() {
         startCluster(0);
         byte[] data = CommandCodec.encode(1, setVersion(3), Caller.ANONYMOUS);
-        Envelope proposal = Envelope.of(message(MessageType.PROP, 1, 0, data), true);
+        RaftMessage proposal = RaftMessage.of(message(MessageType.PROP, 1, 0, data), true);
         assertTrue(gate.accept(3, proposal));
-        receiveRequest(2, Envelope.NO_VERSION);
+        receiveRequest(2, RaftMessage.NO_VERSION);
         assertFalse(gate.accept(3, proposal));
     }
 
@@ -200,8 +202,10 @@ final class ProtocolGateTest {
 
     private void receiveRequest(long from, int version) {
         Message response = message(MessageType.HEARTBEAT_RESP, 1, 0, new byte[0]);
-        byte[] bytes = RaftMessageCodec.encode(new Envelope(response, false, version));
-        assertTrue(gate.accept(from, RaftMessageCodec.decodeEnvelope(bytes)));
+        byte[] bytes =
+                RaftMessageCodec.encode(Envelope.of(new RaftMessage(response, false, version)));
+        assertTrue(
+                gate.accept(from, (RaftMessage) RaftMessageCodec.decodeEnvelope(bytes).message()));
     }
 
     private static Message message(MessageType type, long to, long index, byte[] data) {

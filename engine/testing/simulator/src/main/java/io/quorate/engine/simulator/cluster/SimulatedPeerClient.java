@@ -1,5 +1,6 @@
 package io.quorate.engine.simulator.cluster;
 
+import io.quorate.engine.node.codec.RaftMessage;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.codec.Envelope;
 import io.quorate.engine.node.codec.MemberRole;
@@ -69,7 +70,8 @@ final class SimulatedPeerClient implements PeerClient {
     byte[] asSentByLeaderBuild(byte[] message) {
         if (supportsTransport) return message;
         Envelope envelope = RaftMessageCodec.decodeEnvelope(message);
-        MemberRole sent = envelope.role();
+        if (!(envelope.message() instanceof RaftMessage raft)) return message;
+MemberRole sent = raft.role();
         var role =
                 new MemberRole(
                         sent.replica(),
@@ -78,7 +80,7 @@ final class SimulatedPeerClient implements PeerClient {
                         sent.outOfSpace(),
                         sent.stateMib(),
                         sent.quorumMib());
-        return RaftMessageCodec.encode(envelope.withRole(role));
+        return RaftMessageCodec.encode(new Envelope(raft.withRole(role), envelope.identity(), envelope.timelineId()));
     }
 
     @Override
