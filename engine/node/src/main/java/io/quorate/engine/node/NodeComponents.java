@@ -1,5 +1,6 @@
 package io.quorate.engine.node;
 
+import io.quorate.engine.node.raft.WitnessHooks;
 import static io.quorate.engine.node.settings.ClusteringSettings.PRE_VOTE;
 import static io.quorate.engine.node.settings.FeatureSettings.FORCE_NEW_CLUSTER;
 import static io.quorate.engine.node.settings.FeatureSettings.MAX_LEARNERS;
@@ -664,25 +665,11 @@ final class NodeComponents {
 
     private WitnessController createWitness(
             WitnessClient client, LogWriter logWriter, MetricRegistry registry) {
-        var host =
-                new WitnessController.Host() {
-
-                    @Override
-                    public Optional<CompletableFuture<Void>> saveCommit() {
-                        return logWriter.saveCommit();
-                    }
-
-                    @Override
-                    public void requestUpdate() {
-                        requestWitnessUpdate();
-                    }
-                };
         return new WitnessController(
                 identity.memberId(),
                 config.electionTicks(),
                 client,
-                timelines,
-                host,
+                timelines, new WitnessController.Host(logWriter, inbox),
                 runtime.random(),
                 registry);
     }
@@ -708,19 +695,9 @@ final class NodeComponents {
                         new HeartbeatDelayDetector(config.tick(), metrics.lateHeartbeats),
                         nanoTime);
         var reads = new ReadIndexQueue(metrics, initialReadId, nanoTime);
-        return new RaftLoop(
-                inbox,
-                rawNode,
-                raftState,
-                rollbackFence,
-                logWriter,
-                proposals,
-                reads,
-                outbox,
-                stallDetector,
-                timelines,
-                witness,
-                new RaftCallbacks());
+        WitnessHooks hooks = timelines.isInUse() ? timelines : WitnessHooks.NONE;
+if (witness.isPresent()) hooks = witness.get();
+return new RaftLoop(inbox, rawNode, raftState, logWriter, proposals, reads, outbox, new RaftLoop.ModeControllers(stallDetector, hooks, rollbackFence), new RaftCallbacks());
     }
 
     /** Gives the learner promoter access to this member. */

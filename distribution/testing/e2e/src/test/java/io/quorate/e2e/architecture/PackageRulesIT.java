@@ -98,6 +98,17 @@ final class PackageRulesIT {
     }
 
     @Test
+    void raftLoopReachesTheWitnessOnlyThroughItsHooks() {
+        noClasses()
+                .that()
+                .resideInAPackage("io.quorate.engine.node.raft..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("..witness..")
+                .check(mainClasses);
+    }
+
+    @Test
     void exceptionClassNamesEndInException() {
         classes()
                 .that()

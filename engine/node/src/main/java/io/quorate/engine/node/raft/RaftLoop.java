@@ -7,8 +7,6 @@ import io.quorate.engine.node.runtime.EventLoop;
 import io.quorate.engine.node.runtime.Mailbox;
 import io.quorate.engine.node.snapshot.ReceivedSnapshot;
 import io.quorate.engine.node.storage.LogWriteQueue;
-import io.quorate.engine.node.witness.TimelineGate;
-import io.quorate.engine.node.witness.WitnessController;
 import io.quorate.engine.raft.ProposalDroppedException;
 import io.quorate.engine.raft.RaftRole;
 import io.quorate.engine.raft.RawNode;
@@ -23,15 +21,11 @@ import io.quorate.engine.raft.protocol.MessageType;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.spi.storage.LogPosition;
 
-import org.jspecify.annotations.Nullable;
-
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
@@ -85,7 +79,7 @@ import java.util.function.LongSupplier;
  * </pre>
  *
  * <p>A message may also not reach this loop: {@code IdentityGate} drops it if its sender or
- * receiver has lost its data directory, and {@link TimelineGate} if their histories differ.
+ * receiver has lost its data directory, and {@code TimelineGate} if their histories differ.
  */
 public final class RaftLoop implements EventLoop {
     private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
@@ -108,8 +102,7 @@ public final class RaftLoop implements EventLoop {
     private final ReadIndexQueue reads;
     private final PeerOutbox peers;
     private final StallDetector stallDetector;
-    private final TimelineGate timelines;
-    private final @Nullable WitnessController witness;
+    private final WitnessHooks witness;
     private final Callbacks callbacks;
     private final List<PendingLeaderTransfer> transfers = new ArrayList<>();
     private final long initialCommit;
@@ -136,14 +129,11 @@ public final class RaftLoop implements EventLoop {
             RaftInbox inbox,
             RawNode raft,
             LocalRaftState raftState,
-            RollbackFence rollbackFence,
             LogWriter log,
             ProposalQueue proposals,
             ReadIndexQueue reads,
             PeerOutbox peers,
-            StallDetector stallDetector,
-            TimelineGate timelines,
-            Optional<WitnessController> witness,
+            ModeControllers modes,
             Callbacks callbacks) {
         this.mailbox = inbox.mailbox;
         this.throttle = inbox.throttle;
@@ -151,22 +141,25 @@ public final class RaftLoop implements EventLoop {
         this.raft = raft;
         this.raftState = raftState;
         this.applied = raftState.applied();
-        this.rollbackFence = rollbackFence;
+        this.rollbackFence = modes.rollbackFence;
         this.log = log;
         this.writes = log.writes;
         this.snapshotApplier = log.snapshotApplier;
         this.proposals = proposals;
         this.reads = reads;
         this.peers = peers;
-        this.stallDetector = stallDetector;
-        this.timelines = timelines;
-        this.witness = witness.orElse(null);
+        this.stallDetector = modes.stallDetector;
+        this.witness = modes.witness;
         this.callbacks = callbacks;
         HardState initialHardState = raft.status().hardState();
         this.initialCommit = initialHardState.commit();
         raftState.setHardState(initialHardState);
         campaignIfSoleVoter();
     }
+
+    /** The components that this loop runs in order to set the modes in the table above. */
+    public record ModeControllers(
+            StallDetector stallDetector, WitnessHooks witness, RollbackFence rollbackFence) {}
 
     /** Callbacks that the Raft thread makes to other components. */
     public interface Callbacks {
@@ -295,10 +288,9 @@ public final class RaftLoop implements EventLoop {
             case RaftEvent.Unreachable(long peer) -> raft.reportUnreachable(peer);
             case RaftEvent.PeerDown(long peer) -> {
                 raft.reportDown(peer).ifPresent(callbacks::scheduleEarlyCampaign);
-                withWitness(controller -> controller.onMemberDown(raft, peer));
+                withWitness(() -> witness.onMemberDown(raft, peer));
             }
-            case RaftEvent.Signal.WITNESS_UPDATE ->
-                    withWitness(controller -> controller.update(raft));
+            case RaftEvent.Signal.WITNESS_UPDATE -> withWitness(() -> witness.update(raft));
             case RaftEvent.Signal.CAMPAIGN_EARLY -> raft.campaignEarly();
             case RaftEvent.TransferLeader(PendingLeaderTransfer transfer) ->
                     startLeaderTransfer(transfer);
@@ -329,7 +321,7 @@ public final class RaftLoop implements EventLoop {
         if (raftState.isLeader() || message.from() == raftState.leader()) {
             raftState.onLeaderContact();
         }
-        if (witness != null) witness.onMessage(message);
+        witness.onMessage(message);
         if (writes.backlog() >= MAX_WRITE_BACKLOG && mayWaitForLog(message)) return;
         // Even an empty append, because a response would make the leader send the entries again.
         if (message.type() == MessageType.APP && raftState.isReplicationPaused()) return;
@@ -369,9 +361,9 @@ public final class RaftLoop implements EventLoop {
         return raftState.isSuspended() || peers.awaitsFormerPeers();
     }
 
-    private void withWitness(Consumer<WitnessController> action) {
-        timelines.update(raft);
-        if (witness != null && !isWaiting()) action.accept(witness);
+    private void withWitness(Runnable action) {
+        witness.updateTimeline(raft);
+        if (!isWaiting()) action.run();
     }
 
     private void handleTick() {
@@ -380,7 +372,7 @@ public final class RaftLoop implements EventLoop {
         // Ticks in quick succession follow a pause of this member, and are no sign of a peer's
         // silence.
         boolean measuresTime = stallDetector.isTickDue(now);
-        if (measuresTime) withWitness(controller -> controller.tick(raft));
+        if (measuresTime) withWitness(() -> witness.tick(raft));
         if (!isWaiting()) raft.tick();
         if (raftState.isReadReplica()) raft.forgetSilentLeader();
         campaignIfSoleVoter();

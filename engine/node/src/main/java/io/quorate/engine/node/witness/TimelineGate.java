@@ -1,5 +1,6 @@
 package io.quorate.engine.node.witness;
 
+import io.quorate.engine.node.raft.WitnessHooks;
 import io.quorate.engine.node.codec.RaftMessage;
 import io.quorate.engine.node.codec.TimelineNotice;
 import static io.quorate.engine.node.codec.Envelope.NO_TIMELINE;
@@ -51,7 +52,7 @@ import java.util.concurrent.atomic.AtomicReference;
  * <p>A member that has a timeline keeps the gate if its witness is turned off. The methods that
  * take a {@link RawNode} are confined to the Raft thread; the others are thread-safe.
  */
-public final class TimelineGate {
+public final class TimelineGate implements WitnessHooks {
     private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
     
@@ -90,7 +91,7 @@ public final class TimelineGate {
     /**
      * Loads the timeline.
      *
-     * @param requestUpdate makes the Raft thread call {@link #update} soon
+     * @param requestUpdate makes the Raft thread call {@link #updateTimeline} soon
      * @throws StorageException if the timeline cannot be read
      */
     public TimelineGate(
@@ -180,10 +181,8 @@ receive(Timeline.decode(notice.timeline().asReadOnlyByteBuffer()).withPeer(from)
         return Optional.of(new TimelineNotice(own.peerId(), identities.memberId(), own.encode()));
     }
 
-    /**
-     * Acts on what the peer has sent, and on changes of the voters. Called at least once a tick.
-     */
-    public void update(RawNode raft) {
+    @Override
+public void updateTimeline(RawNode raft) {
         if (isInUse()) {
             otherVoterId = voterPair().map(VoterPair::peerId).orElse(0L);
             if (unsharedForkTerm != Long.MAX_VALUE && !saving.get()) undoUnsavedFork();
@@ -363,7 +362,8 @@ receive(Timeline.decode(notice.timeline().asReadOnlyByteBuffer()).withPeer(from)
         return lastContact.equals(new Contact(otherVoterId, timelineId));
     }
 
-    private boolean isInUse() {
+    /** Returns whether this member has a witness or a timeline. Once false, it stays false. */
+public boolean isInUse() {
         return hasWitness || current.peerId() != 0;
     }
 }

@@ -2,6 +2,10 @@ package io.quorate.engine.node.witness;
 
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.node.membership.WitnessClient;
+import io.quorate.engine.node.raft.LogWriter;
+import io.quorate.engine.node.raft.RaftEvent;
+import io.quorate.engine.node.raft.RaftInbox;
+import io.quorate.engine.node.raft.WitnessHooks;
 import io.quorate.engine.raft.RawNode;
 import io.quorate.engine.raft.protocol.Message;
 
@@ -17,7 +21,7 @@ import java.util.random.RandomGenerator;
  * Runs a {@link WitnessSession} while this member is one of two voters, and a new one for each
  * configuration. Confined to the Raft thread, except where noted.
  */
-public final class WitnessController {
+public final class WitnessController implements WitnessHooks {
     private final long memberId;
     private final int electionTicks;
     private final WitnessClient client;
@@ -30,16 +34,19 @@ public final class WitnessController {
     private volatile @Nullable CompletableFuture<Void> releaseWaiter;
 
     /** The operations that the controller needs from its member. */
-    public interface Host {
-
+    public record Host(LogWriter log, RaftInbox inbox) {
         /**
          * Returns a future that completes when a restart cannot undo what Raft has applied, or
          * empty if the log cannot be written now.
          */
-        Optional<CompletableFuture<Void>> saveCommit();
+        Optional<CompletableFuture<Void>> saveCommit() {
+            return log.saveCommit();
+        }
 
         /** Makes the Raft thread call {@link #update} soon. Called on any thread. */
-        void requestUpdate();
+        void requestUpdate() {
+            inbox.post(RaftEvent.Signal.WITNESS_UPDATE);
+        }
     }
 
     /**
@@ -69,25 +76,30 @@ public final class WitnessController {
         return reporter.status();
     }
 
-    /** Records a message from any member. */
+    @Override
     public void onMessage(Message message) {
         if (session != null) session.peer.onMessage(message);
     }
 
-    /** Handles a report that the process of a member has exited, without waiting for a timeout. */
+    @Override
+    public void updateTimeline(RawNode raft) {
+        timelines.updateTimeline(raft);
+    }
+
+    @Override
     public void onMemberDown(RawNode raft, long downMemberId) {
         if (session != null) session.peer.onMemberDown(downMemberId);
         update(raft);
     }
 
-    /** Advances the clock, and takes the next step. */
+    @Override
     public void tick(RawNode raft) {
         if (session != null) session.tick(raft);
         update(raft);
         reporter.tick();
     }
 
-    /** Takes the next step. */
+    @Override
     public void update(RawNode raft) {
         boolean diverged = timelines.hasDiverged();
         VoterPair pair = diverged ? null : timelines.voterPair().orElse(null);
