@@ -1,6 +1,5 @@
 package io.quorate.engine.node;
 
-import io.quorate.engine.node.raft.WitnessHooks;
 import static io.quorate.engine.node.settings.ClusteringSettings.PRE_VOTE;
 import static io.quorate.engine.node.settings.FeatureSettings.FORCE_NEW_CLUSTER;
 import static io.quorate.engine.node.settings.FeatureSettings.MAX_LEARNERS;
@@ -85,6 +84,7 @@ import io.quorate.engine.node.raft.ReadIndexQueue;
 import io.quorate.engine.node.raft.ReplicaSnapshots;
 import io.quorate.engine.node.raft.RollbackFence;
 import io.quorate.engine.node.raft.StallDetector;
+import io.quorate.engine.node.raft.WitnessHooks;
 import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.node.settings.FeatureGate;
 import io.quorate.engine.node.snapshot.OutgoingSnapshots;
@@ -146,14 +146,6 @@ final class NodeComponents {
 
     /** Staggers the campaigns of an early election: 25 ms apart with the default heartbeat. */
     private static final int EARLY_CAMPAIGNS_PER_TICK = 4;
-
-    // Names for the positional arguments of RaftConfig.
-    private static final int HEARTBEAT_TICKS = 1;
-    private static final boolean ASYNC_STORAGE_WRITES = true;
-    private static final long NO_LIMIT = 0;
-    private static final boolean CHECK_QUORUM = true;
-    private static final boolean DISABLE_PROPOSAL_FORWARDING = false;
-    private static final boolean STEP_DOWN_ON_REMOVAL = true;
 
     final NodeConfig config;
     final LongSupplier nanoTime;
@@ -591,24 +583,19 @@ final class NodeComponents {
     private RawNode createRawNode(Bootstrap bootstrap, RaftLogStorage storage) {
         var rawNode =
                 new RawNode(
-                        new RaftConfig(
-                                identity.memberId(),
-                                config.electionTicks(),
-                                HEARTBEAT_TICKS,
-                                storage,
-                                state.applied().index(),
-                                ASYNC_STORAGE_WRITES,
-                                MAX_MESSAGE_BYTES,
-                                config.applyBytes(),
-                                NO_LIMIT,
-                                MAX_INFLIGHT_MESSAGES,
-                                config.replicationWindowBytes(),
-                                CHECK_QUORUM,
-                                config.get(PRE_VOTE),
-                                DISABLE_PROPOSAL_FORWARDING,
-                                STEP_DOWN_ON_REMOVAL,
-                                runtime.random(),
-                                new RaftLoggerAdapter()));
+                        new RaftConfig.Builder(identity.memberId())
+                                .electionTicks(config.electionTicks())
+                                .applied(state.applied().index())
+                                .asyncStorageWrites(true)
+                                .maxMessageBytes(MAX_MESSAGE_BYTES)
+                                .maxCommittedBytesPerReady(config.applyBytes())
+                                .maxInflightMessages(MAX_INFLIGHT_MESSAGES)
+                                .maxInflightBytes(config.replicationWindowBytes())
+                                .checkQuorum(true)
+                                .preVote(config.get(PRE_VOTE))
+                                .stepDownOnRemoval(true)
+                                .logger(new RaftLoggerAdapter())
+                                .build(storage, runtime.random()));
         if (!bootstrap.bootstrapPeers().isEmpty()) {
             rawNode.bootstrap(bootstrap.bootstrapPeers());
         }
@@ -669,7 +656,8 @@ final class NodeComponents {
                 identity.memberId(),
                 config.electionTicks(),
                 client,
-                timelines, new WitnessController.Host(logWriter, inbox),
+                timelines,
+                new WitnessController.Host(logWriter, inbox),
                 runtime.random(),
                 registry);
     }
@@ -696,8 +684,17 @@ final class NodeComponents {
                         nanoTime);
         var reads = new ReadIndexQueue(metrics, initialReadId, nanoTime);
         WitnessHooks hooks = timelines.isInUse() ? timelines : WitnessHooks.NONE;
-if (witness.isPresent()) hooks = witness.get();
-return new RaftLoop(inbox, rawNode, raftState, logWriter, proposals, reads, outbox, new RaftLoop.ModeControllers(stallDetector, hooks, rollbackFence), new RaftCallbacks());
+        if (witness.isPresent()) hooks = witness.get();
+        return new RaftLoop(
+                inbox,
+                rawNode,
+                raftState,
+                logWriter,
+                proposals,
+                reads,
+                outbox,
+                new RaftLoop.ModeControllers(stallDetector, hooks, rollbackFence),
+                new RaftCallbacks());
     }
 
     /** Gives the learner promoter access to this member. */

@@ -102,49 +102,137 @@ public record RaftConfig(
     }
 
     /**
-     * Creates a configuration with {@link ReadMode#SAFE}, validated configuration changes, apply of
-     * stable entries only, and message reduction.
+     * Builds a configuration with {@link ReadMode#SAFE}, proposal forwarding, validated
+     * configuration changes, apply of stable entries only, and message reduction. Not thread-safe.
      */
-    public RaftConfig(
-            long id,
-            int electionTicks,
-            int heartbeatTicks,
-            LogStorage storage,
-            long applied,
-            boolean asyncStorageWrites,
-            long maxMessageBytes,
-            long maxCommittedBytesPerReady,
-            long maxUncommittedBytes,
-            int maxInflightMessages,
-            long maxInflightBytes,
-            boolean checkQuorum,
-            boolean preVote,
-            boolean disableProposalForwarding,
-            boolean stepDownOnRemoval,
-            RandomGenerator random,
-            RaftLogger logger) {
-        this(
-                id,
-                electionTicks,
-                heartbeatTicks,
-                storage,
-                applied,
-                asyncStorageWrites,
-                maxMessageBytes,
-                maxCommittedBytesPerReady,
-                maxUncommittedBytes,
-                maxInflightMessages,
-                maxInflightBytes,
-                checkQuorum,
-                preVote,
-                disableProposalForwarding,
-                stepDownOnRemoval,
-                random,
-                logger,
-                ReadMode.SAFE,
-                false,
-                false,
-                true);
+    public static final class Builder {
+        private final long id;
+        private int electionTicks = 10;
+        private int heartbeatTicks = 1;
+        private long applied;
+        private boolean asyncStorageWrites;
+        private long maxMessageBytes;
+        private long maxCommittedBytesPerReady;
+        private long maxUncommittedBytes;
+        private int maxInflightMessages = 256;
+        private long maxInflightBytes;
+        private boolean checkQuorum;
+        private boolean preVote;
+        private boolean stepDownOnRemoval;
+        private RaftLogger logger = RaftLogger.NONE;
+
+        /** Creates a builder for the member with this ID. */
+        public Builder(long id) {
+            this.id = id;
+        }
+
+        /** Sets {@link RaftConfig#electionTicks}; the default is 10. */
+        public Builder electionTicks(int value) {
+            electionTicks = value;
+            return this;
+        }
+
+        /** Sets {@link RaftConfig#heartbeatTicks}; the default is 1. */
+        public Builder heartbeatTicks(int value) {
+            heartbeatTicks = value;
+            return this;
+        }
+
+        /** Sets {@link RaftConfig#applied}; the default is 0. */
+        public Builder applied(long value) {
+            applied = value;
+            return this;
+        }
+
+        /** Sets {@link RaftConfig#asyncStorageWrites}; the default is false. */
+        public Builder asyncStorageWrites(boolean value) {
+            asyncStorageWrites = value;
+            return this;
+        }
+
+        /** Sets {@link RaftConfig#maxMessageBytes}; the default is 0. */
+        public Builder maxMessageBytes(long value) {
+            maxMessageBytes = value;
+            return this;
+        }
+
+        /** Sets {@link RaftConfig#maxCommittedBytesPerReady}; the default is 0. */
+        public Builder maxCommittedBytesPerReady(long value) {
+            maxCommittedBytesPerReady = value;
+            return this;
+        }
+
+        /** Sets {@link RaftConfig#maxUncommittedBytes}; the default is 0. */
+        public Builder maxUncommittedBytes(long value) {
+            maxUncommittedBytes = value;
+            return this;
+        }
+
+        /** Sets {@link RaftConfig#maxInflightMessages}; the default is 256. */
+        public Builder maxInflightMessages(int value) {
+            maxInflightMessages = value;
+            return this;
+        }
+
+        /** Sets {@link RaftConfig#maxInflightBytes}; the default is 0. */
+        public Builder maxInflightBytes(long value) {
+            maxInflightBytes = value;
+            return this;
+        }
+
+        /** Sets {@link RaftConfig#checkQuorum}; the default is false. */
+        public Builder checkQuorum(boolean value) {
+            checkQuorum = value;
+            return this;
+        }
+
+        /** Sets {@link RaftConfig#preVote}; the default is false. */
+        public Builder preVote(boolean value) {
+            preVote = value;
+            return this;
+        }
+
+        /** Sets {@link RaftConfig#stepDownOnRemoval}; the default is false. */
+        public Builder stepDownOnRemoval(boolean value) {
+            stepDownOnRemoval = value;
+            return this;
+        }
+
+        /** Sets {@link RaftConfig#logger}; the default is no logging. */
+        public Builder logger(RaftLogger value) {
+            logger = value;
+            return this;
+        }
+
+        /**
+         * Returns the configuration.
+         *
+         * @throws IllegalArgumentException if a setting is out of range
+         */
+        public RaftConfig build(LogStorage storage, RandomGenerator random) {
+            return new RaftConfig(
+                    id,
+                    electionTicks,
+                    heartbeatTicks,
+                    storage,
+                    applied,
+                    asyncStorageWrites,
+                    maxMessageBytes,
+                    maxCommittedBytesPerReady,
+                    maxUncommittedBytes,
+                    maxInflightMessages,
+                    maxInflightBytes,
+                    checkQuorum,
+                    preVote,
+                    /* disableProposalForwarding= */ false,
+                    stepDownOnRemoval,
+                    random,
+                    logger,
+                    ReadMode.SAFE,
+                    /* disableConfChangeValidation= */ false,
+                    /* applyUnstableEntries= */ false,
+                    /* reduceMessages= */ true);
+        }
     }
 
     private static void check(boolean condition, String message) {

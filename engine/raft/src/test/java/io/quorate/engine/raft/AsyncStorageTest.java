@@ -30,24 +30,12 @@ class AsyncStorageTest {
         storage.applySnapshot(new Snapshot(1, 1, conf, new byte[0]));
         storage.setHardState(new HardState(1, 0, 1));
         return new RawNode(
-                new RaftConfig(
-                        3,
-                        10,
-                        1,
-                        storage,
-                        1,
-                        true,
-                        1 << 20,
-                        1 << 20,
-                        0,
-                        256,
-                        0,
-                        false,
-                        false,
-                        false,
-                        false,
-                        new Random(1),
-                        RaftLogger.NONE));
+                new RaftConfig.Builder(3)
+                        .applied(1)
+                        .asyncStorageWrites(true)
+                        .maxMessageBytes(1 << 20)
+                        .maxCommittedBytesPerReady(1 << 20)
+                        .build(storage, new Random(1)));
     }
 
     private Message nextMessage(MessageType type) {

@@ -214,24 +214,18 @@ final class RandomGroup {
     }
 
     private RaftConfig config(Member member) {
-        return new RaftConfig(
-                member.id,
-                10,
-                1 + random.nextInt(2),
-                member,
-                member.appliedIndex(),
-                member.async,
-                maxMessageBytes,
-                1 + random.nextInt(300),
-                random.nextInt(2) * 500,
-                maxInflight,
-                0,
-                checkQuorum,
-                preVote,
-                false,
-                random.nextBoolean(),
-                random,
-                RaftLogger.NONE);
+        return new RaftConfig.Builder(member.id)
+                .heartbeatTicks(1 + random.nextInt(2))
+                .applied(member.appliedIndex())
+                .asyncStorageWrites(member.async)
+                .maxMessageBytes(maxMessageBytes)
+                .maxCommittedBytesPerReady(1 + random.nextInt(300))
+                .maxUncommittedBytes(random.nextInt(2) * 500)
+                .maxInflightMessages(maxInflight)
+                .checkQuorum(checkQuorum)
+                .preVote(preVote)
+                .stepDownOnRemoval(random.nextBoolean())
+                .build(member, random);
     }
 
     /** Returns the number of indexes that any member has applied. */

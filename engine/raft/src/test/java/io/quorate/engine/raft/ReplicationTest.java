@@ -255,24 +255,7 @@ class ReplicationTest {
         var group = new TestGroup(1);
         var config = group.get(1).node.raft.config;
         var inconsistentConfig =
-                new RaftConfig(
-                        1,
-                        10,
-                        1,
-                        storage,
-                        0,
-                        false,
-                        0,
-                        0,
-                        0,
-                        1,
-                        0,
-                        false,
-                        false,
-                        false,
-                        false,
-                        config.random(),
-                        RaftLogger.NONE);
+                new RaftConfig.Builder(1).maxInflightMessages(1).build(storage, config.random());
         var thrown =
                 assertThrows(IllegalStateException.class, () -> new RawNode(inconsistentConfig));
         assertTrue(thrown.getMessage().contains("do not match"));

@@ -35,24 +35,15 @@ class SingleVoterTest {
 
     private RawNode newNode(long appliedIndex) {
         return new RawNode(
-                new RaftConfig(
-                        1,
-                        10,
-                        1,
-                        storage,
-                        appliedIndex,
-                        true,
-                        1 << 20,
-                        1 << 20,
-                        1 << 12,
-                        256,
-                        0,
-                        true,
-                        true,
-                        false,
-                        false,
-                        new Random(1),
-                        RaftLogger.NONE));
+                new RaftConfig.Builder(1)
+                        .applied(appliedIndex)
+                        .asyncStorageWrites(true)
+                        .maxMessageBytes(1 << 20)
+                        .maxCommittedBytesPerReady(1 << 20)
+                        .maxUncommittedBytes(1 << 12)
+                        .checkQuorum(true)
+                        .preVote(true)
+                        .build(storage, new Random(1)));
     }
 
     /** Takes a Ready and queues its append and apply messages. */

@@ -174,24 +174,13 @@ final class TestGroup {
     }
 
     private RaftConfig config(long id, LogStorage storage, long applied, RaftLogger logger) {
-        return new RaftConfig(
-                id,
-                ELECTION_TICKS,
-                1,
-                storage,
-                applied,
-                false,
-                RaftLogView.NO_LIMIT,
-                RaftLogView.NO_LIMIT,
-                0,
-                256,
-                0,
-                false,
-                false,
-                false,
-                false,
-                random,
-                logger);
+        return new RaftConfig.Builder(id)
+                .electionTicks(ELECTION_TICKS)
+                .applied(applied)
+                .maxMessageBytes(RaftLogView.NO_LIMIT)
+                .maxCommittedBytesPerReady(RaftLogView.NO_LIMIT)
+                .logger(logger)
+                .build(storage, random);
     }
 
     /** Returns a copy of a configuration with the given options. */

@@ -152,9 +152,8 @@ enum InjectedBug {
             2,
             new Mutant.Edit(
                     "node/src/main/java/io/quorate/engine/node/NodeComponents.java",
-                    "                                state.applied().index(),\n",
-                    "                                Math.max(log.baseIndex(),"
-                            + " state.applied().index() - 1),\n"),
+                    ".applied(state.applied().index())",
+                    ".applied(Math.max(log.baseIndex(), state.applied().index() - 1))"),
             new Mutant.Edit(
                     "node/src/main/java/io/quorate/engine/node/apply/EntryApplier.java",
                     "if (entry.index() <= state.applied().index()) {",
