@@ -8,9 +8,6 @@ import io.quorate.api.tls.TlsProvider;
 import java.io.IOException;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
-import java.util.Arrays;
-import java.util.Collections;
-import java.util.List;
 import java.util.Optional;
 
 import javax.net.ssl.SSLContext;
@@ -48,7 +45,6 @@ final class TlsSockets {
                                         true);
         SSLParameters parameters = tlsSocket.getSSLParameters();
         parameters.setApplicationProtocols(new String[] {"h2"});
-        preferP384ToP256(parameters);
         if (tls.isEmpty() || !tls.get().insecureSkipVerify()) {
             parameters.setEndpointIdentificationAlgorithm("HTTPS");
         }
@@ -71,22 +67,6 @@ final class TlsSockets {
                     null);
         }
         return tlsSocket;
-    }
-
-    /**
-     * Reorders two fallback groups. The JDK sends a key share for its first NIST curve besides that
-     * for X25519, which servers choose. Its first use of P-256 computes a table, which takes a
-     * quarter of the CPU time of an etcdctl command.
-     */
-    static void preferP384ToP256(SSLParameters parameters) {
-        String[] names = parameters.getNamedGroups();
-        if (names == null) return;
-        List<String> groups = Arrays.asList(names);
-        int position =
-                Collections.indexOfSubList(groups, List.of("x25519", "secp256r1", "secp384r1"));
-        if (position < 0) return;
-        Collections.swap(groups, position + 1, position + 2);
-        parameters.setNamedGroups(names);
     }
 
     /**
