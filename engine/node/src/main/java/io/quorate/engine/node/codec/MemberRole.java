@@ -2,7 +2,7 @@ package io.quorate.engine.node.codec;
 
 /**
  * What a member tells its peers about itself, with each append, heartbeat and response to one (ADR
- * 47). etcd and earlier builds send nothing, which means {@link #DEFAULT}.
+ * 47). etcd sends nothing, which means {@link #DEFAULT}.
  *
  * @param replica whether the member runs with {@code --replica}
  * @param priority its leader priority, from 0 to 100; 0 while it is unfit to lead

@@ -21,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
  * method blocks.
  *
  * <p>Renewals that arrive while several requests are in flight are sent together. A leader that
- * does not support that (etcd, or an earlier Quorate) gets one request per renewal, many at a time.
+ * does not support that (etcd) gets one request per renewal, many at a time.
  *
  * <p>A future fails with an {@link IOException} if the request may be retried: the leader is
  * unreachable, is no longer the leader, or cannot decide yet.
@@ -98,7 +98,8 @@ final class LeaderSession {
             boolean useBatch;
             List<Renewal> renewals;
             synchronized (this) {
-                useBatch = batchingSupported;
+                // A member that catches up may learn of a leader before it records its role.
+                useBatch = batchingSupported || client.advertisesBatches(leader);
                 int limit = useBatch ? MAX_BATCHES_IN_FLIGHT : PeerClient.MAX_CONCURRENT_RENEWALS;
                 int count = Math.min(queue.size(), useBatch ? PeerClient.MAX_BATCH_SIZE : 1);
                 if (count == 0 || renewalRequestsInFlight >= limit) return;

@@ -47,10 +47,17 @@ public interface PeerClient extends AutoCloseable {
 
     /**
      * Renews up to {@link #MAX_BATCH_SIZE} leases. The result has, in the same order, the TTL in
-     * seconds, 0 for an unknown lease, or a negative number if the renewal should be retried. etcd
-     * does not support this request.
+     * seconds, 0 for an unknown lease, or a negative number if the renewal should be retried. This
+     * request has no HTTP form, and is unsupported by default.
      */
-    CompletableFuture<long[]> renewAll(Member leader, long[] leaseIds);
+    default CompletableFuture<long[]> renewAll(Member leader, long[] leaseIds) {
+        return CompletableFuture.failedFuture(new UnsupportedRequestException("batch renewal"));
+    }
+
+    /** Returns whether a leader has advertised that it supports {@link #renewAll}. */
+    default boolean advertisesBatches(Member leader) {
+        return false;
+    }
 
     /** Queries the remaining time of a lease. The result is empty if it does not exist. */
     CompletableFuture<Optional<LeaseTimeToLive>> timeToLive(Member leader, long leaseId);
@@ -64,9 +71,11 @@ public interface PeerClient extends AutoCloseable {
 
     /**
      * Checks whether a learner may be promoted, and changes nothing. May fail with one of the
-     * {@link #PROMOTION_ERRORS}. etcd does not support this request.
+     * {@link #PROMOTION_ERRORS}. This request has no HTTP form, and is unsupported by default.
      */
-    CompletableFuture<Void> checkPromotion(Member leader, long learnerId);
+    default CompletableFuture<Void> checkPromotion(Member leader, long learnerId) {
+        return CompletableFuture.failedFuture(new UnsupportedRequestException("promotion check"));
+    }
 
     /** Finds out whether a peer runs etcd. */
     CompletableFuture<Boolean> runsEtcd(Member peer);

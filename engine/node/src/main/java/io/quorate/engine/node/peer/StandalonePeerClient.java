@@ -16,22 +16,12 @@ public final class StandalonePeerClient implements PeerClient {
     }
 
     @Override
-    public CompletableFuture<long[]> renewAll(Member leader, long[] leaseIds) {
-        return unreachable();
-    }
-
-    @Override
     public CompletableFuture<Optional<LeaseTimeToLive>> timeToLive(Member leader, long leaseId) {
         return unreachable();
     }
 
     @Override
     public CompletableFuture<Void> promote(Member leader, long learnerId, String token) {
-        return unreachable();
-    }
-
-    @Override
-    public CompletableFuture<Void> checkPromotion(Member leader, long learnerId) {
         return unreachable();
     }
 

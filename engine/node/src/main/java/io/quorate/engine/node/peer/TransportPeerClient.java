@@ -2,7 +2,6 @@ package io.quorate.engine.node.peer;
 
 import io.quorate.engine.node.codec.PeerCall;
 import io.quorate.engine.node.codec.PeerCall.Kind;
-import io.quorate.engine.raft.protocol.Message;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Member;
@@ -28,8 +27,8 @@ import java.util.function.LongSupplier;
 /**
  * Sends the requests that a member makes to the leader for its clients as messages of the peer
  * transport, and responds to those of other members. They therefore work whenever Raft does, even
- * if the leader cannot be dialed. All other requests, and those to etcd or an earlier build, go to
- * a fallback client. Thread-safe.
+ * if the leader cannot be dialed. All other requests, and those to etcd, go to a fallback client.
+ * Thread-safe.
  *
  * <p>A transport may drop a message silently. These requests are idempotent, so each is
  * retransmitted until it times out, and the first response counts.
@@ -110,6 +109,11 @@ public final class TransportPeerClient implements PeerClient {
     }
 
     @Override
+    public boolean advertisesBatches(Member leader) {
+        return servesRequests.test(leader.id());
+    }
+
+    @Override
     public CompletableFuture<long[]> renewAll(Member leader, long[] leaseIds) {
         if (!servesRequests.test(leader.id())) return fallback.renewAll(leader, leaseIds);
         return send(
@@ -180,7 +184,8 @@ public final class TransportPeerClient implements PeerClient {
     public void tick() {
         long now = nanoTime.getAsLong();
         for (Request<?> request : pendingRequests()) {
-            if (now - request.startNanos >= timeoutNanos || !servesRequests.test(request.call.to())) {
+            if (now - request.startNanos >= timeoutNanos
+                    || !servesRequests.test(request.call.to())) {
                 request.fail("the leader has not responded");
             } else if (now - request.sentNanos >= retransmitNanos) {
                 request.sentNanos = now;
@@ -306,7 +311,7 @@ public final class TransportPeerClient implements PeerClient {
         /** Confined to the ticker. */
         private long sentNanos = startNanos;
 
-        Request( PeerCall call, Function<long[], T> decoder) {
+        Request(PeerCall call, Function<long[], T> decoder) {
             this.call = call;
             this.decoder = decoder;
         }

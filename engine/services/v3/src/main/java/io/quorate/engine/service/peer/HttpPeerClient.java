@@ -2,7 +2,6 @@ package io.quorate.engine.service.peer;
 
 import com.google.protobuf.ByteString;
 
-import io.helidon.http.Header;
 import io.quorate.api.common.MemberScope;
 import io.quorate.api.http.client.Request;
 import io.quorate.engine.node.peer.LeaseTimeToLive;
@@ -73,26 +72,6 @@ public final class HttpPeerClient implements PeerClient {
     }
 
     @Override
-    public CompletableFuture<long[]> renewAll(Member leader, long[] leaseIds) {
-        return call(() -> {
-            Request request =
-                    leaseRequest(
-                            LeaseEndpoints.RENEW_ALL_PATH,
-                            LeaseEndpoints.BINARY_CONTENT_TYPE,
-                            LeaseMessageCodec.encodeBatch(leaseIds));
-            try {
-                byte[] response = renewalPool.exchange(leader, request).body();
-                return LeaseMessageCodec.decodeBatchResponse(response, leaseIds.length);
-            } catch (HttpStatusException e) {
-                // 403 and 405 come from a reverse proxy that passes only etcd's paths.
-                throw e.status() == 403 || e.status() == 405
-                        ? new UnsupportedRequestException(e.body())
-                        : e;
-            }
-        });
-    }
-
-    @Override
     public CompletableFuture<Optional<LeaseTimeToLive>> timeToLive(Member leader, long leaseId) {
         return call(() -> {
             byte[] request = LeaseMessageCodec.encodeTimeToLiveRequest(leaseId);
@@ -107,7 +86,10 @@ public final class HttpPeerClient implements PeerClient {
     private Optional<byte[]> postForLease(
             PeerConnectionPool connections, Member leader, String path, byte[] body)
             throws IOException {
-        Request request = leaseRequest(path, LeaseEndpoints.PROTOBUF_CONTENT_TYPE, body);
+        Request request =
+                Request.of("POST", path, timeout)
+                        .withBody(LeaseEndpoints.PROTOBUF_CONTENT_TYPE.get(), body)
+                        .asIdempotent();
         try {
             return Optional.of(connections.exchange(leader, request).body());
         } catch (HttpStatusException e) {
@@ -116,27 +98,14 @@ public final class HttpPeerClient implements PeerClient {
         }
     }
 
-    private Request leaseRequest(String path, Header contentType, byte[] body) {
-        return Request.of("POST", path, timeout).withBody(contentType.get(), body).asIdempotent();
-    }
-
     // ---- membership
 
     @Override
-    public CompletableFuture<Void> promote(Member leader, long learnerId, String token) {
-        return postForLearner(leader, MembersEndpoints.PROMOTE_PATH, learnerId, token);
-    }
-
-    @Override
-    public CompletableFuture<Void> checkPromotion(Member leader, long learnerId) {
-        return postForLearner(leader, MembersEndpoints.CHECK_PROMOTION_PATH, learnerId, "");
-    }
-
     @SuppressWarnings("NullAway") // Null is the only value of Void.
-    private CompletableFuture<Void> postForLearner(
-            Member leader, String path, long learnerId, String token) {
+    public CompletableFuture<Void> promote(Member leader, long learnerId, String token) {
+        String path = MembersEndpoints.PROMOTE_PATH + Long.toUnsignedString(learnerId);
         return call(() -> {
-            Request request = Request.of("POST", path + Long.toUnsignedString(learnerId), timeout);
+            Request request = Request.of("POST", path, timeout);
             if (!token.isEmpty()) request = request.withHeader("Authorization", token);
             try {
                 pool.exchange(leader, request);

@@ -31,7 +31,6 @@ import java.util.function.Function;
  */
 final class LeaseEndpoints implements HttpService {
     static final String RENEW_PATH = "/leases";
-    static final String RENEW_ALL_PATH = "/leases/batch";
     static final String TIME_TO_LIVE_PATH = "/leases/internal";
 
     /** The body of the 404 response for an unknown lease, as opposed to an unknown path. */
@@ -44,8 +43,6 @@ final class LeaseEndpoints implements HttpService {
 
     static final Header PROTOBUF_CONTENT_TYPE =
             HeaderValues.createCached(HeaderNames.CONTENT_TYPE, "application/protobuf");
-    static final Header BINARY_CONTENT_TYPE =
-            HeaderValues.createCached(HeaderNames.CONTENT_TYPE, "application/octet-stream");
 
     private final PeerService service;
     private final Leases leases;
@@ -60,9 +57,8 @@ final class LeaseEndpoints implements HttpService {
 
     @Override
     public void routing(HttpRules rules) {
-        rules.any(RENEW_PATH, postOnlyHandler(this::renew, PROTOBUF_CONTENT_TYPE));
-        rules.any(RENEW_ALL_PATH, postOnlyHandler(this::renewAll, BINARY_CONTENT_TYPE));
-        rules.any(TIME_TO_LIVE_PATH, postOnlyHandler(this::timeToLive, PROTOBUF_CONTENT_TYPE));
+        rules.any(RENEW_PATH, postOnlyHandler(this::renew));
+        rules.any(TIME_TO_LIVE_PATH, postOnlyHandler(this::timeToLive));
     }
 
     private CompletableFuture<byte[]> renew(byte[] request) {
@@ -72,11 +68,6 @@ final class LeaseEndpoints implements HttpService {
                     if (ttl == 0) throw EtcdError.LEASE_NOT_FOUND.exception();
                     return LeaseMessageCodec.encodeRenewResponse(id, ttl);
                 });
-    }
-
-    private CompletableFuture<byte[]> renewAll(byte[] request) {
-        return service.renewAll(LeaseMessageCodec.decodeBatchRequest(request))
-                .thenApply(LeaseMessageCodec::encodeBatch);
     }
 
     private CompletableFuture<byte[]> timeToLive(byte[] request) {
@@ -90,8 +81,7 @@ final class LeaseEndpoints implements HttpService {
                                         : List.of()));
     }
 
-    private Handler postOnlyHandler(
-            Function<byte[], CompletableFuture<byte[]>> operation, Header contentType) {
+    private Handler postOnlyHandler(Function<byte[], CompletableFuture<byte[]>> operation) {
         return (request, response) -> {
             if (!request.prologue().method().equals(Method.POST)) {
                 PlainResponses.sendError(
@@ -107,7 +97,7 @@ final class LeaseEndpoints implements HttpService {
                         "request body too large");
                 return;
             }
-            respond(request, response, operation, body, contentType);
+            respond(request, response, operation, body);
         };
     }
 
@@ -115,8 +105,7 @@ final class LeaseEndpoints implements HttpService {
             ServerRequest request,
             ServerResponse response,
             Function<byte[], CompletableFuture<byte[]>> operation,
-            byte[] body,
-            Header contentType) {
+            byte[] body) {
         try {
             byte[] result = operation.apply(body).join();
             boolean isLarge = result.length > MAX_REQUEST_BYTES;
@@ -126,7 +115,7 @@ final class LeaseEndpoints implements HttpService {
                 return;
             }
             try {
-                response.header(contentType);
+                response.header(PROTOBUF_CONTENT_TYPE);
                 response.send(result);
             } finally {
                 if (isLarge) largeResponsePermit.release();

@@ -11,11 +11,9 @@ import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.lease.LeaseInternalRequest;
 import io.quorate.api.proto.lease.LeaseInternalResponse;
 import io.quorate.engine.node.peer.LeaseTimeToLive;
-import io.quorate.engine.node.peer.PeerClient;
 import io.quorate.engine.state.model.EtcdError;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
@@ -38,45 +36,6 @@ final class LeaseMessageCodec {
             throw new IllegalArgumentException("request body too large");
         }
         return request;
-    }
-
-    /**
-     * Encodes a body of {@code POST /leases/batch}, which etcd does not have: 64-bit big-endian
-     * integers. A request has lease IDs. Its response has, in the same order, the TTL in seconds, 0
-     * for an unknown lease, or a negative number if the renewal should be retried.
-     */
-    static byte[] encodeBatch(long[] values) {
-        ByteBuffer bytes = ByteBuffer.allocate(values.length * Long.BYTES);
-        bytes.asLongBuffer().put(values);
-        return bytes.array();
-    }
-
-    /**
-     * Decodes the lease IDs of a batch request.
-     *
-     * @throws IllegalArgumentException if it is malformed or too large
-     */
-    static long[] decodeBatchRequest(byte[] request) {
-        if (request.length % Long.BYTES != 0
-                || request.length > PeerClient.MAX_BATCH_SIZE * Long.BYTES) {
-            throw new IllegalArgumentException("error unmarshalling request");
-        }
-        return decodeLongs(request);
-    }
-
-    /** Decodes the response to a batch request with {@code count} leases. */
-    static long[] decodeBatchResponse(byte[] response, int count) throws IOException {
-        if (response.length != count * Long.BYTES) {
-            throw new IOException(
-                    "batch response has " + response.length + " bytes for " + count + " renewals");
-        }
-        return decodeLongs(response);
-    }
-
-    private static long[] decodeLongs(byte[] bytes) {
-        long[] values = new long[bytes.length / Long.BYTES];
-        ByteBuffer.wrap(bytes).asLongBuffer().get(values);
-        return values;
     }
 
     static byte[] encodeRenewRequest(long id) {

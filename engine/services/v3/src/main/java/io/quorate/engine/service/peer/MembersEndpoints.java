@@ -21,9 +21,7 @@ import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 
 import java.nio.charset.StandardCharsets;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.function.LongFunction;
 
 /**
  * The peer endpoints for listing members and for promoting a learner, which only the leader can
@@ -33,7 +31,6 @@ import java.util.function.LongFunction;
 final class MembersEndpoints implements HttpService {
     static final String LIST_PATH = "/members";
     static final String PROMOTE_PATH = "/members/promote/";
-    static final String CHECK_PROMOTION_PATH = "/members/promotable/";
 
     private static final String BEARER_PREFIX = "Bearer ";
     private static final Header ALLOW_POST = HeaderValues.createCached(HeaderNames.ALLOW, "POST");
@@ -52,7 +49,6 @@ final class MembersEndpoints implements HttpService {
     public void routing(HttpRules rules) {
         rules.any(LIST_PATH, PlainResponses.allowOnlyGet(this::listMembers));
         rules.any(PROMOTE_PATH + "{id}", this::promote);
-        rules.post(CHECK_PROMOTION_PATH + "{id}", this::checkPromotion);
     }
 
     private void listMembers(ServerRequest request, ServerResponse response) {
@@ -78,26 +74,9 @@ final class MembersEndpoints implements HttpService {
             PlainResponses.send(request, response, "{\"message\":\"Internal Server Error\"}");
             return;
         }
-        runAndSendMembers(request, response, id -> service.promote(id, authToken(request)));
-    }
-
-    /**
-     * Checks whether a learner can be promoted. Needs no token, because it changes nothing and
-     * reveals only the learner's progress.
-     */
-    private void checkPromotion(ServerRequest request, ServerResponse response) {
-        response.header(PeerHeaders.clusterId(cluster));
-        runAndSendMembers(request, response, service::checkPromotion);
-    }
-
-    /** Runs an operation on the member named in the path, and responds with the member list. */
-    private void runAndSendMembers(
-            ServerRequest request,
-            ServerResponse response,
-            LongFunction<CompletableFuture<?>> operation) {
         String id = request.path().pathParameters().get("id");
         try {
-            operation.apply(Long.parseUnsignedLong(id)).join();
+            service.promote(Long.parseUnsignedLong(id), authToken(request)).join();
             sendMembers(request, response);
         } catch (NumberFormatException e) {
             PlainResponses.sendError(

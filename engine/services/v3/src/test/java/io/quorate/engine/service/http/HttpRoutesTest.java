@@ -38,7 +38,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -691,22 +690,6 @@ class HttpRoutesTest {
         assertStatusAndBodyBytes(
                 413, "request body too large\n", post("/leases", new byte[(64 << 10) + 1]));
         assertEquals(405, send("GET", "/leases").statusCode());
-    }
-
-    @Test
-    void leaseBatchReturnsTtlsInRequestOrderAndRejectsBadSizes() throws Exception {
-        servePeerRoutes();
-        node.leases().grant(-2, 100).join();
-        HexFormat hex = HexFormat.of();
-        byte[] ids = hex.parseHex("0000000000000006" + "fffffffffffffffe");
-        assertEquals(
-                "0000000000000000" + "0000000000000064",
-                hex.formatHex(post("/leases/batch", ids).body()));
-        assertStatusAndBodyBytes(200, "", post("/leases/batch", new byte[0]));
-        for (int size : new int[] {7, 4097 * 8}) {
-            assertStatusAndBodyBytes(
-                    400, "error unmarshalling request\n", post("/leases/batch", new byte[size]));
-        }
     }
 
     private static Command putCommand(String key, long lease) {

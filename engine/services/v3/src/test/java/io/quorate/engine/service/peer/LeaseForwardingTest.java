@@ -3,15 +3,16 @@ package io.quorate.engine.service.peer;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.google.protobuf.ByteString;
 
+import io.quorate.engine.node.codec.PeerCall;
 import io.quorate.engine.node.lease.LeaseForwarder;
 import io.quorate.engine.node.peer.LeaseTimeToLive;
 import io.quorate.engine.node.peer.PeerClient;
+import io.quorate.engine.node.peer.TransportPeerClient;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Member;
@@ -30,24 +31,34 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongUnaryOperator;
 import java.util.stream.LongStream;
 
-/** Tests how a follower forwards lease requests to fake leaders, over real sockets. */
+/** Tests how a follower forwards lease requests to fake leaders, as calls or over real sockets. */
 @Timeout(60)
 class LeaseForwardingTest {
     /** Longer than the test, so that no test passes because of a timeout. */
     private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
-    private final PeerClient client =
-            new HttpPeerClient(1, ByteString::empty, TIMEOUT, Optional.empty());
+    private volatile boolean leaderServesCalls;
+    private final Queue<PeerCall> calls = new ConcurrentLinkedQueue<>();
+    private final TransportPeerClient client =
+            new TransportPeerClient(
+                    9,
+                    new HttpPeerClient(1, ByteString::empty, TIMEOUT, Optional.empty()),
+                    _ -> leaderServesCalls,
+                    0,
+                    () -> 0,
+                    TIMEOUT,
+                    TIMEOUT);
     private final List<ServerSocket> listeners = new ArrayList<>();
     private final AtomicInteger connectionCount = new AtomicInteger();
     private final AtomicInteger requestCount = new AtomicInteger();
@@ -79,25 +90,29 @@ class LeaseForwardingTest {
     }
 
     @Test
-    void waitingRenewalsAreBatchedOnFewConnections() throws IOException {
-        CountDownLatch allQueued = new CountDownLatch(1);
-        leader =
-                member(
-                        1,
-                        serve((path, body) -> {
-                            allQueued.await();
-                            return batchReply(body, id -> id + 1);
-                        }));
+    void waitingRenewalsAreBatched() {
+        leader = member(1);
+        advertiseCalls();
         var ttls = LongStream.range(0, 10_000).mapToObj(forwarder::renew).toList();
-        allQueued.countDown();
-        for (int id = 0; id < ttls.size(); id++) assertEquals(id + 1, tickUntilDone(ttls.get(id)));
+        assertEquals(8, calls.size());
+        respondToCalls(id -> id + 1);
+        for (int id = 0; id < ttls.size(); id++) assertEquals(id + 1, ttls.get(id).resultNow());
         // The first eight are sent at once, and the others fill three batches.
-        assertTrue(requestCount.get() <= 8 + 3, requestCount + " requests");
-        assertTrue(connectionCount.get() <= 8, connectionCount + " connections");
+        assertEquals(8 + 3, requestCount.get());
     }
 
     @Test
-    void leaderWithoutBatchEndpointGetsConcurrentSingleRenewals() throws IOException {
+    void batchesResumeOnceTheLeaderHasAdvertisedThem() throws IOException {
+        leader = member(1, serve((path, body) -> renewReply(10)));
+        assertEquals(10, tickUntilDone(forwarder.renew(7)));
+        advertiseCalls();
+        var ttl = forwarder.renew(7);
+        while (!ttl.isDone()) respondToCalls(_ -> 20);
+        assertEquals(20, ttl.resultNow());
+    }
+
+    @Test
+    void etcdLeaderGetsConcurrentSingleRenewals() throws IOException {
         CountDownLatch concurrentRequests = new CountDownLatch(PeerClient.MAX_CONCURRENT_RENEWALS);
         leader =
                 member(
@@ -113,7 +128,7 @@ class LeaseForwardingTest {
                         }));
         var ttls = LongStream.range(0, 500).mapToObj(forwarder::renew).toList();
         for (int id = 0; id < ttls.size(); id++) assertEquals(id, tickUntilDone(ttls.get(id)));
-        assertTrue(requestCount.get() <= 508, requestCount + " requests");
+        assertEquals(500, requestCount.get());
         assertEquals(PeerClient.MAX_CONCURRENT_RENEWALS, connectionCount.get());
     }
 
@@ -143,7 +158,7 @@ class LeaseForwardingTest {
                                                 200,
                                                 LeaseMessageCodec.encodeTimeToLiveResponse(
                                                         timeToLive, List.of()))
-                                        : batchReply(body, id -> 10)));
+                                        : renewReply(10)));
 
         assertEquals(10, tickUntilDone(ttl));
         assertEquals(Optional.of(timeToLive), tickUntilDone(timeToLiveFuture));
@@ -151,18 +166,17 @@ class LeaseForwardingTest {
     }
 
     @Test
-    void deferredRenewalIsRetriedAndDoesNotDelayOthers() throws IOException {
-        AtomicBoolean revoked = new AtomicBoolean();
-        leader =
-                member(
-                        1,
-                        serve((path, body) ->
-                                batchReply(body, id -> id == 8 ? 10 : revoked.get() ? 0 : -1)));
+    void deferredRenewalIsRetriedAndDoesNotDelayOthers() {
+        leader = member(1);
+        advertiseCalls();
         var expiredLeaseRenewal = forwarder.renew(7);
-        assertEquals(10, tickUntilDone(forwarder.renew(8)));
+        var otherRenewal = forwarder.renew(8);
+        respondToCalls(id -> id == 8 ? 10 : -1);
+        assertEquals(10, otherRenewal.resultNow());
         assertFalse(expiredLeaseRenewal.isDone());
-        revoked.set(true);
-        assertEquals(0, tickUntilDone(expiredLeaseRenewal));
+        forwarder.tick();
+        respondToCalls(_ -> 0);
+        assertEquals(0, expiredLeaseRenewal.resultNow());
     }
 
     @Test
@@ -173,7 +187,7 @@ class LeaseForwardingTest {
                     failedRequests.incrementAndGet();
                     throw new InterruptedException();
                 });
-        String workingUrl = serve((path, body) -> batchReply(body, id -> 10));
+        String workingUrl = serve((path, body) -> renewReply(10));
         leader = member(1, "127.0.0.1:9", "http://127.0.0.1:1", closingUrl, workingUrl);
         for (int i = 0; i < 5; i++) assertEquals(10, tickUntilDone(forwarder.renew(7)));
         assertEquals(1, failedRequests.get());
@@ -188,8 +202,8 @@ class LeaseForwardingTest {
     }
 
     @Test
-    void malformedBatchResponseCausesTimeoutInsteadOfLeaseNotFound() throws IOException {
-        leader = member(1, serve((path, body) -> new Reply(200, new byte[0])));
+    void malformedResponseCausesTimeoutInsteadOfLeaseNotFound() throws IOException {
+        leader = member(1, serve((path, body) -> new Reply(200, new byte[] {8})));
         var ttl = forwarder.renew(7);
         nowNanos.set(TIMEOUT.toNanos());
         var failure = assertThrows(CompletionException.class, () -> tickUntilDone(ttl));
@@ -210,12 +224,42 @@ class LeaseForwardingTest {
         return new Member(id, "m" + id, List.of(urls), List.of(), false);
     }
 
-    private static Reply batchReply(byte[] request, LongUnaryOperator ttlForLeaseId) {
-        long[] ttls =
-                Arrays.stream(LeaseMessageCodec.decodeBatchRequest(request))
-                        .map(ttlForLeaseId)
-                        .toArray();
-        return new Reply(200, LeaseMessageCodec.encodeBatch(ttls));
+    private void advertiseCalls() {
+        client.start(calls::add, new UnusedService());
+        leaderServesCalls = true;
+    }
+
+    private void respondToCalls(LongUnaryOperator ttlForLeaseId) {
+        assertFalse(Thread.interrupted(), "the test timed out");
+        for (PeerCall call = calls.poll(); call != null; call = calls.poll()) {
+            requestCount.incrementAndGet();
+            long[] ttls = Arrays.stream(call.values()).map(ttlForLeaseId).toArray();
+            client.handle(
+                    call.to(),
+                    new PeerCall(call.from(), call.to(), PeerCall.Kind.RESULT, call.id(), ttls));
+        }
+    }
+
+    /** The follower gets no requests. */
+    private static final class UnusedService implements TransportPeerClient.Service {
+        @Override
+        public CompletableFuture<long[]> renewAll(long[] leaseIds) {
+            throw new AssertionError();
+        }
+
+        @Override
+        public CompletableFuture<Optional<LeaseTimeToLive>> timeToLive(long leaseId) {
+            throw new AssertionError();
+        }
+
+        @Override
+        public CompletableFuture<Void> checkPromotion(long learnerId) {
+            throw new AssertionError();
+        }
+    }
+
+    private static Reply renewReply(long ttl) {
+        return new Reply(200, LeaseMessageCodec.encodeRenewResponse(7, ttl));
     }
 
     private static Reply notFound(String message) {

@@ -1,7 +1,5 @@
 package io.quorate.engine.service.peer;
 
-import static org.junit.jupiter.api.Assertions.assertArrayEquals;
-
 import io.quorate.engine.node.peer.LeaseTimeToLive;
 import io.quorate.fuzz.FuzzTarget;
 
@@ -20,21 +18,11 @@ class LeaseMessageCodecFuzzTest {
     void message(byte[] input) throws IOException {
         if (input.length == 0) return;
         byte[] body = Arrays.copyOfRange(input, 1, input.length);
-        switch (input[0] & 7) {
+        switch (input[0] & 3) {
             case 0 -> LeaseMessageCodec.decodeRenewRequest(body);
             case 1 -> LeaseMessageCodec.decodeRenewResponse(body);
             case 2 -> LeaseMessageCodec.decodeTimeToLiveRequest(body);
-            case 3 -> LeaseMessageCodec.decodeTimeToLiveResponse(body);
-            case 5 ->
-                    assertArrayEquals(
-                            body,
-                            LeaseMessageCodec.encodeBatch(
-                                    LeaseMessageCodec.decodeBatchResponse(body, 2)));
-            default ->
-                    assertArrayEquals(
-                            body,
-                            LeaseMessageCodec.encodeBatch(
-                                    LeaseMessageCodec.decodeBatchRequest(body)));
+            default -> LeaseMessageCodec.decodeTimeToLiveResponse(body);
         }
     }
 
@@ -46,9 +34,7 @@ class LeaseMessageCodecFuzzTest {
                 withTypePrefix(
                         3,
                         LeaseMessageCodec.encodeTimeToLiveResponse(
-                                new LeaseTimeToLive(7, 60, 30), List.of(new byte[1]))),
-                withTypePrefix(4, LeaseMessageCodec.encodeBatch(new long[] {7, 8})),
-                withTypePrefix(5, LeaseMessageCodec.encodeBatch(new long[] {60, -1})));
+                                new LeaseTimeToLive(7, 60, 30), List.of(new byte[1]))));
     }
 
     private static byte[] withTypePrefix(int type, byte[] body) {

@@ -1,9 +1,9 @@
 package io.quorate.engine.simulator.cluster;
 
-import io.quorate.engine.node.codec.RaftMessage;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.codec.Envelope;
 import io.quorate.engine.node.codec.MemberRole;
+import io.quorate.engine.node.codec.RaftMessage;
 import io.quorate.engine.node.codec.RaftMessageCodec;
 import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.node.peer.LeaseTimeToLive;
@@ -32,8 +32,8 @@ import java.util.function.Function;
 /**
  * Sends the requests of one incarnation through the {@link SimulatedNetwork}, which delays, loses
  * and partitions requests and responses independently. One client in four finds that its leaders do
- * not support batches of renewals, as if they ran etcd. Another finds that they serve no requests
- * over the transport, like earlier builds.
+ * not support batches of renewals, as if they ran etcd. Another gets the batches too, instead of
+ * the transport, so that {@link #afterTick} can check them.
  */
 final class SimulatedPeerClient implements PeerClient {
     /** A member aborts its lease requests at its first Raft tick under another leader. */
@@ -71,7 +71,7 @@ final class SimulatedPeerClient implements PeerClient {
         if (supportsTransport) return message;
         Envelope envelope = RaftMessageCodec.decodeEnvelope(message);
         if (!(envelope.message() instanceof RaftMessage raft)) return message;
-MemberRole sent = raft.role();
+        MemberRole sent = raft.role();
         var role =
                 new MemberRole(
                         sent.replica(),
@@ -80,7 +80,8 @@ MemberRole sent = raft.role();
                         sent.outOfSpace(),
                         sent.stateMib(),
                         sent.quorumMib());
-        return RaftMessageCodec.encode(new Envelope(raft.withRole(role), envelope.identity(), envelope.timelineId()));
+        return RaftMessageCodec.encode(
+                new Envelope(raft.withRole(role), envelope.identity(), envelope.timelineId()));
     }
 
     @Override
