@@ -1,6 +1,5 @@
 package io.quorate.spi.loader;
 
-import java.lang.module.ModuleDescriptor;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -85,24 +84,7 @@ record SharedModule(String name, List<String> members) {
             }
             modules.addAll(FOR_SERVICE_PLUGINS);
         }
-        if (isS3PluginWithoutHttpCore(jars)) {
-            modules.add(of("org.apache.httpcomponents.core5.httpcore5", "org.apache.hc.core5."));
-        }
         return modules;
-    }
-
-    /**
-     * Recognizes the {@code s3} plugin of 0.1.0-rc.1, which was packaged without a library that the
-     * server has. Without it, an upgraded member would lose its backups and its witness. See {@code
-     * PluginLibrariesTest.s3PluginOfFirstReleaseCandidateKeepsHttpCore}.
-     */
-    private static boolean isS3PluginWithoutHttpCore(List<PluginJar> jars) {
-        return jars.stream()
-                        .flatMap(jar -> jar.descriptor().stream())
-                        .map(ModuleDescriptor::name)
-                        .anyMatch("io.quorate.plugin.s3"::equals)
-                && jars.stream()
-                        .noneMatch(jar -> jar.packages().contains("org.apache.hc.core5.http"));
     }
 
     /** Returns whether a package or class is listed. */

@@ -1,8 +1,5 @@
 package io.quorate.engine.node.witness;
 
-import io.quorate.engine.node.raft.WitnessHooks;
-import io.quorate.engine.node.codec.RaftMessage;
-import io.quorate.engine.node.codec.TimelineNotice;
 import static io.quorate.engine.node.codec.Envelope.NO_TIMELINE;
 
 import static java.lang.System.Logger.Level.ERROR;
@@ -13,9 +10,12 @@ import com.google.protobuf.ByteString;
 
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.node.codec.Envelope;
+import io.quorate.engine.node.codec.RaftMessage;
+import io.quorate.engine.node.codec.TimelineNotice;
 import io.quorate.engine.node.membership.ClusterEnvironment;
 import io.quorate.engine.node.membership.IdentityGate;
 import io.quorate.engine.node.membership.IdentityStore;
+import io.quorate.engine.node.raft.WitnessHooks;
 import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.raft.RawNode;
 import io.quorate.engine.raft.protocol.Message;
@@ -25,8 +25,6 @@ import io.quorate.spi.storage.StorageException;
 
 import org.jspecify.annotations.Nullable;
 
-import java.nio.ByteBuffer;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -54,8 +52,6 @@ import java.util.concurrent.atomic.AtomicReference;
  */
 public final class TimelineGate implements WitnessHooks {
     private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
-
-    
 
     /** The ID of a timeline that is not durable yet, or has diverged. It matches none. */
     private static final long UNUSABLE = -1;
@@ -127,7 +123,8 @@ public final class TimelineGate implements WitnessHooks {
         if (!isInUse()) return true;
 
         long id = envelope.timelineId();
-Timeline own = current; boolean fromPeer = from == own.peerId();
+        Timeline own = current;
+        boolean fromPeer = from == own.peerId();
         if (fromPeer || from == otherVoterId) lastContact = new Contact(from, id);
         boolean matches =
                 id == NO_TIMELINE
@@ -136,26 +133,26 @@ Timeline own = current; boolean fromPeer = from == own.peerId();
         if (fromPeer && !matches) noticeDue.set(true);
 
         if (envelope.message() instanceof TimelineNotice) return true;
-Message message = envelope.message() instanceof RaftMessage raft ? raft.message() : null;
-if (!fromPeer && message != null && revealsLaterConfiguration(message)) {
+        Message message = envelope.message() instanceof RaftMessage raft ? raft.message() : null;
+        if (!fromPeer && message != null && revealsLaterConfiguration(message)) {
             receive(own.asDiverged());
             return false;
         }
         if (hasDiverged() || (fromPeer && own.diverged())) return false;
         // A forwarded proposal says nothing about its sender's log, and is not sent again.
         return matches || (message != null && message.type() == MessageType.PROP);
-}
+    }
 
-/**
- * Passes a peer's timeline to the Raft thread.
- *
- * @param from the member ID of the connection
- * @throws IllegalArgumentException if the timeline is malformed
- */
-public void onNotice(long from, TimelineNotice notice) {
-if (!isInUse()) return;
-receive(Timeline.decode(notice.timeline().asReadOnlyByteBuffer()).withPeer(from));
-}
+    /**
+     * Passes a peer's timeline to the Raft thread.
+     *
+     * @param from the member ID of the connection
+     * @throws IllegalArgumentException if the timeline is malformed
+     */
+    public void onNotice(long from, TimelineNotice notice) {
+        if (!isInUse()) return;
+        receive(Timeline.decode(notice.timeline().asReadOnlyByteBuffer()).withPeer(from));
+    }
 
     /** Only the voters of a change that this member has forgotten can elect a third member. */
     private boolean revealsLaterConfiguration(Message message) {
@@ -182,7 +179,7 @@ receive(Timeline.decode(notice.timeline().asReadOnlyByteBuffer()).withPeer(from)
     }
 
     @Override
-public void updateTimeline(RawNode raft) {
+    public void updateTimeline(RawNode raft) {
         if (isInUse()) {
             otherVoterId = voterPair().map(VoterPair::peerId).orElse(0L);
             if (unsharedForkTerm != Long.MAX_VALUE && !saving.get()) undoUnsavedFork();
@@ -205,7 +202,7 @@ public void updateTimeline(RawNode raft) {
         if (peerId == 0) {
             if (peerIsOn(Timeline.ROOT_ID)) current = Timeline.root(otherVoterId);
         } else if (state.membership().isRemoved(peerId)
-                // An earlier release follows any timeline without recording it.
+                // After a rollback to etcd, the peer follows any timeline without recording it.
                 || (lastContact.equals(new Contact(peerId, NO_TIMELINE)) && !current.diverged())) {
             current = Timeline.NONE;
             unsharedForkTerm = Long.MAX_VALUE;
@@ -363,7 +360,7 @@ public void updateTimeline(RawNode raft) {
     }
 
     /** Returns whether this member has a witness or a timeline. Once false, it stays false. */
-public boolean isInUse() {
+    public boolean isInUse() {
         return hasWitness || current.peerId() != 0;
     }
 }

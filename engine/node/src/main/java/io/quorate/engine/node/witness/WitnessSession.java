@@ -300,7 +300,6 @@ final class WitnessSession {
 
     /** Returns the latest entry of this member that is known to be committed. */
     private EntryId nextPosition(RawNode raft, WitnessRecord known) {
-        if (!timelines.isTracked()) return WitnessRecord.NO_POSITION;
         // The commit index may be lower after a restart. A follower that lacks the entry may yet
         // get it.
         boolean isVoid = raft.isLeaderOf(raft.term()) && !raft.hasEntry(known.position());

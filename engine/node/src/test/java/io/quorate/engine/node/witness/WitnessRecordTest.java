@@ -16,10 +16,10 @@ class WitnessRecordTest {
     /** Stores have these values, so they must stay readable. */
     @ParameterizedTest
     @CsvSource({
-        "ENROLLING, 1, 0, 0, 0, 1 enrolling 1 0",
-        "ENROLLED, 255, 16, 0, 0, 1 enrolled ff 10",
-        "FREE, -1, 1, 0, 0, 1 free ffffffffffffffff 1",
-        "HELD, 10, -1, 0, 0, 1 held a ffffffffffffffff",
+        "ENROLLING, 1, 0, 0, 0, 2 enrolling 1 0 0 0",
+        "ENROLLED, 255, 16, 0, 0, 2 enrolled ff 10 0 0",
+        "FREE, -1, 1, 0, 0, 2 free ffffffffffffffff 1 0 0",
+        "HELD, 10, -1, 0, 0, 2 held a ffffffffffffffff 0 0",
         "HELD, 10, 1, 11, 256, 2 held a 1 b 100"
     })
     void formatIsStable(
@@ -28,6 +28,19 @@ class WitnessRecordTest {
         assertEquals(value, WitnessRecord.format(state, writerId, position, nonce));
         assertEquals(
                 new WitnessRecord(state, writerId, position, "v"),
+                WitnessRecord.parse(new Versioned(value, "v")));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "ENROLLING, 1, 1 enrolling 1 0",
+        "ENROLLED, 255, 1 enrolled ff 10",
+        "FREE, -1, 1 free ffffffffffffffff 1",
+        "HELD, 10, 1 held a ffffffffffffffff"
+    })
+    void firstFormatStaysReadable(State state, long writerId, String value) {
+        assertEquals(
+                new WitnessRecord(state, writerId, WitnessRecord.NO_POSITION, "v"),
                 WitnessRecord.parse(new Versioned(value, "v")));
     }
 

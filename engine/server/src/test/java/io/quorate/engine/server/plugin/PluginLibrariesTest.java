@@ -201,17 +201,6 @@ class PluginLibrariesTest {
     }
 
     @Test
-    void s3PluginOfFirstReleaseCandidateKeepsHttpCore() throws IOException {
-        new Jar("acme", "sdk").source("package sdk; class Client {}").write();
-        provider(
-                        "acme",
-                        "return Class.forName(\"org.apache.hc.core5.http.HttpHost\").getSimpleName();")
-                .source("module io.quorate.plugin.s3 { " + PROVIDES + " }")
-                .write();
-        assertEquals("HttpHost", load("acme").description());
-    }
-
-    @Test
     void requiredModuleOfServerIsReportedAsMissing() throws IOException {
         provider("acme", "return 1;").module("requires tools.jackson.core;").write();
         assertLoadFails(
