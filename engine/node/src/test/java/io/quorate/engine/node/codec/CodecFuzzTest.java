@@ -28,6 +28,7 @@ import io.quorate.engine.v2store.V2Command;
 import io.quorate.fuzz.FuzzTarget;
 import io.quorate.spi.storage.StorageException;
 
+import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -38,19 +39,34 @@ class CodecFuzzTest {
 
     @FuzzTarget(allowedExceptions = IllegalArgumentException.class, saveGeneratedInputs = false)
     void message(byte[] input) {
-        byte[] encoded = RaftMessageCodec.encode(RaftMessageCodec.decode(input));
+        byte[] encoded = RaftMessageCodec.encode(RaftMessageCodec.decodeEnvelope(input));
         assertArrayEquals(
                 encoded,
                 assertDoesNotThrow(
-                        () -> RaftMessageCodec.encode(RaftMessageCodec.decode(encoded))));
+                        () -> RaftMessageCodec.encode(RaftMessageCodec.decodeEnvelope(encoded))));
     }
 
     static List<byte[]> messageSeeds() {
         var entry = new Entry(2, 4, EntryType.NORMAL, EMPTY);
         var snapshot = new Snapshot(9, 2, ConfState.ofVoters(List.of(1L, 2L)), EMPTY);
-        return List.of(
-                encodeMessage(MessageType.APP, List.of(entry), null),
-                encodeMessage(MessageType.SNAP, List.of(), snapshot));
+        return Stream.concat(
+                        Stream.of(
+                                encodeMessage(MessageType.APP, List.of(entry), null),
+                                encodeMessage(MessageType.SNAP, List.of(), snapshot)),
+                        PeerMessageTest.samples().stream()
+                                .map(sample -> HexFormat.of().parseHex(sample.hex())))
+                .toList();
+    }
+
+    @FuzzTarget(allowedExceptions = IllegalArgumentException.class)
+    void call(byte[] input) {
+        assertArrayEquals(input, PeerCall.decode(2, 1, input).encode());
+    }
+
+    static List<byte[]> callSeeds() {
+        return Stream.of(PeerCall.Kind.values())
+                .map(kind -> PeerMessageTest.call(kind, 7).encode())
+                .toList();
     }
 
     private static byte[] encodeMessage(MessageType type, List<Entry> entries, Snapshot snapshot) {
