@@ -147,6 +147,7 @@
     <test.sizes>-Dstorage.seedPercent=10 -Dquorate.raft.runs=10 -Dbackup.seeds=2 -Dlistener.closes=50
       -Dquorate.state.rounds=3 -Dquorate.state.steps=500 -Dquorate.state.ranges=2 -Dquorate.state.txns=1000 -Dquorate.state.watches=8
       -Dsimulator.seeds=5 -Dsimulator.prioritySeeds=1 -Dsimulator.lostVolumeSeeds=3 -Dsimulator.protocolSeeds=4
+      -Dsimulator.bugs=ACK_BEFORE_FSYNC,SILENCE_COUNTS_AS_CONSENT
       -Dsimulator.replicaSeeds=2 -Dsimulator.stallSeeds=1 -Dsimulator.witnessSeeds=3</test.sizes>
     <!-- Failsafe ignores -DskipTests since version 3.6. -->
     <skipTests>false</skipTests>

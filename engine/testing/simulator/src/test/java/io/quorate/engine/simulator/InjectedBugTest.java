@@ -2,6 +2,7 @@ package io.quorate.engine.simulator;
 
 import static org.junit.jupiter.api.Assertions.fail;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -22,7 +23,21 @@ import java.util.logging.Logger;
  */
 class InjectedBugTest {
     private static final String SELECTED_BUGS =
-            System.getProperty("simulator.bugs", "ACK_BEFORE_FSYNC,SILENCE_COUNTS_AS_CONSENT");
+            System.getProperty(
+                    "simulator.bugs",
+                    String.join(
+                            ",",
+                            "ACK_BEFORE_FSYNC",
+                            "READ_BEFORE_APPLY",
+                            "CANCELLED_PROPOSAL_SUBMITTED",
+                            "READ_AT_THE_COMMIT_INDEX",
+                            "RENEWAL_IGNORES_UNAPPLIED_REVOCATION",
+                            "JOINER_REJECTS_ITS_EARLIER_STATE",
+                            "SILENCE_COUNTS_AS_CONSENT",
+                            "LOG_COMPACTED_BEFORE_STATE_IS_DURABLE",
+                            "CLAIM_OUTLIVES_ITS_RELEASE",
+                            "TIMELINE_ADOPTED_WITHOUT_A_CHECK",
+                            "FOLLOWER_COMMITS_UNSYNCED_ENTRIES"));
     // Keep a strong reference, or the logger and its level could be garbage-collected.
     private static final Logger LOGGER = Logger.getLogger("io.quorate");
 
@@ -45,6 +60,7 @@ class InjectedBugTest {
      * recorded one.
      */
     @ParameterizedTest
+    @Tag("scaled")
     @MethodSource("selectedBugs")
     void simulatorDetectsBug(InjectedBug bug) throws IOException {
         Mutant mutant = bug.inject(tempDir);
