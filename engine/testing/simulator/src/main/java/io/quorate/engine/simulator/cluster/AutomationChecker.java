@@ -289,17 +289,6 @@ final class AutomationChecker {
         return hasQuorum(data.formedCluster(), member -> member.id() != data.id());
     }
 
-    /** Tests whether a copy lacks nothing, and the running voters are no quorum without copies. */
-    boolean isNeededCopy(ManagedMachine copy) {
-        List<Long> otherIds =
-                allData()
-                        .filter(data -> data.isUp() && !data.host().volume().isCopy())
-                        .map(ManagedMachine::id)
-                        .toList();
-        return !lostIds.contains(copy.id())
-                && !hasQuorum(copy.formedCluster(), member -> otherIds.contains(member.id()));
-    }
-
     /**
      * Tests whether most voters are available and have their data. That must also hold for the
      * memberships of those that lag, which need a leader to learn of a newer one.
@@ -321,6 +310,25 @@ final class AutomationChecker {
                     return counted.filter(available).filter(voter -> !isLost(formed, voter)).count()
                             > voters.size() / 2;
                 });
+    }
+
+    /**
+     * Like {@link #hasQuorum}, without the copies that wait for a voter that is down or lost. An
+     * operator cannot tell whether they lack writes.
+     */
+    private boolean hasQuorumWithoutWaitingCopies(FormedCluster formed, Predicate<Member> up) {
+        boolean voterAbsent =
+                formed.members().stream()
+                        .filter(member -> !member.learner())
+                        .anyMatch(voter -> !up.test(voter) || isLost(formed, voter));
+        List<Long> waitingIds =
+                allData()
+                        .filter(data ->
+                                data.host().progress().description().contains("membership/anchor"))
+                        .map(ManagedMachine::id)
+                        .toList();
+        return hasQuorum(
+                formed, up.and(member -> !voterAbsent || !waitingIds.contains(member.id())));
     }
 
     /** Tests whether the hosts that are up cannot be expected to converge by themselves. */
@@ -372,7 +380,7 @@ final class AutomationChecker {
                 .filter(ManagedHost::isUp)
                 .flatMap(host -> host.volume().data().stream())
                 .filter(data -> !data.corrupt && current.contains(data.formedCluster()))
-                .noneMatch(data -> hasQuorum(data.formedCluster(), up));
+                .noneMatch(data -> hasQuorumWithoutWaitingCopies(data.formedCluster(), up));
     }
 
     /**

@@ -236,14 +236,6 @@ final class Deployment {
     private void interveneIfNeeded() {
         cluster.checkNoAlarm();
         hosts.stream().filter(this::knowsAnotherDirectory).forEach(nemesis::loseVolume);
-        // A copy waits for a voter that has lost its data. A serving leader has every write.
-        boolean serving = !isIdleFor(PATIENCE_NANOS / 2);
-        hosts.stream()
-                .filter(host -> host.progress().description().contains("membership/anchor"))
-                .map(ManagedHost::volume)
-                .filter(volume ->
-                        serving || volume.data().filter(checker::isNeededCopy).isPresent())
-                .forEach(SimulatedVolume::acceptCopy);
         // A restore that cannot be carried out, or that missed a host, leaves the old cluster
         // serving.
         boolean stuck =
