@@ -23,7 +23,7 @@ lower_limit() {
 # Applies --memory-limit. The arguments are the server's. As in the server, a configuration file replaces all flags and
 # variables. If the file may contain the limit, a separate JVM parses it, which requires start.sh.
 read_configured_limit() {
-  size=${ETCD_MEMORY_LIMIT-} config_file= previous=
+  size=${ETCD_MEMORY_LIMIT-} config_file='' previous=''
   for argument; do
     case $previous in
       --memory-limit | -memory-limit) size=$argument ;;
@@ -40,7 +40,7 @@ read_configured_limit() {
     size=
     # A pipe can be read only once. The server refuses to start if it finds a limit that was missed here.
     if [ -f "$config_file" ] && [ "${QUORATE_AOT-}" != record ] && grep -iqs '^[^#]*memory-limit' "$config_file"; then
-      size=$(QUORATE_JAVA_OPTS= start -m io.quorate.etcd/io.quorate.etcd.flags.MemoryLimitReader "$config_file" 2>/dev/null) || size=
+      size=$(QUORATE_JAVA_OPTS='' start -m io.quorate.etcd/io.quorate.etcd.flags.MemoryLimitReader "$config_file" 2>/dev/null) || size=''
     fi
   fi
   lower_limit "$size"
@@ -102,9 +102,10 @@ read_cpu_max() {
 # The collector, the scheduler and the thread pools start threads for each CPU. Has the JVM use at most $2 CPUs, one per
 # 32 MiB of the memory limit, and one per 16 threads of a thread limit. $1 is the root directory, for tests.
 limit_cpus() {
-  host_cpus=$(OMP_NUM_THREADS= OMP_THREAD_LIMIT= nproc 2>/dev/null) && [ "$host_cpus" -gt 2 ] || return 0
+  host_cpus=$(OMP_NUM_THREADS='' OMP_THREAD_LIMIT='' nproc 2>/dev/null) && [ "$host_cpus" -gt 2 ] || return 0
   cpus=$2
   lower_cpus "$limit" $((32 << 20))
+  # shellcheck disable=SC3045 # The option differs between shells, so both are tried.
   lower_cpus "$(ulimit -u 2>/dev/null || ulimit -p)" 16
   for_each_cgroup "$1" pids read_pids_max
   [ "$cpus" -lt "$host_cpus" ] || return 0
@@ -115,7 +116,7 @@ limit_cpus() {
 
 # Prints a replacement for -XX:MaxRAM=$1, which JDK 26 deprecates and 27 ignores. Like that option, it yields to -Xmx.
 replace_max_ram() {
-  limit= percent="MaxRAMPercentage=25 $jvm $QUORATE_JAVA_OPTS"
+  limit='' percent="MaxRAMPercentage=25 $jvm $QUORATE_JAVA_OPTS"
   percent=${percent##*MaxRAMPercentage=}
   lower_limit "$1"
   [ -n "$limit" ] || { echo "$tool: invalid size in -XX:MaxRAM=$1; use one such as 512m" >&2 && exit 1; }
@@ -136,11 +137,12 @@ read_limit_beside_member() {
 
 # Adds the options for the lowest limit to $jvm. Without a limit, the JVM's default applies: a heap of a quarter of the
 # host's memory. $1 is the smallest heap in MiB; the default is enough to report that the limit is too low.
+# shellcheck disable=SC2086 # $heap is a number.
 apply_memory_limit() {
   # The AOT cache must not depend on the machine that records it.
   [ "${QUORATE_AOT-}" != record ] || return 0
   read_cgroup_limit ""
-  size= explicit_heap=
+  size='' explicit_heap=''
   for option in ${QUORATE_JAVA_OPTS-}; do
     case $option in
       -XX:MaxRAM=*) size=${option#*=} ;;

@@ -27,7 +27,7 @@ true 2>/dev/null 3>&1 || exec >/dev/null
 jvm="-XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0 $jvm -XX:-UsePerfData -Xlog:disable -Xlog:all=error:stderr"
 # By default, an exiting JVM waits 300 ms for threads in system calls, with its sockets open but not served.
 jvm="-XX:UserThreadWaitAttemptsAtExit=0 $jvm"
-options_file= server=
+options_file='' server=''
 . "$home/bin/memory.sh"
 command=${QUORATE_COMMAND-}
 jdk=${JAVA_HOME-}
@@ -41,7 +41,7 @@ done
 path=${path:-$home/lib}
 
 java_major() {
-  JAVA_TOOL_OPTIONS= JDK_JAVA_OPTIONS= _JAVA_OPTIONS= "$1" -XshowSettings:properties -version 2>&1 | sed -n 's/^ *java\.specification\.version = //p'
+  JAVA_TOOL_OPTIONS='' JDK_JAVA_OPTIONS='' _JAVA_OPTIONS='' "$1" -XshowSettings:properties -version 2>&1 | sed -n 's/^ *java\.specification\.version = //p'
 }
 
 find_java() {
@@ -74,6 +74,7 @@ compute_fingerprint() {
   fingerprint=$(cksum "$@" 2>/dev/null) || return 1
   # Joins the lines.
   set -f
+  # shellcheck disable=SC2086 # Splits at line breaks.
   set -- $fingerprint
   set +f
   fingerprint=$*
@@ -95,9 +96,10 @@ select_cache() {
 
 # Fails for root, the owner of /, if another user owns a directory on the way to its cache and could replace the files.
 # That happens if it has the service's environment.
+# shellcheck disable=SC3067 # dash, bash and BusyBox have -O.
 controls_user_cache() {
   [ -O / ] || return 0
-  ancestor= rest=$user_cache/
+  ancestor='' rest=$user_cache/
   while [ -n "$rest" ]; do
     ancestor=$ancestor${rest%%/*}/ rest=${rest#*/}
     [ ! -e "$ancestor" ] || [ -O "$ancestor" ] || return 1
@@ -105,6 +107,7 @@ controls_user_cache() {
 }
 
 # Like select_cache, for a user who cannot write to lib. The stamp names a program to run, so it must be the user's own.
+# shellcheck disable=SC3067 # dash, bash and BusyBox have -O.
 select_user_cache() {
   [ ! -w "$home/lib" ] && controls_user_cache && [ -O "$user_cache/$tool.aot.stamp" ] && select_cache "$user_cache"
 }
@@ -164,6 +167,7 @@ record_cache() {
   portable='-XX:-AOTAdapterCaching -XX:-AOTStubCaching -Xmx2g'
   # Records without C2. Otherwise every start would repeat its compilations immediately, competing with the member for
   # CPU.
+  # shellcheck disable=SC2086 # Splits lists of options.
   if ! "$java" $lenient -XX:TieredStopAtLevel=2 $exclusions ${options_file:+"$options_file"} $jvm $portable $overrides \
       -XX:AOTCacheOutput="$cache" -p "$path" -m "$warmup" >"$cache.log" 2>&1 || ! sync "$cache" 2>>"$cache.log"; then
     rm -f "$cache"
@@ -203,7 +207,7 @@ adapt_defaults() {
       ;;
   esac
   # ZGC has no compressed object pointers and cannot map a cache that was recorded with them.
-  case ${QUORATE_JAVA_OPTS-} in *-XX:+UseZGC*) cached= unused_cache=off ;; esac
+  case ${QUORATE_JAVA_OPTS-} in *-XX:+UseZGC*) cached='' unused_cache=off ;; esac
 }
 
 # The shipped options are those of JDK 25. Sets $lenient to what makes any other JDK skip those that it has dropped.
@@ -217,6 +221,7 @@ adapt_to_jdk() {
 }
 
 # Succeeds if the option $1 starts an agent, a JMX port or a flight recording, or is an @FILE with such an option.
+# shellcheck disable=SC2013 # A line can hold several options.
 is_monitoring() {
   case $1 in
     -javaagent:* | -agentpath:* | -agentlib:*server=y* | -Dcom.sun.management.* | -XX:*FlightRecord*) return 0 ;;
@@ -228,7 +233,7 @@ is_monitoring() {
 
 # Sets $overrides to the options in QUORATE_JAVA_OPTS that apply to this process, and exits if one is invalid.
 read_overrides() {
-  overrides= takes_value=
+  overrides='' takes_value=''
   for option in ${QUORATE_JAVA_OPTS-}; do
     # The JVM would take a word without a dash for the main class, unless it is the value of an option such as --add-opens.
     case $takes_value$option in
@@ -246,6 +251,7 @@ read_overrides() {
   [ -n "$lenient" ] || return 0
   # $lenient would also hide the operator's mistakes. -Xinternalversion exits once the options before it are parsed.
   added=${options_file:+$(sed "1,/^## End/d; s/#.*//; /[\"']/d" "${options_file#@}")}
+  # shellcheck disable=SC2086 # Splits lists of options.
   if [ -n "$added$overrides" ] &&
       ! error=$(isolate_environment && "$java" -XX:+UnlockDiagnosticVMOptions $added $overrides -Xinternalversion 2>&1); then
     printf '%s\n' "$error" >&2
@@ -258,24 +264,28 @@ read_overrides() {
 # it. "exec -a" is not POSIX, and dash lacks it. The JVM decodes arguments, variables and file names with the locale's
 # charset; no option overrides that.
 exec_java() {
+  # shellcheck disable=SC2086 # Splits lists of options.
   set -- "${command:-$0}" "$java" $lenient ${options_file:+"$options_file"} "$@"
   # Restores the caller's exported variables that these scripts have overwritten, if the program has saved them.
   command eval "${QUORATE_EXPORTS-}" 2>/dev/null || true
   isolate_environment
   if command -v bash >/dev/null; then
     # The options keep bash from reading start-up files. It would warn about a locale that is not installed.
+    # shellcheck disable=SC2016 # The inner shell expands the arguments.
     set -- bash --norc -pc '{ export LC_ALL=C.UTF-8; } 2>/dev/null; exec -a "$0" "$@"' "$@"
     # A script's background jobs start with SIGINT ignored. Go programs can still handle it, but the JVM and shells cannot.
     if env --default-signal=INT true 2>/dev/null; then exec env --default-signal=INT "$@"; fi
     exec "$@"
   fi
   export LC_ALL=C.UTF-8
+  # shellcheck disable=SC3038 # Used only if the shell has it.
   if (exec -a true true) 2>/dev/null; then exec -a "$@"; fi
   shift
   exec "$@"
 }
 
 # The property quorate.aot tells AotCacheStatus the path of the cache, or why none is used.
+# shellcheck disable=SC2086 # Splits lists of options.
 start() {
   cached=yes unused_cache=missing
   if ! select_cache "$home/lib" && ! select_user_cache; then

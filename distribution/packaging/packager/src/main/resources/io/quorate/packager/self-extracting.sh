@@ -13,6 +13,7 @@ directory=${self%/*}
 release=@RELEASE@
 # Whoever can write to the directory can also replace this file, unless the directory is shared, as /tmp is.
 shared=
+# shellcheck disable=SC3065 # dash, bash and BusyBox have -k.
 [ -k "$directory/" ] || shared=$directory/.quorate
 
 case ${self##*/} in
@@ -40,6 +41,7 @@ run_from() {
 # Copies the operator's plugins to the new installation $1, from the release in $2 or $shared whose plugins were changed
 # last. Plugins that came with a release are as old as its scripts.
 inherit_plugins() {
+  # shellcheck disable=SC2012 # find cannot sort by time.
   previous=$(ls -dt "$2"/*/plugins ${shared:+"$shared"/*/plugins} 2>/dev/null | head -n 1)
   for plugin in "${previous:-/nonexistent}"/*; do
     [ -d "$plugin" ] && [ "$plugin" -nt "$previous/../bin/start.sh" ] || continue
@@ -48,6 +50,7 @@ inherit_plugins() {
 }
 
 # Succeeds if programs can run in the directory $1, which they cannot on a file system that is mounted with noexec.
+# shellcheck disable=SC2329 # Called as $is_suitable.
 allows_execution() {
   [ -x "$1/probe" ] || { touch "$1/probe" && chmod u+x "$1/probe" && [ -x "$1/probe" ]; } 2>/dev/null
 }
@@ -74,13 +77,15 @@ if [ -n "$shared" ]; then
 fi
 # The home directory is last, because that of the etcd user is often the data directory. A directory that does not allow
 # execution works only with a JDK of the host.
+# shellcheck disable=SC3067 # dash, bash and BusyBox have -O.
 for is_suitable in allows_execution true; do
   for parent in ${TMPDIR:+"$TMPDIR"} /var/tmp /tmp ${HOME:+"$HOME"}; do
     # The owner of the parent could replace root's installation.
     [ "$(id -u)" != 0 ] || [ -O "$parent" ] || continue
     private=$parent/quorate-$(id -u)
     [ -e "$private" ] || mkdir -m 700 "$private" 2>/dev/null || true
-    [ ! -h "$private" ] && [ -O "$private" ] && $is_suitable "$private" || continue
+    [ ! -h "$private" ] && [ -O "$private" ] || continue
+    $is_suitable "$private" || continue
     run_from "$private/$release" "$@"
     extract_to "$private"
     run_from "$private/$release" "$@"
