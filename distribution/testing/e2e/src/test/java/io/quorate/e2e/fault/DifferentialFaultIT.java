@@ -32,7 +32,8 @@ import java.util.stream.Stream;
  *
  * <p>A violation of safety fails the test at once. Availability depends on timing, so a trial in
  * which Quorate is {@linkplain FaultOutcome#worseThan worse} is repeated, and the test fails if
- * that happens {@value #MAX_WORSE_TRIALS} times for one fault and measure.
+ * that happens {@value #MAX_WORSE_TRIALS} times for one fault and measure. Repetition does not
+ * excuse lost leases: their total over all trials must not exceed etcd's.
  *
  * <p>{@code -Dfaults=KILL_LEADER,PAUSE_LEADER} selects the faults, and {@code -Dfaults.rounds=5}
  * requires that many good trials of each, which also exposes intermittent defects.
@@ -53,6 +54,10 @@ final class DifferentialFaultIT {
     @RegisterExtension final Members members = Members.perTest();
 
     private final Random random = new Random(SEED);
+
+    // Totals over all trials, including those that are repeated.
+    private int leasesLostByEtcd;
+    private int leasesLostByQuorate;
 
     @Test
     @Tag("ci")
@@ -113,6 +118,11 @@ final class DifferentialFaultIT {
                 if (goodTrials < rounds) regressions.add(fault + " " + worseTrials);
             }
         }
+        if (leasesLostByQuorate > leasesLostByEtcd) {
+            regressions.add(
+                    "%d lost leases in all trials, and %d with etcd"
+                            .formatted(leasesLostByQuorate, leasesLostByEtcd));
+        }
         assertEquals(List.of(), regressions, "worse than etcd; seed " + SEED);
     }
 
@@ -140,6 +150,8 @@ final class DifferentialFaultIT {
 
         FaultOutcome expected = etcd.outcome();
         FaultOutcome actual = quorate.outcome();
+        leasesLostByEtcd += expected.lostLeases().size();
+        leasesLostByQuorate += actual.lostLeases().size();
         List<String> worse = actual.worseThan(expected, fault);
         System.out.print(
                 expected.format(fault.name(), "etcd") + actual.format(fault.name(), "Quorate"));
