@@ -106,6 +106,7 @@ witness:
   credentialsSecret: ""
   settings: {}
 
+# Experimental.
 restore:
   # Raising this number STOPS ALL MEMBERS AND REPLACES THEIR DATA with the backup, once. Leave it set afterwards.
   id: 0

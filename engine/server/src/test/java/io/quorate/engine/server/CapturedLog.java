@@ -8,16 +8,16 @@ import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 
 /** Captures the log messages of in-process members until it is closed. Thread-safe. */
-final class CapturedLog extends Handler implements AutoCloseable {
+public final class CapturedLog extends Handler implements AutoCloseable {
     private final Logger logger = Logger.getLogger("io.quorate.engine");
     private final Set<String> messages = ConcurrentHashMap.newKeySet();
 
-    CapturedLog() {
+    public CapturedLog() {
         logger.addHandler(this);
     }
 
     /** Returns whether a record had this message, or this field as {@code name=value}. */
-    boolean contains(String message) {
+    public boolean contains(String message) {
         return messages.contains(message);
     }
 

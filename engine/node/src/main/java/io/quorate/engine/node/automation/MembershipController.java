@@ -5,6 +5,8 @@ import static io.quorate.engine.node.automation.Activity.RESTORING;
 import static io.quorate.engine.node.automation.Activity.STARTING;
 import static io.quorate.engine.node.automation.Activity.WAITING_FOR_PEERS;
 
+import static java.lang.System.Logger.Level.WARNING;
+
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.node.Cluster;
 import io.quorate.engine.node.automation.Activity.Progress;
@@ -19,9 +21,11 @@ import io.quorate.spi.discovery.DesiredMembership;
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -64,6 +68,7 @@ public final class MembershipController {
     private final RestoreCheck restoreCheck;
     private final Consumer<Progress> listener;
     private final Backoff recordBackoff = new Backoff();
+    private final Set<String> warnedFeatures = new HashSet<>();
 
     // At most one of these two is set.
     private volatile @Nullable Started started;
@@ -215,6 +220,7 @@ public final class MembershipController {
             Map<String, PeerStatus> statuses,
             Map<String, PeerStatus> replicas) {
         desiredSize = desired.size();
+        if (desired.restore().isPresent()) warnExperimental("automatic restore");
         Started running = started;
         if (running != null) {
             supervise(running, desired, statuses, new Peers(new TreeMap<>(replicas)));
@@ -320,6 +326,7 @@ public final class MembershipController {
         volume.deleteJoinState();
         Optional<Origin> origin = volume.origin();
         unconfirmedCopy = volume.isCopy();
+        if (unconfirmedCopy) warnExperimental("copied or rolled-back volume");
         Optional<LocalMember> member = starter.start(origin);
         if (member.isEmpty()) {
             obsolescence = Optional.of(Obsolescence.CORRUPT);
@@ -334,6 +341,11 @@ public final class MembershipController {
             volume.saveLocation(new Location(cluster.memberId(), peerUrl));
         }
         started = new Started(member.get(), origin, new Reconciler(cluster));
+    }
+
+    private void warnExperimental(String feature) {
+        if (!warnedFeatures.add(feature)) return;
+        LOG.log(WARNING, "using an experimental feature", LogFields.of("feature", feature));
     }
 
     private void endGuard(Cluster cluster) {
@@ -479,7 +491,7 @@ public final class MembershipController {
         } catch (IOException e) {
             recordBackoff.start();
             LOG.log(
-                    System.Logger.Level.WARNING,
+                    WARNING,
                     "failed to record the restore in the backup; retrying",
                     LogFields.of("error", String.valueOf(e.getMessage())));
         }

@@ -3,7 +3,10 @@ package io.quorate.engine.server.plugin;
 import static io.quorate.engine.node.settings.WitnessSettings.WITNESS_SETTING;
 import static io.quorate.engine.node.settings.WitnessSettings.WITNESS_URL;
 
+import static java.lang.System.Logger.Level.WARNING;
+
 import io.quorate.api.common.ConfigException;
+import io.quorate.api.common.LogFields;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.spi.witness.WitnessStore;
 import io.quorate.spi.witness.WitnessStoreProvider;
@@ -15,6 +18,7 @@ import java.util.Optional;
 
 /** Opens the plugin that {@code --witness-url} selects. */
 public final class WitnessPlugins {
+    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
     private static final StoreKind WITNESS =
             new StoreKind("witness", "--witness-url=file:///mnt/share/witness");
 
@@ -42,6 +46,7 @@ public final class WitnessPlugins {
             Map<String, Map<String, String>> settings,
             List<Path> dataDirs) {
         StoreLocation.requireOutside("witness", WITNESS.parseUrl(url), dataDirs);
+        LOG.log(WARNING, "using an experimental feature", LogFields.of("feature", "witness"));
         return WITNESS.open(
                 registry, registry.witnessStores(), url, settings, WitnessStoreProvider::open);
     }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.common.ConfigException;
+import io.quorate.engine.server.CapturedLog;
 import io.quorate.spi.witness.WitnessStore;
 
 import org.junit.jupiter.api.Test;
@@ -29,6 +30,15 @@ class WitnessPluginsTest {
             assertTrue(store.compareAndSet("record", null, "value").isPresent());
         }
         assertTrue(Files.exists(directory.resolve("record.1")));
+    }
+
+    @Test
+    void warnsThatTheWitnessIsExperimental(@TempDir Path directory) throws IOException {
+        try (var log = new CapturedLog()) {
+            WitnessPlugins.openStore(registry, "file://" + directory, Map.of(), List.of()).close();
+            assertTrue(log.contains("using an experimental feature"));
+            assertTrue(log.contains("feature=witness"));
+        }
     }
 
     @ParameterizedTest
