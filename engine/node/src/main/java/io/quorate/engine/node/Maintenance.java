@@ -71,8 +71,8 @@ public final class Maintenance {
     }
 
     /**
-     * Returns the space freed by compaction to the file system. Writes are blocked during
-     * defragmentation; reads are not. A storage error stops the member.
+     * Returns the space freed by compaction to the file system. Reads continue meanwhile, and so do
+     * writes unless the backend blocks its commits. A storage error stops the member.
      */
     public void defragment() {
         node.maintenance.defragment();

@@ -30,6 +30,7 @@ public final class Publication {
                     "30,000 gets, Kubernetes workload",
                     "3 paginated lists, Kubernetes workload",
                     "Peak RSS per member, Kubernetes workload",
+                    "Put latency, p99, Light load, fresh",
                     "CPU time per put, Light load, fresh",
                     "RSS of three members, Light load, fresh",
                     "CPU time per put, Light load, warm",
