@@ -69,16 +69,21 @@ public final class PeerTls {
         try {
             TlsProvider.handshake(tlsSocket);
         } catch (IOException e) {
-            String reason = TlsProvider.describe(e);
-            if (!reason.equals(String.valueOf(e.getMessage()))) throw new SSLException(reason, e);
+            if (e instanceof SocketException) {
+                throw closedDuringHandshake(e, e);
+            }
             if (!(e.getCause() instanceof IOException cause) || cause instanceof SSLException) {
                 throw e;
             }
-            throw new SSLException(
-                    "the connection was closed during the TLS handshake; if the peer rejected this member's certificate, its log has the reason (%s)"
-                            .formatted(cause),
-                    e);
+            throw closedDuringHandshake(cause, e);
         }
+    }
+
+    private static SSLException closedDuringHandshake(IOException cause, IOException failure) {
+        return new SSLException(
+                "the connection was closed during the TLS handshake; if the peer rejected this member's certificate, its log has the reason (%s)"
+                        .formatted(cause),
+                failure);
     }
 
     /**
@@ -96,7 +101,7 @@ public final class PeerTls {
                 alert = String.valueOf(alertException.getMessage());
             }
         }
-        if (!alert.matches("(?is).*(certificate|unknown_ca).*")) return e;
+        if (!alert.matches("(?is).*(certificate_|_certificate|unknown_ca).*")) return e;
         return new SSLException(
                 "the peer rejected this member's certificate; see its log for the reason (%s)"
                         .formatted(alert),

@@ -24,8 +24,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
-import javax.net.ssl.SSLException;
-
 /**
  * A buffered connection to or from a peer. A read or write that makes no progress for the idle
  * timeout fails. One thread may read and one may write; any thread may close it.
@@ -121,7 +119,7 @@ final class PeerConnection implements Closeable {
         try {
             send(request, body);
             return HttpMessageHead.read(in);
-        } catch (SocketException | SSLException e) {
+        } catch (IOException e) {
             throw PeerTls.explainFailure(socket, e);
         }
     }

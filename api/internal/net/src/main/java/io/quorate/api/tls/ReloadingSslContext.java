@@ -60,7 +60,8 @@ final class ReloadingSslContext extends SSLContext {
             SSLEngine engine =
                     current()
                             .createSSLEngine(
-                                    host == null ? null : ServerNames.peerHost(host), port);
+                                    host == null || port < 0 ? host : ServerNames.peerHost(host),
+                                    port);
             engine.setSSLParameters(parameters);
             return decorator.apply(engine);
         }

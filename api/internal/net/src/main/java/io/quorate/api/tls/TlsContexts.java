@@ -100,7 +100,7 @@ public final class TlsContexts {
                 serverKeyPair.latestKeyManager(), config.certificate().get(), policy);
         if (config.clientCertificate().isPresent()) {
             TlsProvider.requireUsable(
-                    clientKeyPair.latestKeyManager(), clientCertificate(), policy);
+                    clientKeyPair.latestKeyManager(), clientCertificate(), TlsPolicy.DEFAULT);
         }
     }
 

@@ -11,6 +11,7 @@ import java.security.NoSuchAlgorithmException;
 import java.security.Provider;
 import java.security.Security;
 import java.security.cert.CertificateException;
+import java.util.Objects;
 
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
@@ -47,7 +48,7 @@ public final class TlsProvider {
 
     /** Returns why a handshake failed. Some providers give the reason only as a cause. */
     public static String describe(Throwable failure) {
-        String message = String.valueOf(failure.getMessage());
+        String message = Objects.requireNonNullElse(failure.getMessage(), failure.toString());
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (!(cause instanceof CertificateException)) continue;
             String reason = String.valueOf(cause.getMessage());
@@ -73,6 +74,11 @@ public final class TlsProvider {
         }
         try {
             socket.startHandshake();
+        } catch (IOException e) {
+            String reason = describe(e);
+            throw reason.equals(e.getMessage()) || e.getCause() == null
+                    ? e
+                    : new SSLException(reason, e);
         } catch (AssertionError e) {
             // The FIPS module reports an operation that is not approved with a subclass.
             throw new SSLException(e.getMessage(), e);
@@ -101,11 +107,13 @@ public final class TlsProvider {
         SSLEngine server = context.createSSLEngine();
         client.setUseClientMode(true);
         server.setUseClientMode(false);
-        server.setEnabledProtocols(policy.parameters().getProtocols());
+
         ByteBuffer toServer = ByteBuffer.allocate(TRIAL_BUFFER_BYTES);
         ByteBuffer toClient = ByteBuffer.allocate(TRIAL_BUFFER_BYTES);
         ByteBuffer received = ByteBuffer.allocate(TRIAL_BUFFER_BYTES);
         try {
+            server.setSSLParameters(policy.parameters());
+            client.setEnabledCipherSuites(server.getEnabledCipherSuites());
             for (int i = 0; received.position() == 0; i++) {
                 if (i == MAX_TRIAL_STEPS) throw new SSLException("the handshake does not end");
                 step(client, toClient, toServer, received);
@@ -113,7 +121,7 @@ public final class TlsProvider {
             }
         } catch (SSLException | RuntimeException | AssertionError e) {
             throw new GeneralSecurityException(
-                    "the TLS provider %s cannot use the certificate %s or its key (%s); see the supported keys in docs/operations/cryptography.md"
+                    "the TLS provider %s cannot use the certificate %s or its key (%s); check --cipher-suites, and the supported keys in docs/operations/cryptography.md"
                             .formatted(context.getProvider().getName(), certificate, describe(e)),
                     e);
         }

@@ -54,6 +54,7 @@ public final class CryptoPluginExtension implements BeforeEachCallback {
                 new URLClassLoader(
                         classPath.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
         Class<?> spi = loader.loadClass("io.quorate.spi.crypto.CryptoProvider");
+        getClass().getModule().addUses(spi);
         Object plugin = ServiceLoader.load(spi, loader).findFirst().orElseThrow();
         for (Object provider :
                 ((List<?>) spi.getMethod("createProviders").invoke(plugin)).reversed()) {

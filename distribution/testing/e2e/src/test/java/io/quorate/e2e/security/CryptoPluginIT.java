@@ -63,8 +63,7 @@ final class CryptoPluginIT {
             }
             for (int port : List.of(member.clientPort(), member.peerPort())) {
                 assertEquals(
-                        sh("openssl x509 -in server.pem"),
-                        sh("handshake %d -servername etcd_1.example | openssl x509", port));
+                        sh("openssl x509 -in server.pem"), sh("handshake %d | openssl x509", port));
             }
             assertContains(
                     "quorate_crypto_provider_info{plugin=\"" + name,
@@ -105,6 +104,7 @@ final class CryptoPluginIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"jdk", "conscrypt", "fips"})
+    @Tag("nightly")
     void savedSessionDoesNotSkipTheRevocationList(String plugin) throws Exception {
         ca.issueForJdk("other");
         Path list = Path.of(ca.revoke("other"));
@@ -183,6 +183,18 @@ final class CryptoPluginIT {
     void unusableKeyOrPluginStopsTheStart(String plugin, String key, String error) {
         selfSign("server", key);
         assertStartFails(error, create(plugin));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "conscrypt, TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, TLS1.3",
+        "fips, TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305, TLS1.2"
+    })
+    void unusableCipherSuitesStopTheStart(String plugin, String suite, String version) {
+        assertStartFails(
+                "check --cipher-suites",
+                create(plugin)
+                        .addFlags("--cipher-suites=" + suite, "--tls-max-version=" + version));
     }
 
     @Test

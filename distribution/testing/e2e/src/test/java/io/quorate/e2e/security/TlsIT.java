@@ -120,7 +120,13 @@ final class TlsIT {
                 "--initial-cluster",
                 "a=" + plaintextUrl + ",e=" + plaintextMember.peerUrl());
         CompletableFuture<String> mismatchLogged =
-                plaintextMember.whenLogged("responded with TLS; use https");
+                Binaries.CRYPTO_PLUGIN.equals("jdk")
+                        ? plaintextMember.whenLogged("responded with TLS; use https")
+                        // Like etcd, the plugins send no alert in response to plaintext.
+                        : a.whenLogged(
+                                Binaries.CRYPTO_PLUGIN.equals("fips")
+                                        ? "unexpected_message"
+                                        : "TLS packet header");
         plaintextMember.launch();
         plaintextMember.await(mismatchLogged);
     }
@@ -221,6 +227,10 @@ final class TlsIT {
     @Tag("SD-20")
     @Tag("T30")
     @Tag("TL-19")
+    @DisabledIfSystemProperty(
+            named = "crypto.plugin",
+            matches = ".+",
+            disabledReason = "needs P-521 and an encrypted PKCS #12 trust store")
     void srvDiscoveredPeerCertificateMustMatchDomain() throws Exception {
         Certificates certificates = new Certificates(members.newDirectory("keys"));
         certificates.issueForDomain("example.com", "inside");

@@ -104,7 +104,9 @@ final class TlsTransferIT {
         certificates = new Certificates(members.newDirectory("certificates"));
         certificates.issue("root");
         member =
-                members.create("tls", Binaries.quorate(), "--client-cert-auth", "--peer-auto-tls")
+                members.create("tls", Binaries.quorate(), "--client-cert-auth")
+                        .addFlags("--peer-cert-file=" + certificates.certificate("root"))
+                        .addFlags("--peer-key-file=" + certificates.key("root"))
                         .withTls()
                         .addFlags("--cert-file=" + certificates.certificate("root"))
                         .addFlags("--key-file=" + certificates.key("root"))

@@ -15,12 +15,9 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.net.SocketException;
 import java.net.UnknownHostException;
 import java.nio.channels.SocketChannel;
 import java.util.List;
-
-import javax.net.ssl.SSLException;
 
 /** Opens connections to peers and performs the handshake. */
 final class PeerDialer {
@@ -138,7 +135,7 @@ final class PeerDialer {
             connection.dialedProcessId = performHandshake(connection.codec(), peer, connectionType);
             if (rawSocket instanceof SpillingSocket socket) connection.enableSpilling(socket);
             return connection;
-        } catch (SocketException | SSLException e) {
+        } catch (IOException e) {
             throw PeerTls.explainFailure(appSocket, e);
         }
     }
