@@ -96,8 +96,9 @@ final class CryptoPluginIT {
                                 "--cacert=" + ca.ca(),
                                 "--cert=" + ca.certificate("client"),
                                 "--key=" + ca.key("client"));
-        for (String name : PROVIDERS)
+        for (String name : PROVIDERS) {
             cluster.withMember(name, flags(name, "--transport=" + transport));
+        }
         cluster.start().put("large", "x".repeat(100_000));
         return cluster;
     }

@@ -165,8 +165,9 @@ final class SslEngineDriver {
     }
 
     private SSLEngineResult unwrap(ByteBuffer source, ByteBuffer target) throws SSLException {
-        if (established || ++handshakeSteps > MAX_PROTECTED_STEPS)
+        if (established || ++handshakeSteps > MAX_PROTECTED_STEPS) {
             return engine.unwrap(source, target);
+        }
         socket.memory().beginServerWork();
         try {
             return engine.unwrap(source, target);
