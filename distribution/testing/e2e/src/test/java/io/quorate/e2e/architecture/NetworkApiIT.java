@@ -45,7 +45,9 @@ final class NetworkApiIT {
     @Test
     void serverNamesAreNotValidatedByTheJdk() throws IOException {
         assertEquals(
-                Set.of(), classesReferencing("javax/net/ssl/SNIHostName\\..*"), "use ServerNames");
+                Set.of("api/tls/ServerNames"),
+                classesReferencing("javax/net/ssl/SNIHostName\\..*"),
+                "use ServerNames");
     }
 
     @Test
