@@ -27,9 +27,9 @@ import javax.net.ssl.X509ExtendedKeyManager;
 
 /**
  * Creates the TLS contexts for either the client or the peer traffic of a member. The files are
- * read for each connection, and a context is shared until their content changes. A session that
- * depends on a verified certificate is never resumed, so renewals and revocations apply immediately
- * (ADR 53). Thread-safe.
+ * read for each connection, and a context is shared until their content changes, if the provider
+ * allows that. A session that depends on a verified certificate is never resumed, so renewals and
+ * revocations apply immediately (ADR 53). Thread-safe.
  */
 public final class TlsContexts {
     private static final System.Logger LOG = LogFields.logger("io.quorate.api.tls");

@@ -432,7 +432,9 @@ public abstract class DiscoveryContract {
         CapturedOutput firstOutput =
                 CapturedOutput.capture(provider(), env("one", SINGLE_MEMBER, settings));
         for (Definition definition : firstOutput.settings()) {
-            boolean looksSecret = definition.key().matches(".*(password|passphrase|secret).*");
+            // The path of a file that holds a secret is not one.
+            boolean looksSecret =
+                    definition.key().matches(".*(password|passphrase|secret).*(?<!-file)");
             assertTrue(
                     definition.isSecret() || !looksSecret,
                     definition.key() + " must be read with Settings.getSecret");
