@@ -1,11 +1,16 @@
 package io.quorate.etcdutl;
 
+import io.quorate.cli.Action;
 import io.quorate.cli.CliDialect;
 import io.quorate.cli.Command;
 import io.quorate.cli.CompletionScript;
+import io.quorate.cli.Invocation;
 import io.quorate.cli.Program;
+import io.quorate.cli.ValidatingAction;
 import io.quorate.cli.flag.Flag;
 import io.quorate.cli.flag.FlagType;
+import io.quorate.cli.flag.FlagValues;
+import io.quorate.cli.flag.UsageException;
 import io.quorate.cli.terminal.ExitException;
 import io.quorate.cli.terminal.Terminal;
 import io.quorate.engine.node.config.ServerVersion;
@@ -45,11 +50,7 @@ final class Etcdutl {
                                         "version",
                                         "Prints the version of etcdutl",
                                         invocation -> printVersion(invocation.terminal())))
-                        .mapActions(action ->
-                                invocation -> {
-                                    StorageFlags.installCryptography(invocation, installation);
-                                    action.run(invocation);
-                                })
+                        .mapActions(action -> new WithCryptography(action, installation))
                         .withPersistentFlags(
                                 Flag.of(
                                         CRYPTO_PLUGIN_FLAG,
@@ -85,6 +86,21 @@ final class Etcdutl {
      */
     int run(List<String> args) {
         return program.run(args);
+    }
+
+    /** Installs the cryptography plugin once a command's arguments have been validated. */
+    private record WithCryptography(Action action, Installation installation)
+            implements ValidatingAction {
+        @Override
+        public void validate(FlagValues values) throws UsageException {
+            if (action instanceof ValidatingAction validating) validating.validate(values);
+        }
+
+        @Override
+        public void run(Invocation invocation) {
+            StorageFlags.installCryptography(invocation, installation);
+            action.run(invocation);
+        }
     }
 
     private static void printVersion(Terminal terminal) {
