@@ -75,6 +75,12 @@ final class ReloadingKeyPair {
         } catch (GeneralSecurityException e) {
             throw new GeneralSecurityException(
                     "%s: %s is not the key of %s".formatted(e.getMessage(), key, certificate), e);
+        } catch (AssertionError e) {
+            // The FIPS module reports a key that is not approved with a subclass.
+            throw new GeneralSecurityException(
+                    "cannot use the key of %s (%s); see the supported keys in docs/operations/cryptography.md"
+                            .formatted(certificate, e.getMessage()),
+                    e);
         }
     }
 
