@@ -154,7 +154,7 @@ final class SslEngineDriver {
 
     /**
      * Returns false for a part of a handshake record, which is not worth a turn in the engine's
-     * thread pool. The engine judges all other input.
+     * thread pool. The engine validates all other input.
      */
     private static boolean hasRecord(ByteBuffer source) {
         if (source.remaining() < RECORD_HEADER_BYTES) return false;
