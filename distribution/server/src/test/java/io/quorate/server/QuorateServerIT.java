@@ -90,6 +90,7 @@ class QuorateServerIT {
         "--election-timeout=1, --election-timeout",
         "--config-file=missing.yml, missing.yml",
         "--help, not a setting",
+        "--crypto-plugin=fips, providers of its application",
         "name=a, not a valid flag"
     })
     void invalidFlagIsRejectedBeforeAnythingIsWritten(String flag, String message) {

@@ -143,9 +143,7 @@ public final class Launcher {
                 name.isEmpty()
                         ? defaults.value(CRYPTO_PLUGIN.name()).orElse(CryptoPlugins.JDK)
                         : name,
-                defaults.value("plugins-dir")
-                        .map(Path::of)
-                        .or(() -> home.map(directory -> directory.resolve("plugins"))));
+                defaults.pluginsDirectory(home));
     }
 
     /**

@@ -17,9 +17,6 @@ record Installation(Optional<Path> home, DistributionConfig distribution) {
 
     /** Returns the default directory of additional storage plugins. */
     Optional<Path> pluginsDirectory() {
-        return distribution
-                .value("plugins-dir")
-                .map(Path::of)
-                .or(() -> home.map(directory -> directory.resolve("plugins")));
+        return distribution.pluginsDirectory(home);
     }
 }

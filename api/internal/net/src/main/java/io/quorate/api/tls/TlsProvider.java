@@ -101,8 +101,8 @@ public final class TlsProvider {
      */
     static void requireUsable(KeyManager keyManager, Path certificate, TlsPolicy policy)
             throws GeneralSecurityException {
+        if (isJdk(current())) return;
         SSLContext context = newContext(keyManager, new InsecureTrustManager());
-        if (isJdk(context.getProvider())) return;
         SSLEngine client = context.createSSLEngine();
         SSLEngine server = context.createSSLEngine();
         client.setUseClientMode(true);

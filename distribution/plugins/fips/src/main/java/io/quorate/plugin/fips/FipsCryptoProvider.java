@@ -45,7 +45,7 @@ public final class FipsCryptoProvider implements CryptoProvider {
             throw new GeneralSecurityException(
                     "the module is not in approved mode; remove the security property org.bouncycastle.fips.approved_only");
         }
-        return List.of(module, new BouncyCastleJsseProvider(true));
+        return List.of(module, new BouncyCastleJsseProvider(true, new SniIgnoringCryptoProvider()));
     }
 
     @Override

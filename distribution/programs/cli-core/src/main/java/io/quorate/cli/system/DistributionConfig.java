@@ -98,6 +98,13 @@ public record DistributionConfig(List<String> labels, List<Default> defaults) {
         return Optional.empty();
     }
 
+    /** Returns the default of {@code --plugins-dir} for an installation. */
+    public Optional<Path> pluginsDirectory(Optional<Path> installationDirectory) {
+        return value("plugins-dir")
+                .map(Path::of)
+                .or(() -> installationDirectory.map(home -> home.resolve("plugins")));
+    }
+
     /** Returns all defaults of a flag, in file order. */
     public List<String> defaultValues(String flagName) {
         return defaults.stream()

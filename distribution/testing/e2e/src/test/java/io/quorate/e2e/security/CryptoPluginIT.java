@@ -64,6 +64,7 @@ final class CryptoPluginIT {
             for (int port : List.of(member.clientPort(), member.peerPort())) {
                 assertEquals(
                         sh("openssl x509 -in server.pem"), sh("handshake %d | openssl x509", port));
+                assertAcceptsIrregularSni(port);
             }
             assertContains(
                     "quorate_crypto_provider_info{plugin=\"" + name,
@@ -80,6 +81,19 @@ final class CryptoPluginIT {
         cluster.member("conscrypt").start();
         cluster.put("key", "rotated");
         assertEquals("rotated", cluster.get(cluster.member("fips"), "key"));
+    }
+
+    private void assertAcceptsIrregularSni(int port) {
+        for (String options :
+                List.of("-tls1_2 -servername etcd_1", "-tls1_3 -servername etcd:2379")) {
+            assertContains("200 OK", getVersion(port, options));
+        }
+    }
+
+    private String getVersion(int port, String options) {
+        return sh(
+                "printf 'GET /version HTTP/1.1\\r\\nHost: localhost\\r\\nConnection: close\\r\\n\\r\\n' | handshake %d -ign_eof %s",
+                port, options);
     }
 
     @ParameterizedTest
@@ -114,11 +128,7 @@ final class CryptoPluginIT {
             String output = sh("handshake %d -tls1_2 -reconnect", port);
             assertContains("New, TLSv1.2", output);
             assertFalse(output.contains("Reused,"), output);
-            assertContains(
-                    "200 OK",
-                    sh(
-                            "printf 'GET /version HTTP/1.1\\r\\nHost: localhost\\r\\nConnection: close\\r\\n\\r\\n' | handshake %d -tls1_3 -ign_eof -sess_out ticket",
-                            port));
+            assertContains("200 OK", getVersion(port, "-tls1_3 -sess_out ticket"));
             assertFalse(Files.exists(directory.resolve("ticket")));
         }
         Files.copy(Path.of(ca.revoke("client")), list, StandardCopyOption.REPLACE_EXISTING);

@@ -147,7 +147,7 @@ public final class Pem {
         String prefix = "cannot decrypt " + fileName + ": ";
         try {
             if (!block.label().startsWith("ENCRYPTED ")) throw new NoSuchAlgorithmException();
-            byte[] pkcs8 = Pbes2.decrypt(sequenceFields(block.der()), passphrase);
+            byte[] pkcs8 = new Pbes2(sequenceFields(block.der())).decrypt(passphrase);
             // One wrong passphrase in 256 yields valid padding.
             if (sequenceFields(pkcs8).isEmpty()) throw new BadPaddingException();
             return decodePrivateKey(fileName, pkcs8);

@@ -31,6 +31,7 @@ record Pkcs11Uri(Map<String, String> attributes) {
             require(pair.length == 2 && pair[0].matches(NAMES), "use only the attributes " + NAMES);
             require(!pair[1].matches("(?s).*%(?!\\p{XDigit}{2}).*"), "write % as %25");
             String value = URLDecoder.decode(pair[1].replace("+", "%2B"), ISO_8859_1);
+            require(pair[0].equals("id") || !value.contains("\0"), "only id may contain %00");
             require(values.put(pair[0], value) == null, "remove the second " + pair[0]);
         }
         require(values.getOrDefault("type", "private").equals("private"), "use type=private");

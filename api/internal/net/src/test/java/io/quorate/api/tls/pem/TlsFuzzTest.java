@@ -90,6 +90,30 @@ class TlsFuzzTest {
                 Pem.block("PUBLIC KEY", ecKeyPair.getPublic().getEncoded()).getBytes(UTF_8));
     }
 
+    /** The input is the content of an {@code EncryptedPrivateKeyInfo}. */
+    @FuzzTarget(
+            allowedExceptions = {
+                IOException.class,
+                GeneralSecurityException.class,
+                IndexOutOfBoundsException.class
+            })
+    void encryptedKey(byte[] input) throws IOException, GeneralSecurityException {
+        var unused = new Pbes2(Der.fields(input));
+    }
+
+    static List<byte[]> encryptedKeySeeds() throws IOException {
+        byte[] block = Der.octetString(new byte[16]);
+        byte[] prf = Der.sequence(TestDer.oid("1.2.840.113549.2.9"));
+        byte[] kdf =
+                Der.sequence(
+                        TestDer.oid("1.2.840.113549.1.5.12"),
+                        Der.sequence(block, new byte[] {2, 2, 8, 0}, prf));
+        byte[] cipher = Der.sequence(TestDer.oid("2.16.840.1.101.3.4.1.42"), block);
+        byte[] scheme =
+                Der.sequence(TestDer.oid("1.2.840.113549.1.5.13"), Der.sequence(kdf, cipher));
+        return List.of(Der.fields(Der.sequence(scheme, block)).getFirst().content());
+    }
+
     @Test
     void nameWithManyLabelsDoesNotOverflowTheStack() throws GeneralSecurityException {
         byte[] names = Der.sequence(TestCertificateBuilder.dnsName("a.".repeat(10_000) + "a"));

@@ -30,6 +30,7 @@ final class Pkcs11UriTest {
         "tokn=a, only the attributes",
         "token, only the attributes",
         "id=%1, %25",
+        "?module-path=%00&pin-source=a, only id",
         "id=a;id=b, second id",
         "type=cert, type=private"
     })
