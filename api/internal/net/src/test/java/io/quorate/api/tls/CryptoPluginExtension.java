@@ -50,9 +50,9 @@ public final class CryptoPluginExtension implements BeforeEachCallback {
                 Files.list(base.resolve("distribution/plugins", PLUGIN, "target/plugin", PLUGIN))) {
             for (Path jar : jars.toList()) classPath.add(jar.toUri().toURL());
         }
-        var loader =
-                new URLClassLoader(
-                        classPath.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
+        // The platform class loader would delegate to the ordinary Bouncy Castle on the module
+        // path.
+        var loader = new URLClassLoader(classPath.toArray(URL[]::new), null);
         Class<?> spi = loader.loadClass("io.quorate.spi.crypto.CryptoProvider");
         getClass().getModule().addUses(spi);
         Object plugin = ServiceLoader.load(spi, loader).findFirst().orElseThrow();
