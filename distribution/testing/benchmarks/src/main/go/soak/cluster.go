@@ -64,7 +64,11 @@ func startCluster(network *network) *cluster {
 		flags = append(flags, fmt.Sprintf("--memory-limit=%dMiB", *memoryLimit), "--backup-url="+backupURL(),
 			fmt.Sprint("--backup-retention=", *killInterval), fmt.Sprint("--backup-snapshot-interval=", *killInterval*2/5))
 	}
-	for _, m := range c.members {
+	plugins := strings.Split(*backends, ",")
+	for i, m := range c.members {
+		if plugin := plugins[i%len(plugins)]; plugin != "" {
+			m.flags = append(m.flags, "--storage-log="+plugin, "--storage-state="+plugin)
+		}
 		m.flags = slices.Concat(m.flags, flags, flag.Args())
 	}
 	start(c.members...)

@@ -34,6 +34,7 @@ var (
 	rate         = flag.Int("rate", 50, "writes per second")
 	objects      = flag.Int("objects", 3000, "number of ConfigMaps and Leases")
 	memoryLimit  = flag.Int("memory-limit", 512, "memory limit of each member in MiB")
+	backends     = flag.String("backends", "", "comma-separated storage plugins, assigned to the members in turn; the first member is never killed")
 	seed         = flag.Uint64("seed", rand.Uint64(), "seed of the writers")
 
 	ctx = context.Background()
