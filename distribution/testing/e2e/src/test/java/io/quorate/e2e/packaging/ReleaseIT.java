@@ -95,12 +95,12 @@ class ReleaseIT {
                 mv runtime/bin/java runtime/bin/java.arm64
                 printf '#!/bin/sh\\nexec "%s/qemu-aarch64" -L "%s" "$0.arm64" "$@"\\n' "$1" "$1" >runtime/bin/java
                 chmod +x runtime/bin/java
-                JAVA_HOME= bin/etcd --version
                 """;
-        assertTrue(
-                ReleaseArtifacts.sh(home, script, Binaries.arm64Root())
-                        .contains("Go OS/Arch: linux/arm64\n"));
-        // Under emulation, a start takes about 90 seconds of CPU time.
+        ReleaseArtifacts.sh(home, script, Binaries.arm64Root());
+        // Under emulation, each start takes about 90 seconds of CPU time, which is too long for sh.
+        var version = new ProcessBuilder("env", "JAVA_HOME=", home + "/bin/etcd", "--version");
+        String output = version.redirectErrorStream(true).start().inputReader().readAllAsString();
+        assertTrue(output.contains("Go OS/Arch: linux/arm64\n"), output);
         Member member =
                 create(home).withEnv("JAVA_HOME", "").withStartTimeout(Duration.ofMinutes(10));
         member.start();
