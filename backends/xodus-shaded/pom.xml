@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-backends-xodus-shaded</artifactId>
   <name>Quorate backends/xodus-shaded</name>
-  <description>JetBrains Xodus, repackaged unchanged as a single JPMS module.</description>
+  <description>JetBrains Xodus, repackaged as a single JPMS module.</description>
 
   <properties>
     <publish.skip>false</publish.skip>
@@ -64,6 +64,27 @@
               <includeGroupIds>org.jetbrains.xodus,io.github.microutils</includeGroupIds>
               <excludes>META-INF/MANIFEST.MF,META-INF/maven/**</excludes>
               <outputDirectory>${project.build.outputDirectory}</outputDirectory>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>patch</id>
+            <phase>process-resources</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <skip>false</skip>
+              <executable>${java.home}/bin/java</executable>
+              <arguments>
+                <argument>${project.basedir}/src/build/Patch.java</argument>
+                <argument>${project.build.outputDirectory}</argument>
+              </arguments>
             </configuration>
           </execution>
         </executions>

@@ -1,6 +1,6 @@
 /**
  * JetBrains Xodus 2.0.1 as a single module. Its published jars have split packages, so they cannot
- * be used on the module path. The classes are unchanged.
+ * be used on the module path. One method is patched; see the README.
  */
 module io.quorate.xodus {
     requires java.management;
