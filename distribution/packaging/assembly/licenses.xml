@@ -25,6 +25,9 @@
           <include>**/*NOTICE*</include>
           <include>**/*THIRD-PARTY*</include>
         </includes>
+        <excludes>
+          <exclude>**/*.class</exclude>
+        </excludes>
       </unpackOptions>
     </dependencySet>
   </dependencySets>

@@ -37,6 +37,16 @@ jakarta.validation:jakarta.validation-api
     of the Eclipse Foundation. All content is the property of the respective authors or their employers.
 
 </#if>
+<#if bundles("io.quorate:quorate-backends-xodus-shaded")>
+Contained in io.quorate:quorate-backends-xodus-shaded
+    JetBrains Xodus. Quorate has modified its class jetbrains.exodus.tree.ExpiredLoggableCollection.
+
+</#if>
+<#if bundles("org.conscrypt:")>
+org.conscrypt:conscrypt-openjdk-uber
+    Its native libraries contain BoringSSL (https://boringssl.googlesource.com/boringssl).
+
+</#if>
 <#if bundles("org.javassist:javassist")>
 org.javassist:javassist
     Used under the Apache License 2.0, one of its three licenses.
@@ -166,6 +176,30 @@ LOSS OF USE, DATA, OR PROFITS; OR BUSINESS INTERRUPTION) HOWEVER CAUSED AND ON
 ANY THEORY OF LIABILITY, WHETHER IN CONTRACT, STRICT LIABILITY, OR TORT
 (INCLUDING NEGLIGENCE OR OTHERWISE) ARISING IN ANY WAY OUT OF THE USE OF THIS
 SOFTWARE, EVEN IF ADVISED OF THE POSSIBILITY OF SUCH DAMAGE.
+
+</#if>
+<#if bundles("org.bouncycastle:bc-fips")>
+====================================================================================================
+MIT: org.bouncycastle:bc-fips, org.bouncycastle:bctls-fips
+====================================================================================================
+
+Copyright (c) 2015-2023 The Legion of the Bouncy Castle Inc. (https://www.bouncycastle.org)
+
+Permission is hereby granted, free of charge, to any person obtaining a copy of this software
+and associated documentation files (the "Software"), to deal in the Software without restriction,
+including without limitation the rights to use, copy, modify, merge, publish, distribute, sublicense,
+and/or sell copies of the Software, and to permit persons to whom the Software is furnished to do so,
+subject to the following conditions:
+
+The above copyright notice and this permission notice shall be included in all copies or substantial
+portions of the Software.
+
+THE SOFTWARE IS PROVIDED "AS IS", WITHOUT WARRANTY OF ANY KIND, EXPRESS OR IMPLIED,
+INCLUDING BUT NOT LIMITED TO THE WARRANTIES OF MERCHANTABILITY, FITNESS FOR A PARTICULAR
+PURPOSE AND NONINFRINGEMENT. IN NO EVENT SHALL THE AUTHORS OR COPYRIGHT HOLDERS BE
+LIABLE FOR ANY CLAIM, DAMAGES OR OTHER LIABILITY, WHETHER IN AN ACTION OF CONTRACT, TORT OR
+OTHERWISE, ARISING FROM, OUT OF OR IN CONNECTION WITH THE SOFTWARE OR THE USE OR OTHER
+DEALINGS IN THE SOFTWARE.
 
 </#if>
 <#if bundles("org.reactivestreams:reactive-streams")>
