@@ -112,7 +112,7 @@ final class Pkcs11Module {
      */
     static byte[] sign(Pkcs11Key key, String hash, int salt, byte[] message)
             throws SignatureException {
-        Path library = key.uri().path("module-path");
+        Path library = key.uri().module();
         String prefix = "PKCS #11 module " + library + ": ";
         try {
             var module = MODULES.computeIfAbsent(library.toRealPath(), Pkcs11Module::new);
@@ -237,7 +237,7 @@ final class Pkcs11Module {
     /** Tries each key that the URI matches, so that two can share a label during a rotation. */
     private Handle findKey(Pkcs11Key key) throws IOException, GeneralSecurityException {
         initialize();
-        long session = logIn(findToken(key.uri()), key.uri().path("pin-source"));
+        long session = logIn(findToken(key.uri()), key.uri().pinSource());
         boolean isRsa = key instanceof Pkcs11Key.Rsa;
         // Each CK_ATTRIBUTE is a type, an address and a length.
         LongStream.Builder template = LongStream.builder();

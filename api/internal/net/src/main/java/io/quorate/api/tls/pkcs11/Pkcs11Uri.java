@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.net.URLDecoder;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.security.KeyException;
 import java.util.HashMap;
@@ -14,7 +15,7 @@ import java.util.Map;
  *
  * @param attributes the decoded path and query attributes, with one character per byte
  */
-record Pkcs11Uri(Map<String, String> attributes) {
+record Pkcs11Uri(Map<String, String> attributes, Path module, Path pinSource) {
     private static final String NAMES =
             "token|serial|manufacturer|model|slot-id|object|id|type|module-path|pin-source";
 
@@ -37,7 +38,12 @@ record Pkcs11Uri(Map<String, String> attributes) {
         require(values.getOrDefault("type", "private").equals("private"), "use type=private");
         boolean isComplete = values.containsKey("module-path") && values.containsKey("pin-source");
         require(isComplete, "end it with ?module-path=LIBRARY&pin-source=FILE");
-        return new Pkcs11Uri(Map.copyOf(values));
+        try {
+            return new Pkcs11Uri(
+                    Map.copyOf(values), path(values, "module-path"), path(values, "pin-source"));
+        } catch (InvalidPathException _) {
+            throw new KeyException("invalid PKCS #11 URI: use ASCII paths, or a UTF-8 locale");
+        }
     }
 
     private static void require(boolean condition, String advice) throws KeyException {
@@ -51,7 +57,7 @@ record Pkcs11Uri(Map<String, String> attributes) {
     }
 
     /** Returns an attribute that is a path or a {@code file:} URI. */
-    Path path(String name) {
+    private static Path path(Map<String, String> attributes, String name) {
         String value = attributes.getOrDefault(name, "").replaceFirst("^file:", "");
         return Path.of(new String(value.getBytes(ISO_8859_1), UTF_8));
     }

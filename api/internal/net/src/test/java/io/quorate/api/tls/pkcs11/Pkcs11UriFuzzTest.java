@@ -12,8 +12,6 @@ class Pkcs11UriFuzzTest {
     void uri(byte[] input) throws KeyException {
         Pkcs11Uri uri = Pkcs11Uri.parse("pkcs11:" + new String(input, UTF_8));
         uri.allows("token", "etcd  ");
-        uri.path("module-path");
-        uri.path("pin-source");
     }
 
     static List<String> uriSeeds() {

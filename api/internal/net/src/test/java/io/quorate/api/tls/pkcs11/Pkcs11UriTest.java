@@ -20,7 +20,7 @@ final class Pkcs11UriTest {
         assertTrue(uri.allows("token", "a+b&c;   "));
         assertFalse(uri.allows("token", "a+b&c;d  "));
         assertEquals("\0\377", uri.attributes().get("id"));
-        assertEquals(Path.of("/a b"), uri.path("pin-source"));
+        assertEquals(Path.of("/a b"), uri.pinSource());
     }
 
     @ParameterizedTest
