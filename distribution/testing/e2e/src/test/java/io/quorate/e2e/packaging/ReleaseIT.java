@@ -98,7 +98,9 @@ class ReleaseIT {
                 """;
         ReleaseArtifacts.sh(home, script, Binaries.arm64Root());
         // Under emulation, each start takes about 90 seconds of CPU time, which is too long for sh.
-        var version = new ProcessBuilder("env", "JAVA_HOME=", home + "/bin/etcd", "--version");
+        var version =
+                new ProcessBuilder(
+                        "env", "JAVA_HOME=", "timeout", "10m", home + "/bin/etcd", "--version");
         String output = version.redirectErrorStream(true).start().inputReader().readAllAsString();
         assertTrue(output.contains("Go OS/Arch: linux/arm64\n"), output);
         Member member =

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -54,6 +55,13 @@ final class EncryptedKeyIT {
         assertFails(Pem.read(directory.resolve("old")), "convert it with openssl pkcs8 -topk8");
         byte[] key = openssl("pkcs8 -topk8 -in old -passin pass:previous -passout file:pass");
         assertEquals("EC", Pem.privateKey("key", key, passphrase).getAlgorithm());
+    }
+
+    @Test
+    @Tag("nightly")
+    void iterationCountIsLimited() throws Exception {
+        byte[] key = openssl("pkcs8 -topk8 -in plain -passout file:pass -iter " + (1 << 24));
+        assertFails(key, "more than 16 million iterations");
     }
 
     private void assertFails(byte[] key, String error) {
