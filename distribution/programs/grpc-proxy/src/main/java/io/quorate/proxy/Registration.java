@@ -132,7 +132,7 @@ final class Registration implements AutoCloseable {
     }
 
     /** Registers this proxy and blocks until the lease is lost or registration fails. */
-    private void registerAndAwaitLeaseEnd(Registry settings) throws InterruptedException {
+    private void registerAndAwaitLeaseEnd(Registry settings) {
         String address = localProxy.getClientURLs(0);
         try {
             long leaseId = client.leases().grant(settings.ttlSeconds()).getID();
@@ -148,7 +148,14 @@ final class Registration implements AutoCloseable {
                         Level.INFO,
                         "registered session with lease",
                         LogFields.of("addr", address, "lease-ttl", settings.ttlSeconds()));
-                awaitLeaseEnd(keepAlive, leaseId);
+                keepAlive.completion().get();
+            } catch (ExecutionException e) {
+                throw new CompletionException(e.getCause());
+            } catch (InterruptedException _) {
+                Thread.currentThread().interrupt();
+            } finally {
+                // An interrupted put may have been applied.
+                if (Thread.interrupted()) deregister(leaseId);
             }
         } catch (StatusRuntimeException | CompletionException e) {
             LOG.log(
@@ -158,15 +165,12 @@ final class Registration implements AutoCloseable {
         }
     }
 
-    private void awaitLeaseEnd(LeaseKeepAlive keepAlive, long leaseId) throws InterruptedException {
+    /** Keeps clients from being directed to a stopped proxy, and restores the interrupt. */
+    private void deregister(long leaseId) {
         try {
-            keepAlive.completion().get();
-        } catch (ExecutionException e) {
-            throw new CompletionException(e.getCause());
-        } catch (InterruptedException e) {
-            // Deregister now, so that clients are not directed to a stopped proxy.
             client.leases().revoke(leaseId);
-            throw e;
+        } finally {
+            Thread.currentThread().interrupt();
         }
     }
 
