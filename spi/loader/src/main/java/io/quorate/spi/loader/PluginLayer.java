@@ -127,11 +127,13 @@ final class PluginLayer implements ModuleFinder {
     private Set<Module> define(PluginClassLoader loader) {
         Configuration configuration =
                 PARENT.configuration().resolve(this, ModuleFinder.of(), jarsByModule.keySet());
+        // Not the loader's parent: ServiceLoader searches a layer once per loader of the chain.
+        ClassLoader placeholders = new ClassLoader(null) {};
         ModuleLayer.Controller controller =
                 ModuleLayer.defineModules(
                         configuration,
                         List.of(PARENT),
-                        name -> sharedNames.contains(name) ? loader.getParent() : loader);
+                        name -> sharedNames.contains(name) ? placeholders : loader);
         for (Module module : controller.layer().modules()) {
             if (!HOST.isNamed()) controller.addReads(module, HOST);
             if (HOST.isNativeAccessEnabled()) controller.enableNativeAccess(module);

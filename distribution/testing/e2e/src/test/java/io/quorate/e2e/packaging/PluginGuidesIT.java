@@ -29,7 +29,7 @@ class PluginGuidesIT {
     private static final String TCK_TESTS =
             System.getProperty(
                     "quorate.templates.tck",
-                    "FullDiskTest,FaultTest#*Torn*,InstallTest,DiscoveryTest,TransportTest#both*");
+                    "FullDiskTest,FaultTest#*Torn*,InstallTest,DiscoveryTest,TransportTest#messagesFlow*");
 
     @RegisterExtension final Members members = Members.perTest();
 
