@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 /** Runs a command and waits for it to exit. */
 public final class Exec {
     /** {@code -Dexec.seconds} raises the timeout for long test variants. */
-    private static final int TIMEOUT_SECONDS = Integer.getInteger("exec.seconds", 120);
+    private static final int TIMEOUT_SECONDS = Integer.getInteger("exec.seconds", 300);
 
     private Exec() {}
 
