@@ -143,9 +143,14 @@ final class JwtTokenProvider implements TokenProvider {
         if (!jws.getHeader().getAlgorithm().equals(keys.algorithm())) {
             throw new IllegalArgumentException("invalid signing method");
         }
-        if (!verifiers.call(() -> keys.verify(jws))) {
-            throw new IllegalArgumentException("token signature is invalid");
-        }
+        return verifiers.call(() -> verifyAndCache(token, jws));
+    }
+
+    private Map<?, ?> verifyAndCache(String token, JWSObject jws) {
+        // All concurrent requests of a client that has a new token miss the cache and queue up.
+        Map<?, ?> cachedClaims = claimsCache.get(token);
+        if (cachedClaims != null) return cachedClaims;
+        if (!keys.verify(jws)) throw new IllegalArgumentException("token signature is invalid");
         Map<?, ?> claims = jws.getPayload().toJSONObject();
         if (claims == null) {
             throw new IllegalArgumentException("token is malformed: not a JSON object");

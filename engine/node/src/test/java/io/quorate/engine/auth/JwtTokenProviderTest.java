@@ -9,6 +9,7 @@ import com.nimbusds.jose.JWSAlgorithm;
 import com.nimbusds.jose.JWSHeader;
 import com.nimbusds.jose.JWSObject;
 
+import io.quorate.api.common.PlatformThreadPool;
 import io.quorate.api.tls.pem.Pem;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Caller;
@@ -34,9 +35,14 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.EnumMap;
+import java.util.IdentityHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
 
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
@@ -184,6 +190,26 @@ class JwtTokenProviderTest {
                 }) {
             assertEquals(Optional.empty(), signer.resolveCaller(forgedToken, 99), forgedToken);
         }
+    }
+
+    @Test
+    void concurrentRequestsWithANewTokenVerifyItOncePerThread() throws Exception {
+        JwtTokenProvider provider =
+                newProvider(JwtAlgorithm.ES512, keyPair(JwtAlgorithm.ES512).privateKey, NO_KEY);
+        String token = issue(provider, "alice");
+        int verifierThreads = PlatformThreadPool.halfOfCpus();
+        Callable<String> request = () -> provider.resolveCaller(token, 99).orElseThrow().user();
+
+        // Each verification parses the claims, which creates another instance of the name.
+        Set<String> names = Collections.newSetFromMap(new IdentityHashMap<>());
+        try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            for (var name :
+                    threads.invokeAll(Collections.nCopies(verifierThreads + 100, request))) {
+                names.add(name.get());
+            }
+        }
+
+        assertTrue(names.size() <= verifierThreads, names.size() + " verifications");
     }
 
     private static String base64Url(String text) {
