@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.nio.file.Path;
 import java.util.List;
@@ -31,13 +31,16 @@ final class GoClientIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"light", "latency"})
-    void lowRateBenchmarkReportsBothAges(String scenario, @TempDir Path directory)
+    @CsvSource({
+        "light, renewal through a follower",
+        "latency, 'renewal through a follower, 20 ms RTT'"
+    })
+    void lowRateBenchmarkReportsBothAges(String scenario, String row, @TempDir Path directory)
             throws Exception {
         String output = run(scenario + " --duration 1 --warm-up-requests 120", directory);
 
-        assertTrue(output.contains("renewal through a follower, fresh"), output);
-        assertTrue(output.contains("renewal through a follower, warm"), output);
+        assertTrue(output.contains(row + ", fresh"), output);
+        assertTrue(output.contains(row + ", warm"), output);
         assertTrue(output.contains("machine CPU %"), output);
     }
 
