@@ -20,6 +20,17 @@ public final class ClientSslContexts {
     private ClientSslContexts() {}
 
     /**
+     * Checks that two PEM files hold a certificate chain and its unencrypted private key.
+     *
+     * @throws IOException if a file cannot be read
+     * @throws GeneralSecurityException if either is invalid, or they do not match
+     */
+    public static void checkKeyPair(Path certificate, Path key)
+            throws IOException, GeneralSecurityException {
+        var _ = new ReloadingKeyPair(certificate, key, Optional.empty());
+    }
+
+    /**
      * Creates a context from the current content of the files. Server certificates are validated
      * with Go's rules. The host name is verified if the connection's endpoint identification
      * algorithm is {@code HTTPS}.

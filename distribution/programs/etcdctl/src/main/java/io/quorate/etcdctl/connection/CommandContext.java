@@ -5,6 +5,7 @@ import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.connection.ClientTlsConfig;
 import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.common.Redaction;
+import io.quorate.api.tls.ClientSslContexts;
 import io.quorate.cli.EnvironmentFlags;
 import io.quorate.cli.Invocation;
 import io.quorate.cli.flag.Flag;
@@ -14,8 +15,10 @@ import io.quorate.cli.terminal.ExitException;
 import io.quorate.cli.terminal.Terminal;
 import io.quorate.etcdctl.printer.Printer;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -328,13 +331,27 @@ public final class CommandContext {
                                 + cert
                                 + "]");
             }
-            return Optional.of(
+            var tls =
                     new ClientTlsConfig(
                             requireReadableFile(cacert),
                             requireReadableFile(cert),
                             requireReadableFile(key),
                             skipVerify,
-                            serverName.isEmpty() ? Optional.empty() : Optional.of(serverName)));
+                            serverName.isEmpty() ? Optional.empty() : Optional.of(serverName));
+            requireValidKeyPair(tls.certificate(), tls.key());
+            return Optional.of(tls);
+        }
+
+        /** Fails before connecting, as etcd does. Skips pipes, which can be read only once. */
+        private static void requireValidKeyPair(Optional<Path> cert, Optional<Path> key) {
+            if (cert.filter(Files::isRegularFile).isEmpty()) return;
+            if (key.filter(Files::isRegularFile).isEmpty()) return;
+            try {
+                ClientSslContexts.checkKeyPair(cert.get(), key.get());
+            } catch (IOException | GeneralSecurityException e) {
+                throw ExitException.badArguments(
+                        Latin1Strings.encodeUtf8(String.valueOf(e.getMessage())));
+            }
         }
 
         private static Optional<Path> requireReadableFile(String name) {

@@ -27,6 +27,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
@@ -100,6 +101,27 @@ final class ConnectionErrorsIT {
         // Without SNI, etcd keeps presenting the certificate that it started with.
         assertFails(
                 Reason.CERTIFICATE_EXPIRED, "has expired", "https://localhost" + port, validTls);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"get k", "watch k", "endpoint health"})
+    void etcdctlRejectsAMismatchedKeyBeforeConnecting(String arguments) {
+        Map<String, String> environment =
+                Map.of(
+                        "ETCDCTL_ENDPOINTS", "https://127.0.0.1:" + Member.freePort(),
+                        "ETCDCTL_CERT", certificates.certificate("good"),
+                        "ETCDCTL_KEY", certificates.key("expired"));
+        for (Path etcdctl : List.of(Binaries.etcdctl37(), Binaries.quorateEtcdctl())) {
+            List<String> command = new ArrayList<>(List.of(arguments.split(" ")));
+            command.addFirst(etcdctl.toString());
+
+            Exec.Result result = Exec.run(command, environment, "");
+
+            assertEquals(128, result.exitCode(), etcdctl + ": " + result.stderr());
+            assertTrue(
+                    result.stderr().contains("Error: tls: private key does not match public key"),
+                    result::stderr);
+        }
     }
 
     private static void assertEtcdctlPrintsCause(String endpoint) {
