@@ -270,7 +270,7 @@ public abstract class RaftLogContract {
     @Test
     void acceptsSerializedWritesFromMultipleThreads() throws InterruptedException {
         int threadCount = 4;
-        int stepsPerThread = Seeds.repetitions(50);
+        int stepCount = threadCount * Seeds.repetitions(50);
         Queue<CompletableFuture<Void>> appendFutures = new ConcurrentLinkedQueue<>();
         Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
         AtomicInteger step = new AtomicInteger();
@@ -281,8 +281,8 @@ public abstract class RaftLogContract {
                     Thread.ofPlatform()
                             .start(() -> {
                                 try {
-                                    while (step.get() < threadCount * stepsPerThread) {
-                                        int currentStep = step.get();
+                                    int currentStep;
+                                    while ((currentStep = step.get()) < stepCount) {
                                         if (currentStep % threadCount == number) {
                                             writeStep(currentStep, appendFutures);
                                             step.set(currentStep + 1);
@@ -301,7 +301,7 @@ public abstract class RaftLogContract {
         for (Thread thread : workers) thread.join();
         assertEquals(List.of(), List.copyOf(failures));
         appendFutures.forEach(RaftLogContract::await);
-        long lastIndex = 3L * threadCount * stepsPerThread;
+        long lastIndex = 3L * stepCount;
         assertEquals(lastIndex, log.durableIndex());
         assertEquals(new HardState(1, 7, lastIndex - 3), log.hardState());
         List<LogEntry> expectedEntries = entries(lastIndex - 2, lastIndex, 1);
@@ -445,30 +445,37 @@ public abstract class RaftLogContract {
         for (Executable call : calls) assertThrows(StorageException.ClosedException.class, call);
     }
 
+    /**
+     * Compares the size with the appended bytes, because preallocation can hide its growth. The
+     * limit of 2 GiB leaves room for the lag that {@link RaftLog#compact} allows. The log has the
+     * default settings, because the rate of reclamation can depend on the file size.
+     */
     @Test
     @FullRunOnly
-    void diskUseStaysBoundedWhileAppendingAndCompacting() {
-        for (int round = 0; round < 4; round++) appendAndCompact();
-        long maxDiskBytes = 3 * log.sizeOnDisk() + (1 << 20);
-        // Background cleanup may lag. So may preallocation, in which case the first size was too
-        // small, and the size must stop growing instead.
-        for (int period = 0; ; period++) {
-            long previousBytes = log.sizeOnDisk();
-            for (int round = 0; round < 20; round++) appendAndCompact();
-            long diskBytes = log.sizeOnDisk();
-            if (diskBytes <= Math.max(maxDiskBytes, previousBytes)) return;
+    void diskUseStaysBoundedWhileAppendingAndCompacting(@TempDir Path other) {
+        try (RaftLog defaultLog = provider().openLog(TestStorageEnv.forDirectory(other))) {
+            long appendedBytes = 0;
+            long diskBytes;
+            do {
+                for (int i = 0; i < 24; i++) appendedBytes += appendAndCompact(defaultLog);
+                diskBytes = defaultLog.sizeOnDisk();
+            } while (diskBytes > appendedBytes / 4 && appendedBytes < 2L << 30);
             assertTrue(
-                    period < 70,
-                    diskBytes + " bytes on disk exceed the bound of " + maxDiskBytes + " and grow");
+                    diskBytes <= appendedBytes / 4,
+                    "%d bytes on disk exceed the bound of a quarter of the %d appended bytes"
+                            .formatted(diskBytes, appendedBytes));
         }
     }
 
-    private void appendAndCompact() {
-        long firstIndex = log.lastIndex() + 1;
+    /** Appends 50 entries, discards all but the last nine, and returns the appended bytes. */
+    private static int appendAndCompact(RaftLog target) {
+        int entryBytes = 4000;
+        long firstIndex = target.lastIndex() + 1;
         List<LogEntry> entries = new ArrayList<>();
-        for (long i = firstIndex; i < firstIndex + 50; i++) entries.add(entry(i, 1, 4000));
-        await(log.append(entries, new HardState(1, 0, firstIndex + 49)));
-        log.compact(firstIndex + 40);
+        for (long i = firstIndex; i < firstIndex + 50; i++) entries.add(entry(i, 1, entryBytes));
+        await(target.append(entries, new HardState(1, 0, firstIndex + 49)));
+        target.compact(firstIndex + 40);
+        return entries.size() * entryBytes;
     }
 
     @Test
