@@ -170,6 +170,7 @@ final class XodusDatabase implements AutoCloseable {
                 .setLogFileSize(settings.fileBytes() / 1024)
                 .setLogCachePageSize(settings.pageBytes())
                 .setLogCacheShared(false)
+                .setLogCacheGenerationCount(settings.pageCacheWays())
                 .setMemoryUsage(settings.pageCacheBytes())
                 .setTreeMaxPageSize(settings.nodeRecords())
                 .setGcMinUtilization(settings.minUtilizationPercent())

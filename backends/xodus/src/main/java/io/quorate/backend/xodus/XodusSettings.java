@@ -45,7 +45,8 @@ record XodusSettings(
     /**
      * Gives a third of the memory budget to the cache, which exists twice during a snapshot install
      * or a defragmentation. The budget also limits the file size, because garbage collection holds
-     * the live records of a whole file in memory.
+     * the live records of a whole file in memory. Files below 2 MiB are only for tests, because a
+     * store of ordinary size would run out of file descriptors.
      */
     private static XodusSettings parse(
             Part part,
@@ -55,7 +56,9 @@ record XodusSettings(
             long defaultPageBytes) {
         long defaultCacheBytes = Math.clamp(budgetBytes / 3, 64 * KIB, maxDefaultCacheBytes);
         long defaultFileBytes = Math.clamp(Long.highestOneBit(budgetBytes / 4), 2 * MIB, 16 * MIB);
-        long fileBytes = settings.getByteSize("file-bytes", defaultFileBytes, 64 * KIB, 1024 * MIB);
+        long minFileBytes = settings.getBoolean("unsafe-small-files", false) ? 64 * KIB : 2 * MIB;
+        long fileBytes =
+                settings.getByteSize("file-bytes", defaultFileBytes, minFileBytes, 1024 * MIB);
         int pageBytes = (int) settings.getByteSize("page-bytes", defaultPageBytes, KIB, 64 * KIB);
         long configuredCacheBytes =
                 settings.getByteSize("cache-bytes", defaultCacheBytes, 64 * KIB, 1L << 40);
@@ -93,6 +96,14 @@ record XodusSettings(
 
     long pageCacheBytes() {
         return part == Part.LOG ? cacheBytes - checksumCacheBytes() : cacheBytes / 2;
+    }
+
+    /**
+     * Returns the associativity of the page cache. Xodus can map all pages within 64 KiB to one
+     * set, so its default of two ways would hold only two. A small cache gets fewer ways.
+     */
+    int pageCacheWays() {
+        return Math.clamp(pageCacheBytes() / pageBytes / 16, 2, (int) (128 * KIB / pageBytes));
     }
 
     /** Returns the records per tree node. Each append rewrites a path, so the log's are small. */

@@ -27,8 +27,7 @@ class CompositionIT extends CompositionContract {
                     part == Part.LOG
                             ? Map.of("segment-bytes", "64KiB", "cache-bytes", "2KiB")
                             : Map.of("memtable-bytes", "4KiB", "block-bytes", "256");
-            case "xodus" ->
-                    Map.of("file-bytes", "64KiB", "page-bytes", "1KiB", "cache-bytes", "256KiB");
+            case "xodus" -> SmallFiles.SETTINGS;
             default -> Map.of();
         };
     }

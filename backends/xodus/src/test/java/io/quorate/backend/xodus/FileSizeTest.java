@@ -2,6 +2,7 @@ package io.quorate.backend.xodus;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.spi.storage.Keyspace;
@@ -12,13 +13,15 @@ import io.quorate.spi.storage.WriteBatch;
 import io.quorate.spi.storage.tck.TestStorageEnv;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.File;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 
-/** Tests that the data files, the unit of garbage collection, fit in the memory budget. */
+/** Tests the bounds on the size of the data files, which are the unit of garbage collection. */
 class FileSizeTest {
     private static final Keyspace KEYS = new Keyspace(0, "key");
     private static final LogPosition POSITION = new LogPosition(1, 1);
@@ -47,6 +50,20 @@ class FileSizeTest {
                 assertArrayEquals(VALUE, view.get(KEYS, new byte[] {i}));
             }
         }
+    }
+
+    @Test
+    void filesBelowTwoMebibytesAreRejectedBeforeAnythingIsWritten() {
+        var provider = new XodusStorageProvider();
+        var env = TestStorageEnv.forDirectory(directory).with("file-bytes", "1984KiB");
+        for (Executable open :
+                List.<Executable>of(() -> provider.openLog(env), () -> provider.openState(env))) {
+            String message = assertThrows(IllegalArgumentException.class, open).getMessage();
+            assertTrue(message.contains("from 2MiB to 1GiB"), message);
+        }
+        assertEquals(List.of(), List.of(directory.toFile().list()));
+
+        provider.openLog(env.with("file-bytes", "2MiB")).close();
     }
 
     private StateStore open(long budgetBytes) {

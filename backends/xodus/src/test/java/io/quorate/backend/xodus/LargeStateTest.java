@@ -124,6 +124,7 @@ class LargeStateTest {
         return XodusStateStore.open(
                 TestStorageEnv.forDirectory(Path.of("/state"))
                         .withFileIo(disk)
+                        .with("unsafe-small-files", "true")
                         .with("file-bytes", "256KiB")
                         .with("cache-bytes", "1MiB"));
     }

@@ -260,6 +260,7 @@ class LogCommitTest {
                 .openLog(
                         TestStorageEnv.forDirectory(DIRECTORY)
                                 .withFileIo(disk)
+                                .with("unsafe-small-files", "true")
                                 .with("file-bytes", "64KiB")
                                 .with("page-bytes", "1KiB"));
     }

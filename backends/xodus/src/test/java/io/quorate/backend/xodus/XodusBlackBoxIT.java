@@ -17,6 +17,6 @@ class XodusBlackBoxIT extends BlackBoxContract {
 
     @Override
     protected Map<String, String> smallFileSettings(Part part) {
-        return Map.of("file-bytes", "64KiB", "page-bytes", "1KiB", "cache-bytes", "256KiB");
+        return SmallFiles.SETTINGS;
     }
 }

@@ -16,11 +16,11 @@ class XodusFaultIT extends FaultContract {
 
     @Override
     protected Map<String, String> smallLogSettings() {
-        return Map.of("file-bytes", "64KiB", "page-bytes", "1KiB", "cache-bytes", "256KiB");
+        return SmallFiles.SETTINGS;
     }
 
     @Override
     protected Map<String, String> smallStateSettings() {
-        return Map.of("file-bytes", "64KiB", "page-bytes", "1KiB", "cache-bytes", "256KiB");
+        return SmallFiles.SETTINGS;
     }
 }

@@ -16,6 +16,6 @@ class XodusRaftLogTest extends RaftLogContract {
 
     @Override
     protected Map<String, String> smallFileSettings() {
-        return Map.of("file-bytes", "64KiB", "page-bytes", "1KiB", "cache-bytes", "256KiB");
+        return SmallFiles.SETTINGS;
     }
 }

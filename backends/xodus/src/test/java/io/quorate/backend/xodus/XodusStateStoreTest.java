@@ -16,6 +16,6 @@ class XodusStateStoreTest extends StateStoreContract {
 
     @Override
     protected Map<String, String> smallFileSettings() {
-        return Map.of("file-bytes", "64KiB", "page-bytes", "1KiB", "cache-bytes", "256KiB");
+        return SmallFiles.SETTINGS;
     }
 }

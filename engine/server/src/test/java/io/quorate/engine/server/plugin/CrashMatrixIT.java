@@ -341,12 +341,10 @@ class CrashMatrixIT {
                                     : Map.of("memtable-bytes", "4KiB", "block-bytes", "256");
                     case "xodus" ->
                             Map.of(
-                                    "file-bytes",
-                                    "64KiB",
-                                    "page-bytes",
-                                    "1KiB",
-                                    "cache-bytes",
-                                    "256KiB");
+                                    "unsafe-small-files", "true",
+                                    "file-bytes", "64KiB",
+                                    "page-bytes", "1KiB",
+                                    "cache-bytes", "256KiB");
                     default -> Map.of();
                 };
         return TestStorageEnv.forDirectory(directory).withFileIo(disk).with(settings);
