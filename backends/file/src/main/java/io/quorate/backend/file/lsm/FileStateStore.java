@@ -327,9 +327,11 @@ public final class FileStateStore implements StateStore {
     private void flush() {
         Version flushVersion;
         long startEpoch;
+        List<SyncRequest> startRequests;
         synchronized (lock) {
             flushVersion = version;
             startEpoch = installEpoch;
+            startRequests = List.copyOf(syncRequests);
             boolean skip = flushVersion.frozen().isEmpty() || failure != null || closed;
             if (skip || !flushVersion.resources().tryRetain()) {
                 endFlush(null);
@@ -347,8 +349,11 @@ public final class FileStateStore implements StateStore {
             maybeFlushDeletions();
             runCompaction(this::compactFlushedTables);
         } catch (StorageException.NoSpaceException e) {
-            List<SyncRequest> failedRequests = endFlush(e);
-            for (SyncRequest request : failedRequests) request.future.completeExceptionally(e);
+            synchronized (lock) {
+                syncRequests.removeAll(startRequests);
+                endFlush(e);
+            }
+            for (SyncRequest request : startRequests) request.future.completeExceptionally(e);
         } catch (StorageException.ClosedException e) {
             endFlush(null); // close() waits for this task
         } catch (StorageException e) {
@@ -430,23 +435,17 @@ public final class FileStateStore implements StateStore {
     }
 
     /**
-     * Ends a flush and wakes stalled committers. If the disk was full, returns the sync requests
-     * that must be failed.
+     * Ends a flush and wakes stalled committers. If the disk was full, flushes again only for syncs
+     * that were requested during this flush, because space may have been freed before them.
      */
-    private List<SyncRequest> endFlush(StorageException.@Nullable NoSpaceException noSpaceFailure) {
-        List<SyncRequest> failedRequests = new ArrayList<>();
+    private void endFlush(StorageException.@Nullable NoSpaceException noSpaceFailure) {
         synchronized (lock) {
             flushing = false;
             flushFailure = noSpaceFailure;
-            if (noSpaceFailure != null) {
-                failedRequests.addAll(syncRequests);
-                syncRequests.clear();
-            } else if (!version.frozen().isEmpty() && failure == null && !closed) {
-                scheduleFlush();
-            }
+            boolean again = noSpaceFailure == null || !syncRequests.isEmpty();
+            if (again && !version.frozen().isEmpty() && failure == null && !closed) scheduleFlush();
             lock.notifyAll();
         }
-        return failedRequests;
     }
 
     // ---- compaction ----
