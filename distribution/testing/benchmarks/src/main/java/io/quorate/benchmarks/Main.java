@@ -85,7 +85,7 @@ Options of all scenarios:
   --first-server-flag FLAG
                       the same for the first server only, such as --storage-log=xodus
   --dir DIR           parent of the data directories (the system's temporary directory)
-  --json FILE         also write the results as JSON
+  --json FILE         also write the results as JSON, after each round
 """;
 
     private Main() {}
@@ -115,20 +115,21 @@ Options of all scenarios:
             System.err.printf("round %d of %d%n", round + 1, options.rounds());
             if (options.scenario() == BenchmarkOptions.Scenario.COMPARE) {
                 Comparison.measureRound(options, round, report);
-                continue;
+            } else {
+                for (BenchmarkOptions.Server server : options.serversInRound(round)) {
+                    System.err.println(server.name());
+                    measure(options, server, report);
+                }
             }
-            for (BenchmarkOptions.Server server : options.serversInRound(round)) {
-                System.err.println(server.name());
-                measure(options, server, report);
+            // Written after each round, so that an interrupted run keeps its completed rounds.
+            if (options.jsonFile().isPresent()) {
+                Files.writeString(options.jsonFile().get(), report.json(metadata));
+            }
+            if (options.publicationRoot().isPresent()) {
+                Publication.write(options.publicationRoot().get(), report, metadata);
             }
         }
         System.out.print(report.toTextTable());
-        if (options.jsonFile().isPresent()) {
-            Files.writeString(options.jsonFile().get(), report.json(metadata));
-        }
-        if (options.publicationRoot().isPresent()) {
-            Publication.write(options.publicationRoot().get(), report, metadata);
-        }
     }
 
     /** Measures one server once. */
