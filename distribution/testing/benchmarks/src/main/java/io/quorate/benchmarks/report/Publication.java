@@ -27,8 +27,6 @@ public final class Publication {
                     "100 new TLS connections, Kubernetes workload",
                     "60,000 creates, Kubernetes workload",
                     "30,000 updates, Kubernetes workload",
-                    "30,000 gets, Kubernetes workload",
-                    "3 paginated lists, Kubernetes workload",
                     "Peak RSS per member, Kubernetes workload",
                     "Put latency, p99, Light load, fresh",
                     "CPU time per put, Light load, fresh",
@@ -40,7 +38,9 @@ public final class Publication {
                     "Put through the leader, Latency, 2 ms RTT, fsync +2 ms, warm",
                     "600 MB of other history, 2,000 resumed watches",
                     "First put after the leader is killed, Failover",
-                    "Restart after SIGKILL, One million keys");
+                    "Restart after SIGKILL, One million keys",
+                    "Compaction of 100,000 versions, One million keys",
+                    "Put latency meanwhile, p99, One million keys");
 
     private Publication() {}
 
