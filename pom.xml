@@ -37,6 +37,7 @@
     <module>engine/optional/auto-tls</module>
     <module>engine/optional/compression</module>
     <module>engine/optional/jwt</module>
+    <module>engine/optional/pkcs11</module>
     <module>engine/raft</module>
     <module>engine/server</module>
     <module>engine/services/console</module>
@@ -802,6 +803,11 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-engine-jwt</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-engine-pkcs11</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -82,6 +82,11 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
+      <artifactId>quorate-engine-pkcs11</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
       <artifactId>quorate-engine-service-host</artifactId>
       <optional>true</optional>
     </dependency>

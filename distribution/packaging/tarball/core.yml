@@ -8,6 +8,7 @@ without:
   - engine/service-host
   - engine/tracing
   - engine/auto-tls
+  - engine/pkcs11
   - distribution/grpc-proxy
   - distribution/maven-resolver
   - distribution/packager

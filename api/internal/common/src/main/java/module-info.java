@@ -18,4 +18,5 @@ module io.quorate.api.common {
 
     uses io.quorate.api.optional.CertificateGenerator;
     uses io.quorate.api.optional.OptionalLibrary;
+    uses io.quorate.api.optional.TokenKeys;
 }

@@ -6,7 +6,6 @@ module io.quorate.api.net {
     requires static transitive org.jspecify;
     requires transitive io.grpc;
     requires transitive io.quorate.api.common;
-    requires java.naming;
     // Modules that use HttpClient must require HttpCore.
     requires static org.apache.httpcomponents.core5.httpcore5;
 

@@ -4,7 +4,7 @@
 //
 // DIR/cases.txt has one line per case: its directory, and the host that the client connects to, or "-" if a server
 // verifies a client certificate. Each case directory contains cert.pem, key.pem and ca.pem. The output has one line per
-// case: its directory, a tab, and the error message or "ok".
+// case: its directory, a tab, and either the error message, or "ok" and the certificate's common name in hexadecimal.
 package main
 
 import (
@@ -33,11 +33,11 @@ func main() {
 			}
 			err = verify(presented, *first, host, pool(filepath.Join(dir, name, "ca.pem")))
 		}
-		verdict := "ok"
 		if err != nil {
-			verdict = err.Error()
+			fmt.Printf("%s\t%s\n", name, err)
+		} else {
+			fmt.Printf("%s\tok %x\n", name, commonName(presented))
 		}
-		fmt.Printf("%s\t%s\n", name, verdict)
 	}
 }
 
@@ -45,6 +45,12 @@ func check(err error) {
 	if err != nil {
 		panic(err)
 	}
+}
+
+func commonName(presented tls.Certificate) string {
+	leaf, err := x509.ParseCertificate(presented.Certificate[0])
+	check(err)
+	return leaf.Subject.CommonName
 }
 
 func pool(file string) *x509.CertPool {

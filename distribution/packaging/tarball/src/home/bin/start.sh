@@ -40,6 +40,16 @@ for module in $modules; do
 done
 path=${path:-$home/lib}
 
+# Lets the program call the library that a pkcs11: URI names. A build can omit the module, and the JVM would warn about
+# an option that names an absent module.
+use_pkcs11_module() {
+  for jar in "$home"/lib/quorate-engine-pkcs11-*.jar; do
+    [ -e "$jar" ] || return 0
+    jvm="$jvm --enable-native-access=io.quorate.engine.pkcs11"
+    [ -z "$modules" ] || modules="$modules quorate-engine-pkcs11" path=$path:$jar
+  done
+}
+
 java_major() {
   JAVA_TOOL_OPTIONS='' JDK_JAVA_OPTIONS='' _JAVA_OPTIONS='' "$1" -XshowSettings:properties -version 2>&1 | sed -n 's/^ *java\.specification\.version = //p'
 }

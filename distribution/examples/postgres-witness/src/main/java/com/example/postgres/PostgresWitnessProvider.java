@@ -122,7 +122,9 @@ public final class PostgresWitnessProvider implements WitnessStoreProvider {
                     "ca-file has no effect with tls=false; remove one of the two settings");
         }
         try (InputStream in = Files.newInputStream(Path.of(caFile))) {
-            CertificateFactory.getInstance("X.509").generateCertificate(in);
+            if (CertificateFactory.getInstance("X.509").generateCertificates(in).isEmpty()) {
+                throw new CertificateException("the file is empty");
+            }
         } catch (IOException | CertificateException e) {
             throw new IllegalArgumentException(
                     "cannot load ca-file: " + e + "; set it to a readable file of PEM certificates",

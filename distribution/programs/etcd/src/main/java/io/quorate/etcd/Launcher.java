@@ -136,14 +136,11 @@ public final class Launcher {
         }
     }
 
-    /** Installs the proxy's plugin; that of the distribution if the name is empty. */
-    private void installCryptography(String name) {
+    private void installCryptography(Optional<String> plugin, Optional<Path> pluginsDirectory) {
         DistributionConfig defaults = DistributionDefaults.read(home);
         CryptoPlugins.install(
-                name.isEmpty()
-                        ? defaults.value(CRYPTO_PLUGIN.name()).orElse(CryptoPlugins.JDK)
-                        : name,
-                defaults.pluginsDirectory(home));
+                plugin.or(() -> defaults.value(CRYPTO_PLUGIN.name())).orElse(CryptoPlugins.JDK),
+                pluginsDirectory.or(() -> defaults.pluginsDirectory(home)));
     }
 
     /**

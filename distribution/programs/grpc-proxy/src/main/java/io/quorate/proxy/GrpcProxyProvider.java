@@ -4,7 +4,6 @@ import io.quorate.cli.ProxyProvider;
 import io.quorate.cli.terminal.Terminal;
 
 import java.util.List;
-import java.util.function.Consumer;
 
 /** Provides the proxy to {@code etcd}. */
 public final class GrpcProxyProvider implements ProxyProvider {
@@ -12,7 +11,7 @@ public final class GrpcProxyProvider implements ProxyProvider {
     public int run(
             List<String> arguments,
             Terminal terminal,
-            Consumer<String> cryptography,
+            Cryptography cryptography,
             Runnable onReady) {
         return new ProxyCommand(terminal, cryptography, onReady).run(arguments);
     }

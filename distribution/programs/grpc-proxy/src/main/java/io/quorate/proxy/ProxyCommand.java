@@ -6,26 +6,25 @@ import io.quorate.cli.CliDialect;
 import io.quorate.cli.Command;
 import io.quorate.cli.Invocation;
 import io.quorate.cli.Program;
+import io.quorate.cli.ProxyProvider.Cryptography;
 import io.quorate.cli.terminal.ExitException;
 import io.quorate.cli.terminal.Terminal;
 
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
 
 /** The {@code etcd grpc-proxy} command. */
 public final class ProxyCommand {
     private final Terminal terminal;
-    private final Consumer<String> cryptography;
+    private final Cryptography cryptography;
     private final Runnable onReady;
 
     /**
      * Creates the command.
      *
-     * @param cryptography installs the plugin of a name, or the default for an empty name
      * @param onReady called once, when the proxy accepts clients
      */
-    public ProxyCommand(Terminal terminal, Consumer<String> cryptography, Runnable onReady) {
+    public ProxyCommand(Terminal terminal, Cryptography cryptography, Runnable onReady) {
         this.cryptography = cryptography;
         this.terminal = terminal;
         this.onReady = onReady;
@@ -55,7 +54,7 @@ public final class ProxyCommand {
     }
 
     private ProxyConfig configure(Invocation invocation) {
-        cryptography.accept(invocation.flags().getString("crypto-plugin"));
+        ProxyFlags.installCryptography(invocation.flags(), cryptography);
         return ProxyFlags.toConfig(invocation.flags());
     }
 

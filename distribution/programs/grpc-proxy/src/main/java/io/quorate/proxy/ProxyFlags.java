@@ -18,20 +18,18 @@ import io.quorate.api.tls.SelfSignedCertificates;
 import io.quorate.api.tls.TlsConfig;
 import io.quorate.api.tls.TlsContexts;
 import io.quorate.api.tls.TlsPolicy;
+import io.quorate.api.tls.pem.Pem;
 import io.quorate.api.tls.x509.CommonName;
+import io.quorate.cli.ProxyProvider.Cryptography;
 import io.quorate.cli.flag.Flag;
 import io.quorate.cli.flag.FlagType;
 import io.quorate.cli.flag.FlagValues;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.cert.CertificateFactory;
-import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -67,7 +65,7 @@ final class ProxyFlags {
                 "trusted-ca-file",
                 "",
                 "CA bundle for client certificates; if set, clients must present one"),
-        text("client-crl-file", "", "revocation list (CRL) checked against client certificates"),
+        text("client-crl-file", "", "revocation lists (CRLs) checked against client certificates"),
         Flag.bool("auto-tls", "serve TLS with a generated self-signed certificate"),
         Flag.of(
                 "self-signed-cert-validity",
@@ -170,6 +168,10 @@ final class ProxyFlags {
         Flag.string(
                 "crypto-plugin",
                 "plugin that supplies the JCA and JSSE providers, such as conscrypt or fips"),
+        Flag.string(
+                "plugins-dir",
+                "directory that contains the --crypto-plugin (default: plugins in the installation"
+                        + " directory)"),
         Flag.bool("debug", "log at debug level"),
     };
 
@@ -185,6 +187,22 @@ final class ProxyFlags {
 
     private static Flag duration(String name, String defaultValue, String usage) {
         return Flag.of(name, FlagType.DURATION, defaultValue, usage);
+    }
+
+    /**
+     * Installs the cryptography plugin that the flags select.
+     *
+     * @throws ConfigException if the plugin or its directory is missing
+     */
+    static void installCryptography(FlagValues values, Cryptography cryptography) {
+        ProxyFlags flags = new ProxyFlags(values);
+        Optional<Path> directory = flags.optionalPath("plugins-dir");
+        if (directory.isPresent() && !Files.isDirectory(directory.get())) {
+            throw new ConfigException("--plugins-dir=" + directory.get() + " is not a directory");
+        }
+        cryptography.install(
+                Optional.of(flags.text("crypto-plugin")).filter(name -> !name.isEmpty()),
+                directory);
     }
 
     /**
@@ -207,8 +225,6 @@ final class ProxyFlags {
                             values.getBoolean("experimental-serializable-ordering")),
                     flags.text("advertise-client-url"),
                     registry);
-        } catch (NoSuchFileException e) {
-            throw new ConfigException("open " + e.getFile() + ": no such file or directory", e);
         } catch (IOException
                 | GeneralSecurityException
                 | IllegalArgumentException
@@ -444,20 +460,14 @@ final class ProxyFlags {
      */
     private static void rejectCommonName(Path certificate)
             throws IOException, GeneralSecurityException {
-        try (InputStream in = Files.newInputStream(certificate)) {
-            X509Certificate x509Certificate =
-                    (X509Certificate)
-                            CertificateFactory.getInstance("X.509").generateCertificate(in);
-            Optional<String> commonName = CommonName.of(x509Certificate);
-            if (commonName.isPresent()) {
-                throw new ConfigException(
-                        "cert has non empty Common Name ("
-                                + commonName.get()
-                                + "): "
-                                + certificate
-                                + "; members would authenticate every client of the proxy as that"
-                                + " user");
-            }
+        Optional<String> commonName = CommonName.of(Pem.certificates(certificate).getFirst());
+        if (commonName.isPresent()) {
+            throw new ConfigException(
+                    "cert has non empty Common Name ("
+                            + commonName.get()
+                            + "): "
+                            + certificate
+                            + "; members would authenticate every client of the proxy as that user");
         }
     }
 

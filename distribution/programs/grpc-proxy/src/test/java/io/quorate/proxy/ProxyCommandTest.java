@@ -60,7 +60,7 @@ final class ProxyCommandTest {
                 new Terminal(InputStream.nullInputStream(), new ByteArrayOutputStream(), err);
         List<String> args = new ArrayList<>(List.of("grpc-proxy", "start"));
         args.addAll(List.of(flags));
-        assertEquals(1, new ProxyCommand(terminal, _ -> {}, () -> {}).run(args));
+        assertEquals(1, new ProxyCommand(terminal, (_, _) -> {}, () -> {}).run(args));
         return err.toString(StandardCharsets.UTF_8).lines().findFirst().orElse("");
     }
 
@@ -70,6 +70,7 @@ final class ProxyCommandTest {
             delimiter = '|',
             value = {
                 "--resolver-prefix=p | invalid resolver-ttl 0",
+                "--plugins-dir=absent | --plugins-dir=absent is not a directory",
                 "--resolver-ttl=5 | invalid resolver-prefix \"\"",
                 "--resolver-prefix=p --resolver-ttl=5 --advertise-client-url= | invalid"
                         + " advertise-client-url \"\"",

@@ -22,6 +22,10 @@ import javax.net.ssl.SSLParameters;
  * <p>The contexts come from the member's JSSE provider. It may compute handshakes without delegated
  * tasks, and may throw {@link UnsupportedOperationException} if a socket is created with consumed
  * input other than null. Close both directions of an engine, which can hold native memory.
+ *
+ * <p>{@code bin/etcd} refuses TLS renegotiation in the whole process. An embedded member cannot
+ * change its JVM's settings, so a transport should disable all cipher suites of a connection after
+ * its handshake, as the built-in transports do.
  */
 @Stable(since = "1.0")
 public interface TransportTls {

@@ -1,5 +1,7 @@
 package io.quorate.api.client.connection;
 
+import io.quorate.api.tls.ClientSslContexts;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -17,7 +19,7 @@ import javax.net.ssl.SSLContext;
  *     bundle), unless {@code javax.net.ssl.trustStore} is set
  * @param certificate the client certificate chain, for mutual TLS
  * @param key the private key of that certificate, in PKCS #8, PKCS #1 or SEC 1 format, or a {@code
- *     pkcs11:} URI (RFC 7512)
+ *     pkcs11:} URI (RFC 7512). A URI is experimental, and needs {@code quorate-engine-pkcs11}
  * @param insecureSkipVerify disables verification of the server certificate; for tests only
  * @param serverName the name that the server certificate must match, if it differs from the
  *     endpoint's host
@@ -76,6 +78,15 @@ public record ClientTlsConfig(
      * @throws GeneralSecurityException if a certificate or key is invalid
      */
     public SSLContext context() throws IOException, GeneralSecurityException {
-        return TlsSockets.createSslContext(Optional.of(this));
+        return contexts().create();
+    }
+
+    /**
+     * Returns a new source of contexts, for a caller that opens many connections. It loads the
+     * private key again only when the files change.
+     */
+    public ClientSslContexts contexts() {
+        return new ClientSslContexts(
+                trustedCa, certificate, key, keyPassphraseFile, insecureSkipVerify);
     }
 }

@@ -61,6 +61,7 @@ public final class ConnectionPool implements AutoCloseable {
     }
 
     private final ClientConfig config;
+    private final TlsSockets tlsSockets;
     private final GrpcClientSettings settings;
     private final Executor executor;
     private final ScheduledExecutorService timer;
@@ -88,6 +89,7 @@ public final class ConnectionPool implements AutoCloseable {
             @Nullable InProcessChannel channel) {
         this.channel = channel;
         this.config = config;
+        this.tlsSockets = new TlsSockets(config.tls());
         this.settings = settings;
         this.executor = executor;
         this.timer = timer;
@@ -174,7 +176,7 @@ public final class ConnectionPool implements AutoCloseable {
                             ? connectInProcess(channel)
                             : SocketConnection.open(
                                     state.endpoint,
-                                    config.tls(),
+                                    tlsSockets,
                                     config.connectTimeout(),
                                     settings,
                                     executor,

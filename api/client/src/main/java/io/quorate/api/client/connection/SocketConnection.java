@@ -18,7 +18,6 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.StandardSocketOptions;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
@@ -58,7 +57,7 @@ final class SocketConnection implements ByteSink {
      */
     static GrpcClientConnection open(
             ClientEndpoint endpoint,
-            Optional<ClientTlsConfig> tls,
+            TlsSockets tls,
             Duration timeout,
             GrpcClientSettings settings,
             Executor executor,
@@ -75,8 +74,7 @@ final class SocketConnection implements ByteSink {
             rawSocket.setSoTimeout(timeoutMillis);
             socket =
                     new SocketConnection(
-                            rawSocket,
-                            endpoint.tls() ? TlsSockets.wrap(rawSocket, endpoint, tls) : rawSocket);
+                            rawSocket, endpoint.tls() ? tls.wrap(rawSocket, endpoint) : rawSocket);
             rawSocket.setSoTimeout(0);
         } catch (IOException | RuntimeException | Error e) {
             rawSocket.close();
@@ -102,7 +100,7 @@ final class SocketConnection implements ByteSink {
                             public void onClosed(Status reason) {
                                 settingsReceived.completeExceptionally(
                                         ConnectionFailures.fromPreface(
-                                                endpoint, tls, reason.getDescription()));
+                                                endpoint, tls.config(), reason.getDescription()));
                             }
                         });
         try {

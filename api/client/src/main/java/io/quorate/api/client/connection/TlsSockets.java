@@ -14,9 +14,23 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 
-/** Layers TLS with the ALPN protocol {@code h2} over a connected socket. */
+/** Layers TLS with the ALPN protocol {@code h2} over a connected socket. Thread-safe. */
 final class TlsSockets {
-    private TlsSockets() {}
+    private static final ClientTlsConfig DEFAULTS =
+            new ClientTlsConfig(
+                    Optional.empty(), Optional.empty(), Optional.empty(), false, Optional.empty());
+
+    private final Optional<ClientTlsConfig> tls;
+    private final ClientSslContexts contexts;
+
+    TlsSockets(Optional<ClientTlsConfig> tls) {
+        this.tls = tls;
+        this.contexts = tls.orElse(DEFAULTS).contexts();
+    }
+
+    Optional<ClientTlsConfig> config() {
+        return tls;
+    }
 
     /**
      * Performs the handshake on the calling thread, subject to the socket's read timeout.
@@ -24,11 +38,10 @@ final class TlsSockets {
      * @throws ConnectionException if the handshake fails, or if a configured file is unusable, in
      *     which case the message names the file
      */
-    static SSLSocket wrap(Socket socket, ClientEndpoint endpoint, Optional<ClientTlsConfig> tls)
-            throws IOException {
+    SSLSocket wrap(Socket socket, ClientEndpoint endpoint) throws IOException {
         SSLContext context;
         try {
-            context = createSslContext(tls);
+            context = contexts.create();
         } catch (IOException | GeneralSecurityException e) {
             throw new ConnectionException(
                     endpoint, Reason.INVALID_TLS_FILES, "TLS settings: " + e.getMessage(), e);
@@ -75,15 +88,5 @@ final class TlsSockets {
      */
     private static String stripTrailingDot(String name) {
         return name.endsWith(".") ? name.substring(0, name.length() - 1) : name;
-    }
-
-    static SSLContext createSslContext(Optional<ClientTlsConfig> tlsConfig)
-            throws IOException, GeneralSecurityException {
-        return ClientSslContexts.create(
-                tlsConfig.flatMap(ClientTlsConfig::trustedCa),
-                tlsConfig.flatMap(ClientTlsConfig::certificate),
-                tlsConfig.flatMap(ClientTlsConfig::key),
-                tlsConfig.flatMap(ClientTlsConfig::keyPassphraseFile),
-                tlsConfig.map(ClientTlsConfig::insecureSkipVerify).orElse(false));
     }
 }

@@ -14,10 +14,35 @@ import javax.net.ssl.TrustManager;
 
 /**
  * Creates TLS contexts for clients that are not cluster members, such as tools, applications and
- * proxies.
+ * proxies. A long-running client keeps one instance, which loads the private key again only when
+ * its files change. Thread-safe.
  */
 public final class ClientSslContexts {
-    private ClientSslContexts() {}
+    private final Optional<Path> trustedCa;
+    private final Optional<ReloadingKeyPair> keyPair;
+    private final boolean insecureSkipVerify;
+
+    /**
+     * Creates an instance without reading the files.
+     *
+     * @param trustedCa the CA certificates; if empty, the system roots as Go locates them
+     * @param certificate the client certificate chain, for mutual TLS
+     * @param key the private key of that certificate: a file or a {@code pkcs11:} URI
+     * @param passphraseFile the file with the passphrase of an encrypted key
+     * @param insecureSkipVerify disables verification of the server; for tests only
+     */
+    public ClientSslContexts(
+            Optional<Path> trustedCa,
+            Optional<Path> certificate,
+            Optional<Path> key,
+            Optional<Path> passphraseFile,
+            boolean insecureSkipVerify) {
+        this.trustedCa = trustedCa;
+        this.keyPair =
+                certificate.map(
+                        file -> new ReloadingKeyPair(file, key.orElseThrow(), passphraseFile));
+        this.insecureSkipVerify = insecureSkipVerify;
+    }
 
     /**
      * Checks that two PEM files hold a certificate chain and its unencrypted private key.
@@ -27,7 +52,19 @@ public final class ClientSslContexts {
      */
     public static void checkKeyPair(Path certificate, Path key)
             throws IOException, GeneralSecurityException {
-        var _ = new ReloadingKeyPair(certificate, key, Optional.empty());
+        var _ = new ReloadingKeyPair(certificate, key, Optional.empty()).currentKeyManager();
+    }
+
+    /** Creates a single context whose key is not encrypted, as {@link #create()} does. */
+    public static SSLContext create(
+            Optional<Path> trustedCa,
+            Optional<Path> certificate,
+            Optional<Path> key,
+            boolean insecureSkipVerify)
+            throws IOException, GeneralSecurityException {
+        return new ClientSslContexts(
+                        trustedCa, certificate, key, Optional.empty(), insecureSkipVerify)
+                .create();
     }
 
     /**
@@ -35,35 +72,12 @@ public final class ClientSslContexts {
      * with Go's rules. The host name is verified if the connection's endpoint identification
      * algorithm is {@code HTTPS}.
      *
-     * @param trustedCa the CA certificates; if empty, the system roots as Go locates them
-     * @param certificate the client certificate chain, for mutual TLS
-     * @param key the private key of that certificate: a file or a {@code pkcs11:} URI
-     * @param insecureSkipVerify disables verification of the server; for tests only
      * @throws IOException if a file cannot be read
      * @throws GeneralSecurityException if a certificate or key is invalid
      */
-    public static SSLContext create(
-            Optional<Path> trustedCa,
-            Optional<Path> certificate,
-            Optional<Path> key,
-            boolean insecureSkipVerify)
-            throws IOException, GeneralSecurityException {
-        return create(trustedCa, certificate, key, Optional.empty(), insecureSkipVerify);
-    }
-
-    /** Creates a context whose key may be encrypted with the passphrase in a file. */
-    public static SSLContext create(
-            Optional<Path> trustedCa,
-            Optional<Path> certificate,
-            Optional<Path> key,
-            Optional<Path> passphraseFile,
-            boolean insecureSkipVerify)
-            throws IOException, GeneralSecurityException {
+    public SSLContext create() throws IOException, GeneralSecurityException {
         KeyManager[] keyManagers = {};
-        if (certificate.isPresent()) {
-            var pair = new ReloadingKeyPair(certificate.get(), key.orElseThrow(), passphraseFile);
-            keyManagers = new KeyManager[] {pair.latestKeyManager()};
-        }
+        if (keyPair.isPresent()) keyManagers = new KeyManager[] {keyPair.get().currentKeyManager()};
         TrustManager trustManager =
                 insecureSkipVerify ? new InsecureTrustManager() : GoTrustManager.load(trustedCa);
         SSLContext context = SSLContext.getInstance("TLS");

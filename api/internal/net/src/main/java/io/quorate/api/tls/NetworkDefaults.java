@@ -32,10 +32,12 @@ public final class NetworkDefaults {
      *       (JDK-8329548). On JDK 27 too, an update can end a busy peer connection.
      *   <li>TLS servers issue no stateless session tickets, so that {@link TlsContexts} can share a
      *       context without resuming sessions.
+     *   <li>TLS servers refuse renegotiation, also on the engines and sockets of transport plugins.
      * </ul>
      */
     public static void apply() {
         System.setProperty(TICKETS_PROPERTY, "false");
+        System.setProperty("jdk.tls.rejectClientInitiatedRenegotiation", "true");
         Security.setProperty(
                 "networkaddress.cache.ttl", System.getProperty("sun.net.inetaddr.ttl", "0"));
         Security.setProperty(

@@ -1,23 +1,20 @@
 package io.quorate.api.tls;
 
 import io.quorate.api.common.IpLiteral;
+import io.quorate.api.tls.pem.RevocationLists;
 import io.quorate.api.tls.x509.CommonName;
 import io.quorate.api.tls.x509.HostNameMatcher;
 
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
-import java.io.InputStream;
+import java.math.BigInteger;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.security.cert.CRLException;
 import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
-import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.Set;
 
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSession;
@@ -165,22 +162,19 @@ final class PeerCertificatePolicy extends X509ExtendedTrustManager {
 
     private void checkRevocation(X509Certificate[] chain) throws CertificateException {
         if (config.crl().isEmpty()) return;
-        X509CRL crl = readCrl(config.crl().get());
+        Set<BigInteger> revokedSerials;
+        try {
+            revokedSerials = RevocationLists.revokedSerials(config.crl().get());
+        } catch (IOException e) {
+            throw new CertificateException(e.getMessage(), e);
+        }
         for (X509Certificate certificate : chain) {
-            if (crl.getRevokedCertificate(certificate.getSerialNumber()) == null) continue;
+            if (!revokedSerials.contains(certificate.getSerialNumber())) continue;
             String serial = certificate.getSerialNumber().toString(16);
             throw new CertificateException(
                     "transport: certificate serial "
                             + (serial.length() % 2 == 0 ? serial : "0" + serial)
                             + " revoked");
-        }
-    }
-
-    private static X509CRL readCrl(Path file) throws CertificateException {
-        try (InputStream in = Files.newInputStream(file)) {
-            return (X509CRL) CertificateFactory.getInstance("X.509").generateCRL(in);
-        } catch (IOException | CRLException e) {
-            throw new CertificateException("cannot read the revocation list " + file, e);
         }
     }
 }

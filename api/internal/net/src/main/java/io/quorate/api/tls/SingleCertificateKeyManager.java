@@ -44,6 +44,10 @@ final class SingleCertificateKeyManager extends X509ExtendedKeyManager {
         return new SingleCertificateKeyManager(chain.toArray(X509Certificate[]::new), privateKey);
     }
 
+    X509Certificate leaf() {
+        return chain[0];
+    }
+
     static boolean isMatchingKeyPair(PublicKey publicKey, PrivateKey privateKey)
             throws GeneralSecurityException {
         if (!keyType(publicKey.getAlgorithm()).equals(keyType(privateKey.getAlgorithm()))) {

@@ -19,7 +19,7 @@ import java.util.Optional;
  * @param trustedCa the CA certificates; if empty, the system roots. Setting it requires client
  *     certificates even if {@code clientCertAuth} is false
  * @param clientCertAuth whether clients must present a certificate
- * @param crl the certificate revocation list, reread for each connection
+ * @param crl the file of certificate revocation lists, reread for each connection
  * @param allowedCommonNames the accepted common names; empty to accept any
  * @param allowedHosts the hosts of which a certificate must match at least one; empty to accept any
  * @param skipClientSanVerification whether to skip matching a client certificate against the

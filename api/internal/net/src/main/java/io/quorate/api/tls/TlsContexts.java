@@ -5,12 +5,15 @@ import static java.lang.System.Logger.Level.WARNING;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.PlatformThreadPool;
 import io.quorate.api.common.Redaction;
+import io.quorate.api.optional.TokenKeys;
 import io.quorate.api.tls.PeerCertificatePolicy.AddressCheck;
+import io.quorate.api.tls.pem.RevocationLists;
 import io.quorate.api.tls.x509.GoTrustManager;
 import io.quorate.api.tls.x509.InsecureTrustManager;
 import io.quorate.api.tls.x509.ReloadingCaFile;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
@@ -70,6 +73,7 @@ public final class TlsContexts {
         this.serverKeyPair =
                 new ReloadingKeyPair(
                         config.certificate().get(), config.key().get(), config.keyPassphraseFile());
+        var serverKeys = serverKeyPair.currentKeyManager();
         if (config.clientCertificate().isPresent() != config.clientKey().isPresent()) {
             throw new IllegalArgumentException(
                     "ClientKeyFile and ClientCertFile must both be present or both absent: key: %s, cert: %s]"
@@ -93,14 +97,20 @@ public final class TlsContexts {
                 config.trustedCa().isPresent()
                         ? Optional.of(new ReloadingCaFile(config.trustedCa().get()))
                         : Optional.empty();
+        // As in etcd, the file may appear after the start. Until then, all clients are refused.
+        if (requiresClientAuth() && config.crl().filter(Files::exists).isPresent()) {
+            var _ = RevocationLists.revokedSerials(config.crl().get());
+        }
         this.addressCheck = AddressCheck.NONE;
         this.cache = new ConcurrentHashMap<>();
         policy.warnAboutUnsupportedSuites();
-        TlsProvider.requireUsable(
-                serverKeyPair.latestKeyManager(), config.certificate().get(), policy);
+        TlsProvider.requireUsable(serverKeys, config.certificate().get(), policy);
         if (config.clientCertificate().isPresent()) {
             TlsProvider.requireUsable(
-                    clientKeyPair.latestKeyManager(), clientCertificate(), TlsPolicy.DEFAULT);
+                    clientKeyPair.currentKeyManager(), clientCertificate(), TlsPolicy.DEFAULT);
+        }
+        if (serverKeyPair.isInToken() || clientKeyPair.isInToken()) {
+            LOG.log(WARNING, "using an experimental feature", LogFields.of("feature", "PKCS #11"));
         }
     }
 
@@ -210,8 +220,10 @@ public final class TlsContexts {
 
     SSLContext listenerContext(String rejectionMessage, Duration timeout) {
         // A reconnect storm would otherwise delay each step of every request by its whole backlog.
-        var handshakes =
-                new PlatformThreadPool("tls-handshake", Runtime.getRuntime().availableProcessors());
+        int threads = Runtime.getRuntime().availableProcessors();
+        // A thread that waits for a token needs no CPU.
+        if (serverKeyPair.isInToken()) threads += TokenKeys.MAX_CONCURRENT_SIGNATURES;
+        var handshakes = new PlatformThreadPool("tls-handshake", threads);
         return ReloadingSslContext.of(
                 this::serverContext,
                 serverParameters(),

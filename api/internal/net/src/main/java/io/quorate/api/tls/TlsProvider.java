@@ -1,7 +1,9 @@
 package io.quorate.api.tls;
 
 import io.quorate.api.common.PlatformThreadPool;
+import io.quorate.api.optional.TokenKeys;
 import io.quorate.api.tls.x509.InsecureTrustManager;
+import io.quorate.api.tls.x509.KeyUsage;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -54,15 +56,21 @@ public final class TlsProvider {
             String reason = String.valueOf(cause.getMessage());
             return message.contains(reason) ? message : reason;
         }
-        return message;
+        // Bouncy Castle names only the alert that it sends.
+        return message.equals("internal_error(80)") && failure.getCause() != null
+                ? message + ": " + describe(failure.getCause())
+                : message;
     }
 
     /** Returns whether the process has loaded a key from a PKCS #11 token. */
     public static boolean usesToken() {
-        return Security.getProvider("QuoratePKCS11") != null;
+        return Security.getProvider(TokenKeys.JCA_PROVIDER) != null;
     }
 
-    /** Performs the handshake of a socket, subject to its read timeout. */
+    /**
+     * Performs the handshake of a socket, subject to its read timeout. As in Go, the connection
+     * then fails if the other end renegotiates.
+     */
     public static void handshake(SSLSocket socket) throws IOException {
         if (Thread.currentThread().isVirtual() && !isJdk(current()) && usesToken()) {
             // Below a native provider, waiting for a hung token would pin the carrier.
@@ -74,6 +82,8 @@ public final class TlsProvider {
         }
         try {
             socket.startHandshake();
+            // Only the JDK renegotiates. It cannot without a cipher suite, but key updates work.
+            if (isJdk(current())) socket.setEnabledCipherSuites(new String[0]);
         } catch (IOException e) {
             String reason = describe(e);
             throw reason.equals(e.getMessage()) || e.getCause() == null
@@ -99,7 +109,8 @@ public final class TlsProvider {
      * @param certificate names the certificate in the error
      * @throws GeneralSecurityException if the handshake fails
      */
-    static void requireUsable(KeyManager keyManager, Path certificate, TlsPolicy policy)
+    static void requireUsable(
+            SingleCertificateKeyManager keyManager, Path certificate, TlsPolicy policy)
             throws GeneralSecurityException {
         if (isJdk(current())) return;
         SSLContext context = newContext(keyManager, new InsecureTrustManager());
@@ -112,6 +123,7 @@ public final class TlsProvider {
         ByteBuffer toClient = ByteBuffer.allocate(TRIAL_BUFFER_BYTES);
         ByteBuffer received = ByteBuffer.allocate(TRIAL_BUFFER_BYTES);
         try {
+            KeyUsage.checkForProvider(keyManager.leaf());
             server.setSSLParameters(policy.parameters());
             client.setEnabledCipherSuites(server.getEnabledCipherSuites());
             for (int i = 0; received.position() == 0; i++) {
@@ -119,7 +131,7 @@ public final class TlsProvider {
                 step(client, toClient, toServer, received);
                 step(server, toServer, toClient, received);
             }
-        } catch (SSLException | RuntimeException | AssertionError e) {
+        } catch (SSLException | CertificateException | RuntimeException | AssertionError e) {
             throw new GeneralSecurityException(
                     "the TLS provider %s cannot use the certificate %s or its key (%s); check --cipher-suites, and the supported keys in docs/operations/cryptography.md"
                             .formatted(context.getProvider().getName(), certificate, describe(e)),

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.api.tls.x509.InsecureTrustManager;
+
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -14,6 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -131,6 +134,53 @@ final class PeerSslContextTest {
                 assertArrayEquals(expected, listener.getEnabledProtocols());
             }
         }
+    }
+
+    /** The end that is not under test uses the JDK, which can renegotiate. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void renegotiationEndsTheConnection(boolean serverIsUnderTest) throws Exception {
+        TlsConfig files = authority.issue("other", "other", HERE);
+        SSLContext other =
+                CryptoPluginExtension.jdkContext(
+                        CryptoPluginExtension.readKeys(
+                                files.certificate().orElseThrow(), files.key().orElseThrow()),
+                        new InsecureTrustManager());
+        try (ServerSocket listener =
+                        (serverIsUnderTest ? server : other)
+                                .getServerSocketFactory()
+                                .createServerSocket(0, 1, InetAddress.ofLiteral(HERE));
+                Socket clientEnd =
+                        (serverIsUnderTest ? other : client)
+                                .getSocketFactory()
+                                .createSocket(HERE, listener.getLocalPort());
+                Socket serverEnd = listener.accept()) {
+            var tested = (SSLSocket) (serverIsUnderTest ? serverEnd : clientEnd);
+            var initiator = (SSLSocket) (serverIsUnderTest ? clientEnd : serverEnd);
+            initiator.setEnabledProtocols(new String[] {"TLSv1.2"});
+            var echo =
+                    new FutureTask<Void>(() -> {
+                        try (tested) {
+                            TlsProvider.handshake(tested);
+                            tested.getInputStream().transferTo(tested.getOutputStream());
+                        }
+                        return null;
+                    });
+            Thread.ofVirtual().start(echo);
+            roundTrip(initiator);
+            assertThrows(
+                    IOException.class,
+                    () -> {
+                        initiator.startHandshake();
+                        // The reads drive the two round trips of a handshake.
+                        for (int i = 0; i < 4; i++) roundTrip(initiator);
+                    });
+        }
+    }
+
+    private static void roundTrip(Socket socket) throws IOException {
+        socket.getOutputStream().write(1);
+        if (socket.getInputStream().read() != 1) throw new EOFException();
     }
 
     private SSLServerSocket listen() throws IOException {

@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.api.tls.pem.Pem;
 import io.quorate.api.tls.x509.HostNameMatcher;
 import io.quorate.api.tls.x509.ReloadingCaFile;
+import io.quorate.api.tls.x509.TestCertificateBuilder;
 
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -35,11 +36,18 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -133,7 +141,7 @@ final class TlsContextsTest {
         }
     }
 
-    private static TlsConfig withRestrictions(
+    static TlsConfig withRestrictions(
             TlsConfig config, Optional<Path> crl, List<String> names, List<String> hosts) {
         return new TlsConfig(
                 config.certificate(),
@@ -422,6 +430,72 @@ final class TlsContextsTest {
             Files.write(files.get(i), content);
             assertSame(keyManager, keyPair.currentKeyManager());
         }
+    }
+
+    /** Each load creates an exception, so one root cause means one load. */
+    @Test
+    void failedLoadIsRepeatedOnlyAfterADelayOrAChange() throws Exception {
+        TlsConfig config = authority.issue("failing", "failing", "127.0.0.1");
+        Path key = config.key().get();
+        byte[] correctKey = Files.readAllBytes(key);
+        var nanos = new AtomicLong();
+        var keyPair =
+                new ReloadingKeyPair(config.certificate().get(), key, Optional.empty(), nanos::get);
+        Files.write(key, Files.readAllBytes(memberA.key().get()));
+
+        Set<Throwable> causes = rootCausesOfConcurrentLoads(keyPair);
+        assertEquals(1, causes.size());
+        nanos.addAndGet(ReloadingKeyPair.RETRY_DELAY.toNanos() - 1);
+        assertEquals(causes, rootCausesOfConcurrentLoads(keyPair));
+        nanos.incrementAndGet();
+        causes.addAll(rootCausesOfConcurrentLoads(keyPair));
+        assertEquals(2, causes.size());
+
+        Files.write(key, correctKey);
+        assertDoesNotThrow(keyPair::currentKeyManager);
+    }
+
+    private static Set<Throwable> rootCausesOfConcurrentLoads(ReloadingKeyPair keyPair)
+            throws InterruptedException {
+        Set<Throwable> causes = new HashSet<>();
+        try (var threads = Executors.newFixedThreadPool(8)) {
+            Callable<Object> load = keyPair::currentKeyManager;
+            for (Future<?> result : threads.invokeAll(Collections.nCopies(32, load))) {
+                Throwable cause = result.exceptionNow();
+                while (cause.getCause() != null) cause = cause.getCause();
+                causes.add(cause);
+            }
+        }
+        return causes;
+    }
+
+    @Test
+    void tokenUriNamesTheModuleThatItNeeds() {
+        var error =
+                assertThrows(
+                        GeneralSecurityException.class,
+                        () ->
+                                ClientSslContexts.checkKeyPair(
+                                        memberA.certificate().get(), Path.of("pkcs11:token=a")));
+        assertTrue(error.getMessage().contains("quorate-engine-pkcs11"), error::getMessage);
+    }
+
+    @Test
+    @DisabledIfSystemProperty(
+            named = "crypto.plugin",
+            matches = "fips",
+            disabledReason = "like Go, the module accepts such a CA")
+    void caWithoutSubjectIsReportedWithItsFileAndPosition() throws Exception {
+        Path file = directory.resolve("nameless.pem");
+        String nameless =
+                new TestCertificateBuilder("nameless").subject().ca(1).selfSign().certificatePem();
+        Files.writeString(file, Files.readString(authority.certificate()) + nameless);
+        var error =
+                assertThrows(
+                        GeneralSecurityException.class,
+                        () -> new TlsContexts(withTrustedCa(memberA, file), TlsPolicy.DEFAULT));
+        assertTrue(error.getMessage().contains("certificate 2 of " + file), error::getMessage);
+        assertTrue(error.getMessage().contains("with a subject"), error::getMessage);
     }
 
     @Test

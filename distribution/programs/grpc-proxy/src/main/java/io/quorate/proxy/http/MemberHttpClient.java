@@ -1,7 +1,6 @@
 package io.quorate.proxy.http;
 
 import io.quorate.api.client.Client;
-import io.quorate.api.client.connection.ClientTlsConfig;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.http.client.HttpClient;
 import io.quorate.api.http.client.HttpUrl;
@@ -22,9 +21,14 @@ final class MemberHttpClient {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(60);
 
     private final Client client;
+    private final Optional<TlsLayer> tls;
 
     MemberHttpClient(Client client) {
         this.client = client;
+        this.tls =
+                client.config()
+                        .tls()
+                        .map(config -> TlsLayer.of(config.contexts()::create, config.serverName()));
     }
 
     /**
@@ -47,15 +51,11 @@ final class MemberHttpClient {
     }
 
     private String get(String endpoint, String path) throws IOException {
-        Optional<ClientTlsConfig> tls = client.config().tls();
         String scheme = tls.isPresent() ? "https://" : "http://";
         HttpUrl url = HttpUrl.parse(endpoint.contains("://") ? endpoint : scheme + endpoint);
-        TlsLayer tlsLayer =
-                tls.map(tlsConfig -> TlsLayer.of(tlsConfig::context, tlsConfig.serverName()))
-                        .orElse(TlsLayer.DEFAULT);
         Request request =
                 Request.of("GET", url.resolve(path), REQUEST_TIMEOUT).withReadTimeout(IDLE_TIMEOUT);
-        try (var httpClient = new HttpClient(tlsLayer, IDLE_TIMEOUT, 1)) {
+        try (var httpClient = new HttpClient(tls.orElse(TlsLayer.DEFAULT), IDLE_TIMEOUT, 1)) {
             Response response = httpClient.send(url.origin(), request);
             if (response.status() != 200) {
                 throw new IOException(endpoint + " responded with status " + response.status());

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.api.common.JsonReader;
 import io.quorate.api.proto.EtcdRelease;
 import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Certificates;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
@@ -88,25 +89,34 @@ class CustomDistributionIT {
     }
 
     @Test
-    void smallestDistributionRunsAndNamesAbsentModules() throws IOException {
+    void smallestDistributionRunsAndNamesAbsentModules() throws Exception {
         Path home =
                 pack(
                         """
                         name: own
                         without: [backends/memory, backends/xodus, transports/http2, transports/rafthttp,
-                          engine/auto-tls, engine/compression, engine/console, engine/jwt, engine/service-host,
-                          engine/tracing, engine/v2, distribution/etcdctl, distribution/grpc-proxy,
-                          distribution/maven-resolver, distribution/packager, distribution/tcp-gateway]
+                          engine/auto-tls, engine/compression, engine/console, engine/jwt, engine/pkcs11,
+                          engine/service-host, engine/tracing, engine/v2, distribution/etcdctl,
+                          distribution/grpc-proxy, distribution/maven-resolver, distribution/packager, distribution/tcp-gateway]
                         """);
         String bytes = ReleaseArtifacts.sh(home, "cat $(find . -name '*.jar') | wc -c").strip();
         assertTrue(Long.parseLong(bytes) < 17_500_000, bytes);
-        startMember(home);
+        Member member = startMember(home);
+        assertFalse(member.log().contains("WARNING"), member::log);
+        var ca = new Certificates(home);
         Map.of(
-                        "gateway start", "distribution/tcp-gateway",
-                        "grpc-proxy start", "distribution/grpc-proxy",
-                        "plugins install a:b:1", "distribution/maven-resolver",
-                        "--peer-auto-tls", "engine/auto-tls",
-                        "--auth-token=jwt,sign-method=HS256", "engine/jwt")
+                        "--key-file=pkcs11:token=a --cert-file=" + ca.ca(),
+                        "engine/pkcs11",
+                        "gateway start",
+                        "distribution/tcp-gateway",
+                        "grpc-proxy start",
+                        "distribution/grpc-proxy",
+                        "plugins install a:b:1",
+                        "distribution/maven-resolver",
+                        "--peer-auto-tls",
+                        "engine/auto-tls",
+                        "--auth-token=jwt,sign-method=HS256",
+                        "engine/jwt")
                 .forEach((arguments, module) -> {
                     Exec.Result result = ReleaseArtifacts.trySh(home, "bin/etcd " + arguments);
                     assertEquals(1, result.exitCode(), result::stderr);

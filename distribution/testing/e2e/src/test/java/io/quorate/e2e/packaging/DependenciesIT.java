@@ -29,7 +29,7 @@ class DependenciesIT {
     private static final String MINIMAL = "server backends-file transports-tcp discovery";
     private static final String FULL =
             MINIMAL
-                    + " backends-xodus transports-http2 transports-rafthttp engine-auto-tls engine-jwt engine-compression engine-v2 engine-console engine-service-host example-service-registry";
+                    + " backends-xodus transports-http2 transports-rafthttp engine-auto-tls engine-jwt engine-pkcs11 engine-compression engine-v2 engine-console engine-service-host example-service-registry";
     private static final String OTHERS =
             " engine-tracing backends-memory backends-encryption backends-backup-s3 transports-hazelcast plugins-oidc distribution-plugin-schema";
     private static final String CLASS_PATH = "-cp \"$0.d/app-1.jar:$0.d/dependency/*\" app.Main";

@@ -65,6 +65,7 @@ final class CryptoPluginIT {
                 assertEquals(
                         sh("openssl x509 -in server.pem"), sh("handshake %d | openssl x509", port));
                 assertAcceptsIrregularSni(port);
+                assertRefusesRenegotiation(port);
             }
             assertContains(
                     "quorate_crypto_provider_info{plugin=\"" + name,
@@ -88,6 +89,13 @@ final class CryptoPluginIT {
                 List.of("-tls1_2 -servername etcd_1", "-tls1_3 -servername etcd:2379")) {
             assertContains("200 OK", getVersion(port, options));
         }
+    }
+
+    /** The line R makes OpenSSL renegotiate. */
+    private void assertRefusesRenegotiation(int port) {
+        String output = sh("echo R | handshake %d -tls1_2 -state 2>&1", port);
+        assertContains("RENEGOTIATING", output);
+        assertFalse(output.matches("(?s).*RENEGOTIATING.*read server hello.*"), output);
     }
 
     private String getVersion(int port, String options) {
@@ -209,6 +217,19 @@ final class CryptoPluginIT {
     }
 
     @Test
+    void fipsExplainsARejectedKeyUsage() {
+        String issue =
+                "openssl req -x509 -key %s.key -subj /CN=a -addext keyUsage=keyAgreement | tee %<s.pem >>ca.pem";
+        Member member = start("fips");
+        sh(issue, "client");
+        sh("! get %s/version", member.endpoint());
+        member.awaitLog("requires the key usage digitalSignature");
+        member.stop();
+        sh(issue, "server");
+        assertStartFails("requires the key usage digitalSignature", create("fips"));
+    }
+
+    @Test
     void libraryThatCannotLoadStopsTheStart() {
         String option = "-Dorg.conscrypt.native.workdir=";
         assertStartFails(
@@ -274,21 +295,35 @@ final class CryptoPluginIT {
     @ValueSource(strings = {"conscrypt", "fips"})
     @Tag("nightly")
     void proxyUsesTheDefaultOfItsDistribution(String plugin) {
+        sh(
+                """
+                mkdir bin lib; cp -r "$HOME_DIR"/{bin,conf} .; cp "$HOME_DIR"/lib/*.jar lib
+                echo '--crypto-plugin=%s' >lib/distribution.conf
+                """,
+                plugin);
+        assertProxyUsesAPlugin("bin/etcd grpc-proxy start");
+    }
+
+    @Test
+    void proxyLoadsItsPluginFromAnotherDirectory() {
+        assertProxyUsesAPlugin(
+                "\"$HOME_DIR\"/bin/etcd grpc-proxy start --crypto-plugin=conscrypt --plugins-dir=plugins");
+    }
+
+    private void assertProxyUsesAPlugin(String command) {
         // The proxy refuses a certificate with a common name.
         sh("openssl req -x509 -key client.key -subj /O=clients | tee client.pem >>ca.pem");
         Member member = start("jdk");
         String log =
                 sh(
                         """
-                        mkdir bin lib; cp -r "$HOME_DIR"/{bin,conf} .; cp "$HOME_DIR"/lib/*.jar lib
-                        echo '--crypto-plugin=%s' >lib/distribution.conf
-                        bin/etcd grpc-proxy start --endpoints %s --cacert ca.pem --cert client.pem --key client.key \\
+                        %s --endpoints %s --cacert ca.pem --cert client.pem --key client.key \\
                           --listen-addr 127.0.0.1:%d --cert-file server.pem --key-file server.key --trusted-ca-file ca.pem \\
                           >proxy.log 2>&1 &
                         trap "cat proxy.log; kill $!" EXIT
                         ctl https://127.0.0.1:%3$d --dial-timeout=50s --command-timeout=50s put key value
                         """,
-                        plugin, member.endpoint(), Member.freePort());
+                        command, member.endpoint(), Member.freePort());
         assertContains("using cryptography plugin", log);
     }
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.ReleaseArtifacts;
@@ -19,7 +20,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.function.BooleanSupplier;
 
 /** Runs members whose keys are encrypted, or were generated in SoftHSM and cannot be extracted. */
 @Tag("ci")
@@ -39,34 +45,57 @@ class PrivateKeysIT {
             }
             """;
 
-    /** Forwards to SoftHSM. Records logins, and simulates faults while certain files exist. */
+    /**
+     * Forwards to SoftHSM. Records logins and resets, and simulates faults while certain files
+     * exist.
+     */
     private static final String FAULTY_MODULE =
             """
             #include <dlfcn.h>
             #include <stdio.h>
             #include <string.h>
             #include <unistd.h>
-            typedef long (*function)(long, long, long, long, long);
+            #define ARGUMENTS long a, long b, long c, long d, long e
+            #define FORWARD(position) real[position](a, b, c, d, e)
+            #define EXISTS(name) !access(DIR "/" name, F_OK)
+            typedef long (*function)(ARGUMENTS);
             static function *real, list[69];
-            static long info(long slot, long out, long c, long d, long e) {
-              long status = real[7](slot, out, c, d, e);
-              if (!access(DIR "/final-try", F_OK)) ((long *) out)[12] |= 0x20000;
-              return status;
-            }
-            static long login(long a, long b, long c, long d, long e) {
-              FILE *log = fopen(DIR "/logins", "a");
+            static void record(const char *file) {
+              FILE *log = fopen(file, "a");
               fputc('x', log);
               fclose(log);
-              return real[19](a, b, c, d, e);
             }
-            static long sign(long a, long b, long c, long d, long e) {
-              while (!access(DIR "/hang", F_OK)) usleep(1000);
-              return real[44](a, b, c, d, e);
+            static long finalize(ARGUMENTS) {
+              record(DIR "/resets");
+              return FORWARD(2);
+            }
+            static long info(ARGUMENTS) {
+              long status = FORWARD(7);
+              if (EXISTS("final-try")) ((long *) b)[12] |= 0x20000;
+              return status;
+            }
+            static long open_session(ARGUMENTS) {
+              if (!EXISTS("no-more-sessions")) return FORWARD(13);
+              record(DIR "/refused-sessions");
+              return 0xb1;
+            }
+            static long login(ARGUMENTS) {
+              record(DIR "/logins");
+              return EXISTS("login-error") ? 0x30 : FORWARD(19);
+            }
+            static long sign_init(ARGUMENTS) {
+              return EXISTS("sign-error") ? 0x68 : FORWARD(43);
+            }
+            static long sign(ARGUMENTS) {
+              if (EXISTS("hang")) record(DIR "/hanging");
+              while (EXISTS("hang")) usleep(1000);
+              return FORWARD(44);
             }
             long C_GetFunctionList(function **out) {
               ((long (*)(function **)) dlsym(dlopen(MODULE, RTLD_NOW), "C_GetFunctionList"))(&real);
               *out = memcpy(list, real, sizeof list);
-              list[7] = info, list[19] = login, list[44] = sign;
+              list[2] = finalize, list[7] = info, list[13] = open_session, list[19] = login;
+              list[43] = sign_init, list[44] = sign;
               return 0;
             }
             """;
@@ -89,7 +118,7 @@ class PrivateKeysIT {
                 softhsm2-util --init-token --free --label other --pin other --so-pin officer
                 softhsm2-util --init-token --free --label 'etcd keys' --pin $2 --so-pin officer
                 echo $2 > pin
-                touch logins
+                touch logins resets hanging refused-sessions
                 generate ecdsa client 01
                 """);
     }
@@ -121,15 +150,83 @@ class PrivateKeysIT {
 
         sh("mv tokens removed");
         assertEquals("", connect(member.clientPort(), ""));
-        sh("mv removed tokens; echo wrong > pin; : > logins");
-        assertEquals("", connect(member.clientPort(), ""));
-        assertEquals("", connect(member.clientPort(), ""));
-        assertEquals("", connect(member.peerPort(), ""));
+        sh("echo wrong > pin; mv removed tokens; : > logins; : > resets");
+        // The token is found again by the first reset, and the second could repeat the PIN.
+        Cluster.await(
+                () -> {
+                    assertEquals("", connect(member.clientPort(), ""));
+                    assertEquals("", connect(member.peerPort(), ""));
+                    return count("resets") >= 2;
+                },
+                member::log);
         assertEquals("x", sh("cat logins"));
         sh("echo $2 > pin");
-        assertEquals("key03", connect(member.clientPort(), ""));
+        awaitHandshake(member, "key03");
         assertEquals("key02", connect(member.peerPort(), ""));
         assertFalse(member.log().contains(PIN) || member.log().contains("WARNING"), member::log);
+        assertTrue(member.log().contains("using an experimental feature"), member::log);
+    }
+
+    /** The bound grows with the elapsed time, so a slow machine cannot fail the test. */
+    @Test
+    void failingConnectionsResetTheLibraryOnlyEveryFewSeconds() {
+        Member member = member(clientKey, "client.crt", clientKey);
+        member.start();
+        sh(
+                """
+                cp client.crt matching.crt
+                openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=a -keyout a.key -out mismatched.crt
+                """);
+        for (String fault :
+                List.of(
+                        "cp mismatched.crt client.crt",
+                        "touch sign-error",
+                        "touch sign-error login-error")) {
+            long start = System.nanoTime();
+            sh(": > logins; : > resets; " + fault);
+            for (int i = 0; i < 10; i++) {
+                assertEquals("", connect(member.clientPort(), ""));
+                assertEquals("", connect(member.peerPort(), ""));
+            }
+            Cluster.await(
+                    () -> connect(member.clientPort(), "").isEmpty() && count("logins") > 0,
+                    member::log);
+            long calls = Math.max(count("logins"), count("resets"));
+            long seconds = Duration.ofNanos(System.nanoTime() - start).toSeconds();
+            assertTrue(calls <= 1 + seconds / 5, fault + ": " + calls + " in " + seconds + " s");
+            sh("rm -f sign-error login-error; cp matching.crt client.crt");
+        }
+        awaitHandshake(member, "key01");
+    }
+
+    @Test
+    void handshakesUseAsManySessionsAsTheTokenAllows() {
+        Member member = member(clientKey, "client.crt", clientKey);
+        member.start();
+        sh("touch no-more-sessions");
+        connectWhileSignaturesHang(member, () -> count("refused-sessions") == 7);
+        sh("rm no-more-sessions; : > hanging");
+        connectWhileSignaturesHang(member, () -> count("hanging") == 8);
+        assertEquals("x", sh("cat logins resets"));
+    }
+
+    /** Starts 12 handshakes, and lets the token continue when the condition holds. */
+    private void connectWhileSignaturesHang(Member member, BooleanSupplier condition) {
+        sh("touch hang");
+        try (var clients = Executors.newCachedThreadPool()) {
+            List<CompletableFuture<String>> names = new ArrayList<>();
+            for (int i = 0; i < 12; i++) {
+                names.add(
+                        CompletableFuture.supplyAsync(
+                                () -> connect(member.clientPort(), ""), clients));
+            }
+            try {
+                Cluster.await(condition, () -> "hanging signatures: " + count("hanging"));
+            } finally {
+                sh("rm hang");
+            }
+            for (var name : names) assertEquals("key01", name.join(), member::log);
+        }
     }
 
     @ParameterizedTest
@@ -184,6 +281,39 @@ class PrivateKeysIT {
         member.addFlags("--key-passphrase-file=" + directory.resolve("pin")).start();
         assertEquals("key04", connect(member.clientPort(), ""));
         assertEquals("key04", connect(member.peerPort(), ""));
+    }
+
+    /** Anyone can make the proxy connect to a member, by asking for its metrics. */
+    @Test
+    void proxyDoesNotDecryptItsKeyForEachRequest() {
+        sh(
+                """
+                openssl genpkey -algorithm RSA -aes256 -pass file:pin -out key.pem
+                openssl req -x509 -key key.pem -passin file:pin -subj /O=proxy -out proxy.crt
+                cp pin passphrase
+                """);
+        Member member = member(clientKey, "client.crt", clientKey);
+        member.addFlags("--trusted-ca-file=" + directory.resolve("proxy.crt")).start();
+        sh(
+                """
+                $bin/etcd grpc-proxy start --endpoints https://127.0.0.1:%d --listen-addr 127.0.0.1:%d \\
+                  --cacert client.crt --cert proxy.crt --key key.pem --key-passphrase-file passphrase >proxy.log 2>&1 &
+                trap "cat proxy.log; kill $!" EXIT
+                metrics() { curl -sSf --noproxy '*' -o metrics "$@" http://127.0.0.1:%2$d/metrics && grep etcd_server_has_leader metrics; }
+                metrics --retry 120 --retry-delay 1 --retry-connrefused
+                rm passphrase
+                metrics
+                """
+                        .formatted(member.clientPort(), Member.freePort()));
+    }
+
+    private void awaitHandshake(Member member, String commonName) {
+        Cluster.await(() -> connect(member.clientPort(), "").equals(commonName), member::log);
+    }
+
+    /** Returns the number of calls that the library has recorded in a file. */
+    private long count(String file) {
+        return directory.resolve(file).toFile().length();
     }
 
     private void assertStartFails(String key, String error) {

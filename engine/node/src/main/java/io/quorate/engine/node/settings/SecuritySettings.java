@@ -28,7 +28,7 @@ public final class SecuritySettings {
             SECURITY.path("key-file")
                     .help(
                             "Path of the TLS private key for client connections.",
-                            "PEM, or a pkcs11: URI.");
+                            "PEM, or a pkcs11: URI (experimental).");
 
     public static final Setting<Optional<Path>> KEY_PASSPHRASE_FILE =
             PRIVATE_KEYS
@@ -66,7 +66,7 @@ public final class SecuritySettings {
     public static final Setting<Optional<Path>> CLIENT_CRL_FILE =
             SECURITY.path("client-crl-file")
                     .help(
-                            "Path of the certificate revocation list (CRL) for client"
+                            "Path of the certificate revocation lists (CRLs) for client"
                                     + " certificates.",
                             "DER or PEM; reloaded for every connection.");
 
@@ -98,7 +98,7 @@ public final class SecuritySettings {
             SECURITY.path("peer-key-file")
                     .help(
                             "Path of the TLS private key for peer connections.",
-                            "PEM, or a pkcs11: URI.");
+                            "PEM, or a pkcs11: URI (experimental).");
 
     public static final Setting<Boolean> PEER_CLIENT_CERT_AUTH =
             SECURITY.bool("peer-client-cert-auth", false)
@@ -146,7 +146,7 @@ public final class SecuritySettings {
     public static final Setting<Optional<Path>> PEER_CRL_FILE =
             SECURITY.path("peer-crl-file")
                     .help(
-                            "Path of the certificate revocation list (CRL) for peer certificates.",
+                            "Path of the certificate revocation lists (CRLs) for peer certificates.",
                             "DER or PEM; reloaded for every connection.");
 
     public static final Setting<List<String>> CIPHER_SUITES =

@@ -64,14 +64,20 @@ public final class Der {
      * @throws IOException if the input is truncated
      */
     public static List<Field> fields(byte[] values) throws IOException {
+        List<Field> fields = new ArrayList<>();
+        ByteBuffer in = ByteBuffer.wrap(values);
+        while (in.hasRemaining()) fields.add(next(in));
+        return fields;
+    }
+
+    /**
+     * Consumes one value from a buffer that is not empty.
+     *
+     * @throws IOException if the value is truncated
+     */
+    static Field next(ByteBuffer in) throws IOException {
         try {
-            List<Field> fields = new ArrayList<>();
-            ByteBuffer in = ByteBuffer.wrap(values);
-            while (in.hasRemaining()) {
-                int tag = in.get(in.position()) & 255;
-                fields.add(new Field(tag, content(in)));
-            }
-            return fields;
+            return new Field(in.get(in.position()) & 255, content(in));
         } catch (BufferUnderflowException e) {
             throw new IOException("truncated DER value", e);
         }

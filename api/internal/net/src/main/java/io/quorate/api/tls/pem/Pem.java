@@ -15,6 +15,7 @@ import java.security.NoSuchAlgorithmException;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.SecureRandom;
+import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.ECPrivateKey;
@@ -86,11 +87,30 @@ public final class Pem {
     public static List<X509Certificate> certificates(Path fileName, byte[] file)
             throws IOException, GeneralSecurityException {
         List<X509Certificate> certificates = new ArrayList<>();
-        for (byte[] der : encodedCertificates(file)) certificates.add(certificate(der));
+        for (byte[] der : encodedCertificates(file)) {
+            try {
+                certificates.add(certificate(der));
+            } catch (CertificateException e) {
+                throw unparsable(fileName, certificates.size() + 1, e);
+            }
+        }
         if (certificates.isEmpty()) {
             throw new IOException(fileName + " contains no PEM certificate");
         }
         return certificates;
+    }
+
+    private static CertificateException unparsable(Path file, int number, Exception cause) {
+        String reason = String.valueOf(cause.getMessage());
+        // Go accepts an empty name, although RFC 5280, section 4.1.2, forbids it for a CA.
+        String remedy =
+                reason.matches("(?is).*(empty (issuer|subject)|subject field is empty).*")
+                        ? "issue it, and its CA, with a subject such as /CN=etcd-ca"
+                        : "replace it, or remove it from the file";
+        return new CertificateException(
+                "cannot parse certificate %d of %s (%s); %s"
+                        .formatted(number, file, reason, remedy),
+                cause);
     }
 
     /** Returns the DER encoding of each certificate in a file; possibly none. */
@@ -276,6 +296,23 @@ public final class Pem {
         } catch (AccessDeniedException e) {
             throw new IOException("open " + file + ": permission denied", e);
         }
+    }
+
+    /**
+     * Returns the content of every block in a text, except those that are commented out with {@code
+     * #}.
+     *
+     * @throws IOException if a block is malformed
+     */
+    static List<byte[]> allBlocks(String text) throws IOException {
+        List<Block> blocks = parseBlocks(text.getBytes(StandardCharsets.ISO_8859_1));
+        long boundaries =
+                text.lines()
+                        .filter(line -> line.contains(BEGIN) || line.contains(END))
+                        .filter(line -> !line.startsWith("#"))
+                        .count();
+        if (boundaries != 2L * blocks.size()) throw new IOException("a PEM block is malformed");
+        return blocks.stream().map(Block::der).toList();
     }
 
     /**

@@ -116,6 +116,7 @@ public final class ChainVerifier {
 
     /** Rejects certificates that Go's parser or TLS stack would reject. */
     private static void checkParsable(X509Certificate certificate) throws CertificateException {
+        CommonName.parse(certificate);
         SubjectAlternativeNames.of(certificate);
         if (certificate.getSerialNumber().signum() < 0) {
             throw new InvalidCertificateException("x509: negative serial number", certificate);

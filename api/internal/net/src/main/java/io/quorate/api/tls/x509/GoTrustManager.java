@@ -139,6 +139,7 @@ public final class GoTrustManager extends X509ExtendedTrustManager {
             throws CertificateException {
         new ChainVerifier(trustedCertificates(), usage, Instant.now())
                 .verify(List.of(chain), hosts);
+        KeyUsage.checkForProvider(chain[0]);
     }
 
     /** Returns the SNI name and the connected host. The certificate may match either. */

@@ -90,6 +90,16 @@ class TlsFuzzTest {
                 Pem.block("PUBLIC KEY", ecKeyPair.getPublic().getEncoded()).getBytes(UTF_8));
     }
 
+    @FuzzTarget(allowedExceptions = IOException.class)
+    void revocationLists(byte[] input) throws IOException {
+        var _ = RevocationLists.split(input);
+    }
+
+    static List<byte[]> revocationListsSeeds() {
+        byte[] list = Der.sequence(TestDer.oid("1.2.3"), Der.bitString(new byte[128]));
+        return List.of(list, Pem.block("X509 CRL", list).repeat(2).getBytes(UTF_8));
+    }
+
     /** The input is the content of an {@code EncryptedPrivateKeyInfo}. */
     @FuzzTarget(
             allowedExceptions = {

@@ -68,6 +68,7 @@ final class CertificateCases {
         cases.addChainCases();
         cases.addNameConstraintCases();
         cases.addClientCases();
+        cases.addCommonNameCases();
         return cases.testCases;
     }
 
@@ -606,6 +607,24 @@ final class CertificateCases {
                 UNKNOWN_AUTHORITY,
                 List.of(new TestCertificateBuilder("alice").selfSign()),
                 List.of(root));
+    }
+
+    private void addCommonNameCases() {
+        CommonNameTest.subjects().forEach(subject -> addClientCase("", subject.certificate()));
+        addInvalidCommonName(CommonNameTest.UTF8_STRING, 'a', 0xeb);
+        addInvalidCommonName(CommonNameTest.PRINTABLE_STRING, 'a', '_');
+        addInvalidCommonName(CommonNameTest.IA5_STRING, 'a', 0xeb);
+        addInvalidCommonName(CommonNameTest.NUMERIC_STRING, '1', 'a');
+        addInvalidCommonName(CommonNameTest.BMP_STRING, 0, 'a', 0xfd, 0xd0);
+        addInvalidCommonName(CommonNameTest.UNIVERSAL_STRING, 0, 0, 0, 'a');
+    }
+
+    private void addInvalidCommonName(int tag, int... bytes) {
+        byte[] value = new byte[bytes.length];
+        for (int i = 0; i < bytes.length; i++) value[i] = (byte) bytes[i];
+        addClientCase(
+                "x509: invalid RDNSequence: invalid attribute value",
+                CommonNameTest.encoded("", tag, value).certificate());
     }
 
     private void addClientCase(String expectedError, TestCertificateBuilder builder) {

@@ -1,7 +1,6 @@
 package io.quorate.api.tls.x509;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.tls.ClientSslContexts;
@@ -33,6 +32,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -101,7 +101,8 @@ final class CertificateCasesIT {
                         : serverVerificationError(testCase);
         if (CryptoPluginExtension.PLUGIN.equals("fips")
                 && testCase.expectedError().contains("larger than")) {
-            assertFalse(result.isEmpty(), "the module rejects this key when it parses it");
+            // The module rejects this key when it parses it.
+            assertTrue(result.contains("RSA modulus"), result);
             return;
         }
         boolean[] usage =
@@ -109,8 +110,8 @@ final class CertificateCasesIT {
                         .getFirst()
                         .getKeyUsage();
         if (!CryptoPluginExtension.PLUGIN.equals("jdk") && usage != null && !usage[0]) {
-            assertFalse(
-                    result.isEmpty(), "the guides say that both plugins require digitalSignature");
+            // The guides say that both plugins require digitalSignature.
+            assertTrue(result.matches("(?is).*key.usage.*"), result);
             return;
         }
         assertTrue(
@@ -140,10 +141,19 @@ final class CertificateCasesIT {
         for (int i = 0; i < verdicts.size(); i++) {
             String result = verdicts.get(i).substring(verdicts.get(i).indexOf('\t') + 1);
             String expected = CASES.get(i).expectedError();
-            boolean matches = expected.isEmpty() ? result.equals("ok") : result.contains(expected);
+            boolean matches =
+                    expected.isEmpty()
+                            ? result.equals("ok " + commonNameInHex(CASES.get(i)))
+                            : result.contains(expected);
             if (!matches) mismatches.add(CASES.get(i) + ": " + result);
         }
         assertEquals(List.of(), mismatches);
+    }
+
+    private static String commonNameInHex(Case testCase) throws Exception {
+        String name =
+                CommonName.of(Pem.certificate(testCase.presented().getFirst().der())).orElse("");
+        return HexFormat.of().formatHex(name.getBytes(StandardCharsets.UTF_8));
     }
 
     private static SSLContext presenter(Case testCase) throws Exception {

@@ -45,6 +45,7 @@ public final class TestCertificateBuilder {
 
     private final String name;
     private final List<byte[]> extensions = new ArrayList<>();
+    private byte[] subject;
     private KeyPair keys;
     private String algorithm = "";
     private int saltBytes;
@@ -66,6 +67,16 @@ public final class TestCertificateBuilder {
 
     public TestCertificateBuilder(String name) {
         this.name = name;
+        this.subject =
+                Der.sequence(
+                        TestDer.set(
+                                Der.sequence(TestDer.oid("2.5.4.3"), TestDer.utf8String(name))));
+    }
+
+    /** Sets the relative distinguished names of the subject. The default is a common name. */
+    public TestCertificateBuilder subject(byte[]... relativeNames) {
+        subject = Der.sequence(relativeNames);
+        return this;
     }
 
     private static Map.Entry<String, byte[]> rsaAlgorithmEntry(String name, int number) {
@@ -192,7 +203,7 @@ public final class TestCertificateBuilder {
 
     public IssuedCertificate selfSign() {
         if (keys == null) keys = keys("EC", 256);
-        return signWith(new IssuedCertificate(distinguishedName(), keys, new byte[0]));
+        return signWith(new IssuedCertificate(subject, keys, new byte[0]));
     }
 
     IssuedCertificate signWith(IssuedCertificate issuer) {
@@ -212,7 +223,7 @@ public final class TestCertificateBuilder {
                             Der.sequence(
                                     TestDer.time(now.plusDays(notBeforeDays)),
                                     TestDer.time(now.plusDays(notAfterDays))),
-                            distinguishedName(),
+                            subject,
                             keys.getPublic().getEncoded(),
                             extensions.isEmpty()
                                     ? new byte[0]
@@ -224,15 +235,10 @@ public final class TestCertificateBuilder {
             signature.update(content);
             byte[] der =
                     Der.sequence(content, algorithmIdentifier, Der.bitString(signature.sign()));
-            return new IssuedCertificate(distinguishedName(), keys, der);
+            return new IssuedCertificate(subject, keys, der);
         } catch (GeneralSecurityException | IOException e) {
             throw new AssertionError(name, e);
         }
-    }
-
-    private byte[] distinguishedName() {
-        return Der.sequence(
-                TestDer.set(Der.sequence(TestDer.oid("2.5.4.3"), TestDer.utf8String(name))));
     }
 
     private byte[] signatureAlgorithmIdentifier(KeyPair signer)

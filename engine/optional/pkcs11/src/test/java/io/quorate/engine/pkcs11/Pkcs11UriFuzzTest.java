@@ -1,4 +1,4 @@
-package io.quorate.api.tls.pkcs11;
+package io.quorate.engine.pkcs11;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

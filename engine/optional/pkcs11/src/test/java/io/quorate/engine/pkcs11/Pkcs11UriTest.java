@@ -1,4 +1,4 @@
-package io.quorate.api.tls.pkcs11;
+package io.quorate.engine.pkcs11;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

@@ -6,4 +6,4 @@
  * object, and it calls the library on the caller's thread, so a token that hangs would block the
  * carriers of all virtual threads.
  */
-package io.quorate.api.tls.pkcs11;
+package io.quorate.engine.pkcs11;

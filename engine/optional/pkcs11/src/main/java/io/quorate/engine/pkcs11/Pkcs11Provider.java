@@ -1,9 +1,10 @@
-package io.quorate.api.tls.pkcs11;
+package io.quorate.engine.pkcs11;
 
 import static java.lang.System.Logger.Level.WARNING;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.api.common.LogFields;
+import io.quorate.api.optional.TokenKeys;
 
 import org.jspecify.annotations.Nullable;
 
@@ -28,10 +29,10 @@ final class Pkcs11Provider extends Provider {
     private static final System.Logger LOG = LogFields.logger("io.quorate.api.tls");
 
     Pkcs11Provider() {
-        super("QuoratePKCS11", "1", "Signs with keys in PKCS #11 tokens");
+        super(TokenKeys.JCA_PROVIDER, "1", "Signs with keys in PKCS #11 tokens");
         register("RSASSA-PSS", "");
         register("NONEwithECDSA", "");
-        for (String hash : Pkcs11Module.HASHES) {
+        for (String hash : SignatureRequest.HASHES) {
             for (String s : List.of("ECDSA", "RSA", "RSAandMGF1")) {
                 register(hash + "with" + s, hash);
             }
@@ -80,7 +81,8 @@ final class Pkcs11Provider extends Provider {
             byte[] bytes = message.toByteArray();
             message.reset();
             try {
-                return Pkcs11Module.sign(requireNonNull(key), hash, saltLength, bytes);
+                return Pkcs11Module.sign(
+                        requireNonNull(key), new SignatureRequest(hash, saltLength, bytes));
             } catch (SignatureException e) {
                 // The error of the handshake omits the cause.
                 LOG.log(WARNING, "failed to sign", Map.of("error", String.valueOf(e.getMessage())));
