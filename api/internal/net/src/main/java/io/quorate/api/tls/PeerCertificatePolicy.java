@@ -14,6 +14,7 @@ import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 import javax.net.ssl.SSLEngine;
@@ -33,6 +34,7 @@ final class PeerCertificatePolicy extends X509ExtendedTrustManager {
 
     private final X509ExtendedTrustManager delegate;
     private final TlsConfig config;
+    private final Optional<RevocationLists> revocationLists;
     private final AddressCheck addressCheck;
     private final boolean sharedContext;
 
@@ -53,11 +55,13 @@ final class PeerCertificatePolicy extends X509ExtendedTrustManager {
     PeerCertificatePolicy(
             X509ExtendedTrustManager delegate,
             TlsConfig config,
+            Optional<RevocationLists> revocationLists,
             AddressCheck addressCheck,
             boolean sharedContext) {
         this.sharedContext = sharedContext;
         this.delegate = delegate;
         this.config = config;
+        this.revocationLists = revocationLists;
         this.addressCheck = addressCheck;
     }
 
@@ -161,10 +165,10 @@ final class PeerCertificatePolicy extends X509ExtendedTrustManager {
     }
 
     private void checkRevocation(X509Certificate[] chain) throws CertificateException {
-        if (config.crl().isEmpty()) return;
+        if (revocationLists.isEmpty()) return;
         Set<BigInteger> revokedSerials;
         try {
-            revokedSerials = RevocationLists.revokedSerials(config.crl().get());
+            revokedSerials = revocationLists.get().revokedSerials();
         } catch (IOException e) {
             throw new CertificateException(e.getMessage(), e);
         }

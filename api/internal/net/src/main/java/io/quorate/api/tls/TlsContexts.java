@@ -48,6 +48,7 @@ public final class TlsContexts {
     private final ReloadingKeyPair serverKeyPair;
     private final ReloadingKeyPair clientKeyPair;
     private final Optional<ReloadingCaFile> caFile;
+    private final Optional<RevocationLists> revocationLists;
     private final AddressCheck addressCheck;
 
     /** By direction and address check. Shared with the copies of this object. */
@@ -97,9 +98,10 @@ public final class TlsContexts {
                 config.trustedCa().isPresent()
                         ? Optional.of(new ReloadingCaFile(config.trustedCa().get()))
                         : Optional.empty();
+        this.revocationLists = config.crl().map(RevocationLists::new);
         // As in etcd, the file may appear after the start. Until then, all clients are refused.
         if (requiresClientAuth() && config.crl().filter(Files::exists).isPresent()) {
-            var _ = RevocationLists.revokedSerials(config.crl().get());
+            var _ = revocationLists.orElseThrow().revokedSerials();
         }
         this.addressCheck = AddressCheck.NONE;
         this.cache = new ConcurrentHashMap<>();
@@ -120,6 +122,7 @@ public final class TlsContexts {
         this.serverKeyPair = original.serverKeyPair;
         this.clientKeyPair = original.clientKeyPair;
         this.caFile = original.caFile;
+        this.revocationLists = original.revocationLists;
         this.cache = original.cache;
         this.addressCheck = addressCheck;
     }
@@ -304,6 +307,7 @@ public final class TlsContexts {
                                 : new PeerCertificatePolicy(
                                         verifier.withHostVerification(),
                                         config,
+                                        revocationLists,
                                         addressCheck,
                                         shared));
         // These are the minimums; zero means unlimited.

@@ -149,20 +149,14 @@ class PrivateKeysIT {
         assertEquals("key03", connect(member.clientPort(), "-tls1_3"));
 
         sh("mv tokens removed");
-        assertEquals("", connect(member.clientPort(), ""));
-        sh("echo wrong > pin; mv removed tokens; : > logins; : > resets");
-        // The token is found again by the first reset, and the second could repeat the PIN.
-        Cluster.await(
-                () -> {
-                    assertEquals("", connect(member.clientPort(), ""));
-                    assertEquals("", connect(member.peerPort(), ""));
-                    return count("resets") >= 2;
-                },
-                member::log);
+        awaitWhileConnectionsFail(member, "resets");
+        sh("echo wrong > pin; mv removed tokens; : > logins");
+        awaitWhileConnectionsFail(member, "logins");
+        awaitWhileConnectionsFail(member, "resets");
         assertEquals("x", sh("cat logins"));
         sh("echo $2 > pin");
-        awaitHandshake(member, "key03");
-        assertEquals("key02", connect(member.peerPort(), ""));
+        awaitHandshake(member, member.clientPort(), "key03");
+        awaitHandshake(member, member.peerPort(), "key02");
         assertFalse(member.log().contains(PIN) || member.log().contains("WARNING"), member::log);
         assertTrue(member.log().contains("using an experimental feature"), member::log);
     }
@@ -184,19 +178,14 @@ class PrivateKeysIT {
                         "touch sign-error login-error")) {
             long start = System.nanoTime();
             sh(": > logins; : > resets; " + fault);
-            for (int i = 0; i < 10; i++) {
-                assertEquals("", connect(member.clientPort(), ""));
-                assertEquals("", connect(member.peerPort(), ""));
-            }
-            Cluster.await(
-                    () -> connect(member.clientPort(), "").isEmpty() && count("logins") > 0,
-                    member::log);
+            for (int i = 0; i < 10; i++) assertEquals("", connect(member.clientPort(), ""));
+            awaitWhileConnectionsFail(member, "logins");
             long calls = Math.max(count("logins"), count("resets"));
             long seconds = Duration.ofNanos(System.nanoTime() - start).toSeconds();
             assertTrue(calls <= 1 + seconds / 5, fault + ": " + calls + " in " + seconds + " s");
             sh("rm -f sign-error login-error; cp matching.crt client.crt");
         }
-        awaitHandshake(member, "key01");
+        awaitHandshake(member, member.clientPort(), "key01");
     }
 
     @Test
@@ -307,8 +296,20 @@ class PrivateKeysIT {
                         .formatted(member.clientPort(), Member.freePort()));
     }
 
-    private void awaitHandshake(Member member, String commonName) {
-        Cluster.await(() -> connect(member.clientPort(), "").equals(commonName), member::log);
+    /** Connects to both ports until the library records another call in a file. */
+    private void awaitWhileConnectionsFail(Member member, String file) {
+        long before = count(file);
+        Cluster.await(
+                () -> {
+                    assertEquals("", connect(member.clientPort(), ""));
+                    assertEquals("", connect(member.peerPort(), ""));
+                    return count(file) > before;
+                },
+                member::log);
+    }
+
+    private void awaitHandshake(Member member, int port, String commonName) {
+        Cluster.await(() -> connect(port, "").equals(commonName), member::log);
     }
 
     /** Returns the number of calls that the library has recorded in a file. */

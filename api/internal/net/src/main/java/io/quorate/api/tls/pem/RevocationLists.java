@@ -2,6 +2,8 @@ package io.quorate.api.tls.pem;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.math.BigInteger;
@@ -12,29 +14,45 @@ import java.security.cert.CRLException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509CRL;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
 /**
- * Reads a file of certificate revocation lists (RFC 5280, section 5). The lists may be in DER or in
- * PEM, and DER comes first in a file with both. Certificates and text between PEM blocks are
- * ignored. Any other content is an error, because it may be a list that revokes a certificate.
+ * A file of certificate revocation lists (RFC 5280, section 5). Thread-safe.
+ *
+ * <p>The lists may be in DER or in PEM, and DER comes first in a file with both. Certificates and
+ * text between PEM blocks are ignored. Any other content is an error, because it may be a list that
+ * revokes a certificate.
  */
 public final class RevocationLists {
-    private RevocationLists() {}
+    private final Path file;
+    private volatile @Nullable Parsed latest;
+
+    private record Parsed(byte[] content, Set<BigInteger> serials) {}
+
+    /** Creates an instance without reading the file. */
+    public RevocationLists(Path file) {
+        this.file = file;
+    }
 
     /**
-     * Returns the serial numbers in all lists of a file. As in etcd, the issuers, signatures and
-     * dates of the lists are not checked.
+     * Rereads the file, and returns the serial numbers in all its lists. As in etcd, the issuers,
+     * signatures and dates of the lists are not checked.
      *
      * @throws IOException if the file cannot be read completely, or has no list; the message names
      *     the file
      */
-    public static Set<BigInteger> revokedSerials(Path file) throws IOException {
+    public Set<BigInteger> revokedSerials() throws IOException {
         byte[] content = Pem.read(file);
+        Parsed parsed = latest;
+        if (parsed != null && Arrays.equals(content, parsed.content)) return parsed.serials;
         try {
-            return revokedSerials(content);
+            Set<BigInteger> serials = parse(content);
+            latest = new Parsed(content, serials);
+            return serials;
         } catch (IOException | GeneralSecurityException e) {
             throw new IOException(
                     "cannot use the revocation list file %s: %s; replace it with one or more complete CRLs, all in PEM or all in DER"
@@ -43,7 +61,7 @@ public final class RevocationLists {
         }
     }
 
-    private static Set<BigInteger> revokedSerials(byte[] content)
+    private static Set<BigInteger> parse(byte[] content)
             throws IOException, GeneralSecurityException {
         List<X509CRL> lists = new ArrayList<>();
         for (byte[] der : split(content)) {
@@ -60,7 +78,7 @@ public final class RevocationLists {
             var entries = list.getRevokedCertificates();
             if (entries != null) entries.forEach(entry -> serials.add(entry.getSerialNumber()));
         }
-        return serials;
+        return Collections.unmodifiableSet(serials);
     }
 
     /** Returns the DER encoding of each value in a file. */
