@@ -80,7 +80,7 @@
     <!-- Generated code does not run on an older runtime, so this is the lower bound in LibraryVersions. -->
     <protoc.version>4.28.2</protoc.version>
     <common-protos.version>2.64.1</common-protos.version>
-    <jersey.version>4.0.2</jersey.version>
+    <jersey.version>4.0.3</jersey.version>
     <jakarta.inject.version>2.0.1.MR</jakarta.inject.version>
     <jakarta.rest.version>4.0.0</jakarta.rest.version>
     <!-- Browser libraries of the console: htm with its bundled Preact, and charts. Selenium drives the console tests. -->
@@ -88,7 +88,8 @@
     <uplot.version>1.6.30</uplot.version>
     <selenium.version>4.53.0</selenium.version>
     <httpcore.version>5.4.4</httpcore.version>
-    <jackson.version>3.3.0</jackson.version>
+    <httpclient.version>5.6.6</httpclient.version>
+    <jackson.version>3.3.1</jackson.version>
     <json-schema-validator.version>3.0.9</json-schema-validator.version>
     <lz4.version>1.14.1</lz4.version>
     <nimbus.version>10.10</nimbus.version>
@@ -96,16 +97,16 @@
     <bc-fips.version>2.1.3</bc-fips.version>
     <bctls-fips.version>2.1.25</bctls-fips.version>
     <bcutil-fips.version>2.1.8</bcutil-fips.version>
-    <unboundid.version>7.0.6</unboundid.version>
-    <awssdk.version>2.59.7</awssdk.version>
+    <unboundid.version>7.0.7</unboundid.version>
+    <awssdk.version>2.59.16</awssdk.version>
     <opentelemetry.version>1.68.0</opentelemetry.version>
     <!-- The OTLP messages, for the collector in the tests. -->
     <opentelemetry-proto.version>1.11.0-alpha</opentelemetry-proto.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <logback.version>1.6.8</logback.version>
+    <logback.version>1.6.10</logback.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <snakeyaml.version>3.2</snakeyaml.version>
-    <spring.security.version>7.1.1</spring.security.version>
+    <spring.security.version>7.1.4</spring.security.version>
     <hazelcast.version>5.7.0</hazelcast.version>
     <tink.version>1.24.0</tink.version>
     <xodus.version>2.0.1</xodus.version>
@@ -113,8 +114,8 @@
     <kotlin.version>2.2.0</kotlin.version>
     <kotlin-logging.version>1.7.9</kotlin-logging.version>
     <!-- Maven's resolver in one jar, for etcd plugins install. -->
-    <mima.version>2.4.36</mima.version>
-    <slf4j.version>2.0.18</slf4j.version>
+    <mima.version>2.4.39</mima.version>
+    <slf4j.version>2.0.20</slf4j.version>
     <junit.version>6.1.3</junit.version>
     <archunit.version>1.5.1</archunit.version>
     <jazzer.version>0.30.0</jazzer.version>
@@ -438,6 +439,16 @@
         <groupId>org.apache.httpcomponents.core5</groupId>
         <artifactId>httpcore5</artifactId>
         <version>${httpcore.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.httpcomponents.core5</groupId>
+        <artifactId>httpcore5-h2</artifactId>
+        <version>${httpcore.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.httpcomponents.client5</groupId>
+        <artifactId>httpclient5</artifactId>
+        <version>${httpclient.version}</version>
       </dependency>
       <dependency>
         <groupId>tools.jackson.core</groupId>
