@@ -226,6 +226,35 @@
               </execution>
             </executions>
           </plugin>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <dependencies>
+              <dependency>
+                <groupId>io.quorate</groupId>
+                <artifactId>quorate-distribution-packager</artifactId>
+                <version>${project.version}</version>
+              </dependency>
+            </dependencies>
+            <executions>
+              <execution>
+                <id>shaded-libraries</id>
+                <phase>prepare-package</phase>
+                <goals>
+                  <goal>java</goal>
+                </goals>
+                <configuration>
+                  <includePluginDependencies>true</includePluginDependencies>
+                  <includeProjectDependencies>false</includeProjectDependencies>
+                  <mainClass>io.quorate.packager.BundleSbom</mainClass>
+                  <arguments>
+                    <argument>${project.build.outputDirectory}/META-INF</argument>
+                    <argument>${project.build.outputDirectory}/META-INF/quorate-embedded/lib</argument>
+                  </arguments>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
         </plugins>
       </build>
     </profile>

@@ -53,7 +53,10 @@ final class InstallationAssembler {
         recipe.distributionConfig().writeTo(home);
         checkDefaultPluginsInstalled();
         applyBranding();
-        Sbom sbom = baseSbom.forJars(recipe, FileTrees.findJars(home));
+        SbomComponent product =
+                SbomComponent.of("application", recipe.name(), recipe.version())
+                        .withLicense(recipe.license());
+        Sbom sbom = baseSbom.forJars(product, FileTrees.findJars(home));
         sbom.write(home.resolve(Sbom.FILE_NAME));
         Licenses.write(recipe, sbom, home, log);
         return sbom;

@@ -1,6 +1,9 @@
 package io.quorate.packager;
 
+import static java.util.Objects.requireNonNull;
+
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,8 +55,9 @@ final class JarMetadata {
     }
 
     /**
-     * Lists the artifacts in a jar, from its {@code pom.properties} files and the {@code
-     * Merged-Artifacts} manifest attribute of Quorate's shaded jar.
+     * Lists the artifacts in a jar, from its {@code pom.properties} files, the {@code
+     * Merged-Artifacts} manifest attribute of Quorate's shaded jar, and the reviewed list of those
+     * that have neither.
      */
     private static List<SbomComponent> readEmbeddedArtifacts(Path jar) throws IOException {
         List<SbomComponent> artifacts = new ArrayList<>();
@@ -74,12 +78,22 @@ final class JarMetadata {
                             .map(manifest ->
                                     manifest.getMainAttributes().getValue("Merged-Artifacts"))
                             .orElse("");
-            for (String artifact : mergedArtifacts.split(" ")) {
+            for (String artifact : (mergedArtifacts + " " + reviewedArtifacts(jar)).split(" ")) {
                 String[] parts = artifact.split(":");
                 if (parts.length == 3) artifacts.add(mavenComponent(parts[0], parts[1], parts[2]));
             }
         }
         return artifacts;
+    }
+
+    /** Returns the jar's line of {@code shaded-libraries.properties}, or the empty string. */
+    private static String reviewedArtifacts(Path jar) throws IOException {
+        Properties artifactsByJar = new Properties();
+        try (InputStream in =
+                JarMetadata.class.getResourceAsStream("shaded-libraries.properties")) {
+            artifactsByJar.load(requireNonNull(in));
+        }
+        return artifactsByJar.getProperty(jar.getFileName().toString(), "");
     }
 
     private static SbomComponent mavenComponent(String group, String artifact, String version) {

@@ -83,7 +83,7 @@ record Sbom(
     }
 
     /** Returns the SBOM of a product that consists of exactly these jars. */
-    Sbom forJars(Recipe recipe, List<Path> jars) throws IOException {
+    Sbom forJars(SbomComponent newProduct, List<Path> jars) throws IOException {
         Map<String, SbomComponent> componentsByRef = new TreeMap<>();
         for (Path jar : jars) {
             SbomComponent component = JarMetadata.describe(jar, components);
@@ -97,11 +97,8 @@ record Sbom(
         dependenciesOf(product.ref()).stream()
                 .filter(componentsByRef::containsKey)
                 .forEach(directDependencies::add);
-        SbomComponent application =
-                SbomComponent.of("application", recipe.name(), recipe.version())
-                        .withLicense(recipe.license());
-        graph.put(application.ref(), List.copyOf(directDependencies));
-        return new Sbom(application, List.copyOf(componentsByRef.values()), graph);
+        graph.put(newProduct.ref(), List.copyOf(directDependencies));
+        return new Sbom(newProduct, List.copyOf(componentsByRef.values()), graph);
     }
 
     /** Returns a copy with an additional direct dependency of the product. */

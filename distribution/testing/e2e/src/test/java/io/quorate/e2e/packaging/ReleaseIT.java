@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -125,6 +126,9 @@ class ReleaseIT {
             assertTrue(output.startsWith("installed " + plugin + " " + release.version()), output);
             ReleaseArtifacts.sh(directory, "unzip -q \"$1\" -d \"$2\"", zip, plugin);
             ReleaseArtifacts.assertLicensesAreComplete(directory.resolve(plugin));
+            Path sbom = directory.resolve(plugin).resolve("sbom.cdx.json");
+            ShadedLibraries.assertListed(sbom, directory.resolve(plugin));
+            assertEquals(-1, Files.mismatch(sbom, Path.of(zip + ".cdx.json")));
         }
         ReleaseArtifacts.sh(directory, "umask 077; head -c 32 /dev/urandom | base64 >keys");
         Member member = create(home).withEnv("JAVA_HOME", "");
@@ -178,6 +182,7 @@ class ReleaseIT {
                 ReleaseArtifacts.sh(
                         release.file("maven/io/quorate"), script, directory, release.version()));
         ReleaseArtifacts.assertLicensesAreComplete(directory.resolve("META-INF"));
+        ShadedLibraries.assertListed(directory.resolve("META-INF/sbom.cdx.json"), directory);
     }
 
     @Test
