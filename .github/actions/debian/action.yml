@@ -9,6 +9,8 @@ runs:
       with:
         distribution: temurin
         java-version: 25
+        # The runner's cached JDK can be older than .ci/release accepts.
+        check-latest: true
         overwrite-settings: false
     - uses: mamba-org/setup-micromamba@v2
       with:
