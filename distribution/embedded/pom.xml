@@ -186,6 +186,7 @@
             <executions>
               <execution>
                 <id>bundled-libraries</id>
+                <phase>process-classes</phase>
                 <configuration>
                   <skip>false</skip>
                 </configuration>
@@ -200,6 +201,36 @@
                 <id>bundled-libraries</id>
                 <configuration>
                   <skipAddThirdParty>false</skipAddThirdParty>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <!-- Adds the shaded libraries to the SBOM, before the assembly copies it. -->
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <dependencies>
+              <dependency>
+                <groupId>io.quorate</groupId>
+                <artifactId>quorate-distribution-packager</artifactId>
+                <version>${project.version}</version>
+              </dependency>
+            </dependencies>
+            <executions>
+              <execution>
+                <id>shaded-libraries</id>
+                <phase>prepare-package</phase>
+                <goals>
+                  <goal>java</goal>
+                </goals>
+                <configuration>
+                  <includePluginDependencies>true</includePluginDependencies>
+                  <includeProjectDependencies>false</includeProjectDependencies>
+                  <mainClass>io.quorate.packager.BundleSbom</mainClass>
+                  <arguments>
+                    <argument>${project.build.directory}</argument>
+                    <argument>${project.build.outputDirectory}/META-INF/quorate-embedded/lib</argument>
+                  </arguments>
                 </configuration>
               </execution>
             </executions>
@@ -222,35 +253,6 @@
                   <finalName>META-INF</finalName>
                   <appendAssemblyId>false</appendAssemblyId>
                   <attach>false</attach>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>exec-maven-plugin</artifactId>
-            <dependencies>
-              <dependency>
-                <groupId>io.quorate</groupId>
-                <artifactId>quorate-distribution-packager</artifactId>
-                <version>${project.version}</version>
-              </dependency>
-            </dependencies>
-            <executions>
-              <execution>
-                <id>shaded-libraries</id>
-                <phase>prepare-package</phase>
-                <goals>
-                  <goal>java</goal>
-                </goals>
-                <configuration>
-                  <includePluginDependencies>true</includePluginDependencies>
-                  <includeProjectDependencies>false</includeProjectDependencies>
-                  <mainClass>io.quorate.packager.BundleSbom</mainClass>
-                  <arguments>
-                    <argument>${project.build.outputDirectory}/META-INF</argument>
-                    <argument>${project.build.outputDirectory}/META-INF/quorate-embedded/lib</argument>
-                  </arguments>
                 </configuration>
               </execution>
             </executions>
