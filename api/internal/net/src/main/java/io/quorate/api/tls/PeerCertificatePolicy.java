@@ -24,9 +24,9 @@ import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
  * A trust manager that adds etcd's checks to chain validation. Every certificate must match the
- * allowed common names or hosts. A client certificate must also not be revoked. On peer and metrics
- * listeners, it must match the client's address; as in etcd, client listeners do not check this. A
- * failed check aborts the handshake.
+ * allowed common names or hosts. It must also not be revoked, which etcd checks only for clients.
+ * On peer and metrics listeners, a client certificate must match the client's address; as in etcd,
+ * client listeners do not check this. A failed check aborts the handshake.
  */
 final class PeerCertificatePolicy extends X509ExtendedTrustManager {
     /** A longer list of CAs, which is only a hint for clients, may not fit a provider's buffer. */
@@ -106,6 +106,7 @@ final class PeerCertificatePolicy extends X509ExtendedTrustManager {
         delegate.checkServerTrusted(chain, authType, socket);
         preventResumption(((SSLSocket) socket).getHandshakeSession());
         checkAllowedNames(chain[0]);
+        checkRevocation(chain);
     }
 
     @Override
@@ -114,6 +115,7 @@ final class PeerCertificatePolicy extends X509ExtendedTrustManager {
         delegate.checkServerTrusted(chain, authType, engine);
         preventResumption(engine.getHandshakeSession());
         checkAllowedNames(chain[0]);
+        checkRevocation(chain);
     }
 
     @Override

@@ -98,10 +98,12 @@ public final class TlsContexts {
                 config.trustedCa().isPresent()
                         ? Optional.of(new ReloadingCaFile(config.trustedCa().get()))
                         : Optional.empty();
-        this.revocationLists = config.crl().map(RevocationLists::new);
-        // As in etcd, the file may appear after the start. Until then, all clients are refused.
-        if (requiresClientAuth() && config.crl().filter(Files::exists).isPresent()) {
-            var _ = revocationLists.orElseThrow().revokedSerials();
+        // As in etcd, the file has no effect without client certificates.
+        this.revocationLists =
+                config.crl().filter(_ -> requiresClientAuth()).map(RevocationLists::new);
+        // The file may appear after the start. Until then, all certificates are refused.
+        if (revocationLists.isPresent() && Files.exists(config.crl().orElseThrow())) {
+            var _ = revocationLists.get().revokedSerials();
         }
         this.addressCheck = AddressCheck.NONE;
         this.cache = new ConcurrentHashMap<>();

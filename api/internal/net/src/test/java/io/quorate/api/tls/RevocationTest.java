@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_16;
 
 import io.quorate.api.tls.pem.Pem;
 
@@ -84,6 +85,7 @@ final class RevocationTest {
                 "pem1 indented2",
                 "unterminated1 pem2",
                 "pem1 der2",
+                "pem1 wide2",
                 "der1 newline der2",
                 "der1 halfDer2"
             })
@@ -103,6 +105,17 @@ final class RevocationTest {
         assertContains(file + ": no such file", errorFor(0, server));
         write("pem0");
         assertEquals("", errorFor(0, server));
+    }
+
+    /** One connection in either direction is enough for two members to communicate. */
+    @Test
+    void memberDoesNotConnectToARevokedPeer() throws Exception {
+        TlsContexts member = server();
+        var peer = new TlsContexts(clients.get(1), TlsPolicy.DEFAULT);
+        write("pem2");
+        assertEquals("", errorFor(member, peer));
+        write("pem2 pem1");
+        assertContains(" revoked", errorFor(member, peer));
     }
 
     private void write(String parts) throws Exception {
@@ -125,6 +138,7 @@ final class RevocationTest {
             case "halfDer" -> new String(der, 0, der.length / 2, ISO_8859_1);
             case "pem" -> pem;
             case "crlf" -> pem.replace("\n", "\r\n");
+            case "wide" -> new String(pem.getBytes(UTF_16), ISO_8859_1);
             case "relabeled" -> Pem.block("CERTIFICATE", der);
             case "commented" -> pem.replaceAll("(?m)^", "# ");
             case "indented" -> pem.indent(2);
@@ -145,11 +159,13 @@ final class RevocationTest {
 
     /** Returns why the server refuses a client, or an empty string. */
     private String errorFor(int client, TlsContexts server) throws Exception {
+        return errorFor(new TlsContexts(clients.get(client), TlsPolicy.DEFAULT), server);
+    }
+
+    private static String errorFor(TlsContexts client, TlsContexts server) throws IOException {
         try {
             PeerSslContextTest.connect(
-                    new TlsContexts(clients.get(client), TlsPolicy.DEFAULT)
-                            .peerClientContext()
-                            .createSSLEngine(HOST, 1),
+                    client.peerClientContext().createSSLEngine(HOST, 1),
                     server.peerServerContext().createSSLEngine(HOST, 1));
             return "";
         } catch (SSLException e) {

@@ -251,6 +251,7 @@ class PrivateKeysIT {
     void startFailsWithoutRiskingOrLoggingThePin() {
         assertStartFails(clientKey + "&pin-value=" + PIN, "use pin-source=FILE");
         assertStartFails("pkcs11:object=client" + query, "2 tokens match");
+        assertStartFails("pkcs11:token=absent" + query, "no token matches");
         sh("touch final-try");
         assertStartFails(clientKey, "one try left");
         assertEquals("", sh("cat logins; rm final-try; echo not-$2 > pin"));

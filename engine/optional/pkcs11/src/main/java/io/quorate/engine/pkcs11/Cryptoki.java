@@ -258,7 +258,8 @@ final class Cryptoki {
 
     private static void check(String function, long status) throws KeyException {
         if (status == 0) return;
-        throw new KeyException("%s returned 0x%x; check the token".formatted(function, status));
+        throw new KeyException(
+                "%s returned the PKCS #11 error 0x%x; check the token".formatted(function, status));
     }
 
     private long call(Function function, long... arguments) {

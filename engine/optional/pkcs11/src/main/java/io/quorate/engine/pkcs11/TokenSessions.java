@@ -86,6 +86,10 @@ final class TokenSessions {
     private Token findToken(Pkcs11Uri uri) throws KeyException {
         List<Token> tokens = library.tokens().stream().filter(token -> token.matches(uri)).toList();
         if (tokens.size() == 1) return tokens.getFirst();
+        if (tokens.isEmpty()) {
+            throw new KeyException(
+                    "no token matches the URI; check that the token is present, and its label");
+        }
         throw new KeyException(
                 tokens.size() + " tokens match the URI; select one by token or serial");
     }

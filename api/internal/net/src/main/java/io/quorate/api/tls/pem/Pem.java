@@ -306,8 +306,10 @@ public final class Pem {
      */
     static List<byte[]> allBlocks(String text) throws IOException {
         List<Block> blocks = parseBlocks(text.getBytes(StandardCharsets.ISO_8859_1));
+        // Without the NUL bytes, the boundaries of a block in UTF-16 count too.
         long boundaries =
-                text.lines()
+                text.replace("\0", "")
+                        .lines()
                         .filter(line -> line.contains(BEGIN) || line.contains(END))
                         .filter(line -> !line.startsWith("#"))
                         .count();
