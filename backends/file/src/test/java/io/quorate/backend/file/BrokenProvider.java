@@ -12,7 +12,11 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -26,6 +30,8 @@ public final class BrokenProvider extends FaultyBackends.DelegatingProvider {
     private final StorageProvider backend =
             (StorageProvider) wrap(StorageProvider.class, new FileStorageProvider());
     private final AtomicInteger calls = new AtomicInteger();
+    private final Map<String, AtomicInteger> runningCalls = new ConcurrentHashMap<>();
+    private final Queue<Runnable> closeActions = new ConcurrentLinkedQueue<>();
     private volatile boolean skipsFsync;
     private volatile StateStore store;
     private volatile Path directory;
@@ -56,15 +62,26 @@ public final class BrokenProvider extends FaultyBackends.DelegatingProvider {
                 new Class<?>[] {type},
                 (_, method, arguments) -> {
                     if (skipsFsync && method.getName().startsWith("sync")) return null;
-                    Call call = new Call(target, method, arguments);
-                    boolean broken =
-                            bug.methods
-                                    .matcher(type.getSimpleName() + "." + method.getName())
-                                    .matches();
+                    String name = type.getSimpleName() + "." + method.getName();
+                    if (name.equals("StateStore.close") || name.equals("RaftLog.close")) {
+                        while (!closeActions.isEmpty()) closeActions.remove().run();
+                    }
                     return wrap(
-                            method.getReturnType(),
-                            broken ? bug.behavior.apply(call) : call.proceed());
+                            method.getReturnType(), invoke(name, new Call(target, method, arguments)));
                 });
+    }
+
+    private Object invoke(String name, Call call) throws Throwable {
+        running(name).incrementAndGet();
+        try {
+            return bug.methods.matcher(name).matches() ? bug.behavior.apply(call) : call.proceed();
+        } finally {
+            running(name).decrementAndGet();
+        }
+    }
+
+    private AtomicInteger running(String name) {
+        return runningCalls.computeIfAbsent(name, _ -> new AtomicInteger());
     }
 
     /** Replaces a method of the backend. */
@@ -107,6 +124,21 @@ public final class BrokenProvider extends FaultyBackends.DelegatingProvider {
         /** Returns a counter that all calls on this provider share. */
         AtomicInteger counter() {
             return calls;
+        }
+
+        boolean is(String methodName) {
+            return method.getName().equals(methodName);
+        }
+
+        /** Returns whether a method, such as {@code StateStore.defragment}, is being called. */
+        boolean overlaps(String name) {
+            return running(name).get() > 0;
+        }
+
+        /** Proceeds, and does damage just before the close, so that only a reopen shows it. */
+        Object damagingOnClose(Runnable damage) throws Throwable {
+            closeActions.add(damage);
+            return proceed();
         }
 
         Object proceed() throws Throwable {

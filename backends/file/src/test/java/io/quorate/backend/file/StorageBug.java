@@ -3,12 +3,16 @@ package io.quorate.backend.file;
 import io.quorate.backend.file.BrokenProvider.Behavior;
 import io.quorate.backend.file.BrokenProvider.Call;
 import io.quorate.spi.plugin.Settings;
+import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.LogIdentity;
 import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.RaftLog;
+import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.SnapshotInstaller;
+import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.spi.storage.StorageException.ClosedException;
 import io.quorate.spi.storage.StorageException.CorruptionException;
@@ -27,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /** Violations of one rule of the storage SPI each, with the TCK test that must detect them. */
@@ -119,10 +124,10 @@ enum StorageBug {
             "RaftLog.term",
             c -> (long) c.proceed() & 0xffffffffL),
     TRUNCATES_LARGE_ENTRY(
-            "Log.acceptsEntryOfMaximumBatchSize",
+            "Log.largeWritesMatchModel.0",
             "lengths differ",
             "RaftLog.append",
-            c -> c.with(0, List.of(new LogEntry(1, 1, 1, new byte[1])))),
+            c -> c.with(0, truncated(c.entries()))),
     LOG_SIZE_IS_ZERO("Log.sizeOnDiskCoversEntries", "size on disk", "RaftLog.sizeOnDisk", _ -> 0L),
     LOG_USABLE_AFTER_CLOSE(
             "Log.rejectsCallsAfterClose",
@@ -130,13 +135,13 @@ enum StorageBug {
             "RaftLog.compact",
             c -> c.on(ClosedException.class, _ -> null)),
     LOG_READS_RACE(
-            "Log.supportsConcurrentReadsDuringAppendsAndCompaction",
+            "Log.overlappingCallsMatchModel.0",
             "concurrent call",
             "RaftLog.read",
             StorageBug::notThreadSafe),
     LOG_CLEARS_INTERRUPT(
-            "Log.appendAndReadSucceedOnInterruptedThread",
-            "expected: <true>",
+            "Log.callsSucceedOnInterruptedThread",
+            "status was cleared",
             "RaftLog.append",
             StorageBug::clearInterrupt),
     COMPLETES_IN_MONITOR(
@@ -246,10 +251,10 @@ enum StorageBug {
             "StorageProvider.capabilities",
             _ -> new StorageProvider.Capabilities(511, 8 << 20, 64 << 20, true, false)),
     SMALL_BATCH_LIMIT(
-            "State.acceptsBatchOfAdvertisedSize",
-            "null",
+            "State.largeWritesMatchModel.1",
+            "after the commit",
             "StateStore.commit",
-            c -> c.with(0, batch(c.ops().subList(0, 1)))),
+            c -> withOps(c, op -> op instanceof WriteBatch.Put put && put.value().length < 1 << 20)),
     SEEKS_BY_KEY_PREFIX(
             "State.longKeysWithCommonPrefixAreOrdered",
             "expected: <3>",
@@ -352,8 +357,8 @@ enum StorageBug {
             "StateStore.verify",
             c -> c.on(ClosedException.class, _ -> null)),
     STORE_CLEARS_INTERRUPT(
-            "State.commitAndReadSucceedOnInterruptedThread",
-            "expected: <true>",
+            "State.callsSucceedOnInterruptedThread",
+            "status was cleared",
             "StateStore.commit",
             StorageBug::clearInterrupt),
     SIZE_NEVER_SHRINKS(
@@ -451,6 +456,307 @@ enum StorageBug {
             "verify missed",
             "StateStore.verify",
             _ -> null),
+
+    // Overlapping calls to a Raft log
+    READ_FAILS_DURING_APPEND(
+            "Log.overlappingCallsMatchModel.0",
+            "planted",
+            "RaftLog.(read|append)",
+            c -> failDuring(c, "append")),
+    READ_SEES_REPLACED_ENTRIES(
+            "Log.overlappingCallsMatchModel.1",
+            "expected",
+            "RaftLog.(read|append)",
+            c -> {
+                if (c.is("read")) return c.counter().get() > 0 ? List.of() : c.proceed();
+                return replaces(c) ? countWhilePending(c) : c.proceed();
+            }),
+    READ_FAILS_DURING_COMPACTION(
+            "Log.overlappingCallsMatchModel.2",
+            "planted",
+            "RaftLog.(read|compact)",
+            c -> failDuring(c, "compact")),
+    COMPACTION_LOSES_PENDING_APPEND(
+            "Log.overlappingCallsMatchModel.2",
+            "after a reopen",
+            "RaftLog.compact",
+            c ->
+                    c.log().durableIndex() < c.log().lastIndex()
+                            ? c.damagingOnClose(() -> damageLastEntry(c.log()))
+                            : c.proceed()),
+    LOG_SIZE_FAILS_DURING_RESET(
+            "Log.overlappingCallsMatchModel.3",
+            "planted",
+            "RaftLog.(sizeOnDisk|reset)",
+            c -> failDuring(c, "reset")),
+    READ_FAILS_DURING_RESET(
+            "Log.overlappingCallsMatchModel.3",
+            "planted",
+            "RaftLog.(term|reset)",
+            c -> failDuring(c, "reset")),
+    READ_FAILS_DURING_CLOSE(
+            "Log.overlappingCallsMatchModel.4",
+            "planted",
+            "RaftLog.(read|term|close)",
+            c -> failDuring(c, "close")),
+    LOG_CLOSE_CLEARS_INTERRUPT(
+            "Log.callsSucceedOnInterruptedThread",
+            "status was cleared",
+            "RaftLog.close",
+            StorageBug::clearInterrupt),
+    COMMIT_INDEX_NEVER_DECREASES(
+            "Log.hardStateMayLagBehindEntries",
+            "hard state",
+            "RaftLog.append",
+            c ->
+                    c.arguments[1] instanceof HardState state
+                                    && state.commit() < c.log().hardState().commit()
+                            ? c.with(1, null)
+                            : c.proceed()),
+    COMPACTS_ONLY_TO_COMMIT_INDEX(
+            "Log.hardStateMayLagBehindEntries",
+            "expected: <15>",
+            "RaftLog.compact",
+            c -> c.with(0, Math.min((long) c.arguments[0], c.log().hardState().commit()))),
+
+    // Large writes to a Raft log
+    LOSES_LARGE_ENTRY_ON_REOPEN(
+            "Log.largeWritesMatchModel.0",
+            "and a reopen",
+            "RaftLog.append",
+            c ->
+                    c.entries().getFirst().data().length > Limit.BYTES
+                            ? c.damagingOnClose(() -> damageLastEntry(c.log()))
+                            : c.proceed()),
+    LIMITS_BYTES_OF_APPEND(
+            "Log.largeWritesMatchModel.1",
+            "planted",
+            "RaftLog.append",
+            c ->
+                    c.entries().stream().mapToLong(entry -> entry.data().length).sum() > 64 << 20
+                            ? fatal()
+                            : c.proceed()),
+    LIMITS_ENTRIES_OF_APPEND(
+            "Log.largeWritesMatchModel.2",
+            "last index",
+            "RaftLog.append",
+            c -> c.with(0, c.entries().stream().limit(1 << 18).toList())),
+    LIMITS_ENTRIES_OF_READ(
+            "Log.largeWritesMatchModel.2",
+            "but was: <65535>",
+            "RaftLog.read",
+            c -> ((List<?>) c.proceed()).stream().limit(Limit.COUNT).toList()),
+    READ_LIMIT_OVERFLOWS(
+            "Log.largeWritesMatchModel.3",
+            "but was: <1>",
+            "RaftLog.read",
+            c -> c.with(2, (long) c.arguments[2] & Integer.MAX_VALUE)),
+    SPLITS_LARGE_APPEND(
+            "Reopen.logWritesAreAtomicAtAnyCrashPoint.3",
+            "partial batch",
+            "RaftLog.append",
+            c -> {
+                List<LogEntry> entries = c.entries();
+                if (entries.size() <= Limit.COUNT) return c.proceed();
+                c.log().append(entries.subList(0, Limit.COUNT), null).join();
+                return c.with(0, entries.subList(Limit.COUNT, entries.size()));
+            }),
+
+    // Overlapping calls to a state store
+    LOSES_COMMIT_DURING_SYNC(
+            "State.overlappingCallsMatchModel.0",
+            "the overlapping calls",
+            "StateStore.commit",
+            c -> {
+                if (c.arguments[2] == Durability.SYNC) return countWhilePending(c);
+                return c.counter().get() > 0 ? c.with(0, new WriteBatch()) : c.proceed();
+            }),
+    DEFRAGMENT_FORGETS_COMMITS(
+            "State.overlappingCallsMatchModel.1",
+            "the overlapping calls",
+            "StateStore.defragment",
+            c -> rewrite(c.store(), c.store().view(), _ -> true)),
+    DEFRAGMENT_FORGETS_COMMITS_ON_REOPEN(
+            "State.overlappingCallsMatchModel.1",
+            "after a reopen",
+            "StateStore.commit",
+            c -> c.overlaps("StateStore.defragment") ? losePutsOnClose(c, _ -> true) : c.proceed()),
+    DEFRAGMENT_FORGETS_DELETES(
+            "State.overlappingCallsMatchModel.1",
+            "the overlapping calls",
+            "StateStore.commit",
+            c -> withOps(c, op -> !(op instanceof WriteBatch.Delete && c.overlaps("StateStore.defragment")))),
+    DEFRAGMENT_FORGETS_CLEARS(
+            "State.overlappingCallsMatchModel.1",
+            "the overlapping calls",
+            "StateStore.commit",
+            c -> withOps(c, op -> !(op instanceof WriteBatch.Clear && c.overlaps("StateStore.defragment")))),
+    DEFRAGMENT_FORGETS_COMMITS_ON_CRASH(
+            "Reopen.stateWritesAreAtomicAtAnyCrashPoint.4",
+            "recovered",
+            "StateStore.commit",
+            c -> c.overlaps("StateStore.defragment") ? c.with(2, Durability.LAZY) : c.proceed()),
+    SIZE_FAILS_DURING_DEFRAGMENT(
+            "State.overlappingCallsMatchModel.1",
+            "planted",
+            "StateStore.(sizeOnDisk|defragment)",
+            c -> failDuring(c, "defragment")),
+    READ_FAILS_DURING_DEFRAGMENT(
+            "State.overlappingCallsMatchModel.1",
+            "planted",
+            "ReadView.get|StateStore.defragment",
+            c -> failDuring(c, "defragment")),
+    DEFRAGMENTS_RACE(
+            "State.overlappingCallsMatchModel.2",
+            "concurrent call",
+            "StateStore.defragment",
+            StorageBug::notThreadSafe),
+    STAGING_LOSES_COMMITS(
+            "State.overlappingCallsMatchModel.3",
+            "the overlapping calls",
+            "StateStore.commit",
+            c -> withOps(c, _ -> !c.overlaps("SnapshotInstaller.prepare"))),
+    INSTALL_FAILS_PENDING_SYNC(
+            "State.overlappingCallsMatchModel.3",
+            "planted",
+            "StateStore.commit",
+            c ->
+                    ((CompletableFuture<?>) c.proceed())
+                            .thenRun(() -> {
+                                if (c.overlaps("SnapshotInstaller.commit")) fatal();
+                            })),
+    INSTALLER_IS_THREAD_CONFINED(
+            "State.overlappingCallsMatchModel.3",
+            "another thread",
+            "StateStore.beginInstall|SnapshotInstaller.commit",
+            c -> confine(c, "beginInstall")),
+    DEFRAGMENT_UNDOES_INSTALL(
+            "State.overlappingCallsMatchModel.4",
+            "the overlapping calls",
+            "StateStore.defragment",
+            c -> {
+                try (ReadView before = c.store().view()) {
+                    c.proceed();
+                    boolean installed = c.store().applied().term() != before.applied().term();
+                    return installed ? rewrite(c.store(), before, _ -> true) : null;
+                }
+            }),
+    DEFRAGMENT_DELETES_STAGED_SNAPSHOT(
+            "State.overlappingCallsMatchModel.4",
+            "planted",
+            "StateStore.(beginInstall|defragment)|SnapshotInstaller.commit",
+            c -> {
+                if (c.is("commit")) return c.counter().get() > 0 ? fatal() : c.proceed();
+                c.counter().set(c.is("defragment") ? 1 : 0);
+                return c.proceed();
+            }),
+    CLOSE_FAILS_DEFRAGMENT(
+            "State.overlappingCallsMatchModel.5",
+            "planted",
+            "StateStore.defragment",
+            c -> {
+                c.on(ClosedException.class, _ -> fatal());
+                return c.overlaps("StateStore.close") ? fatal() : null;
+            }),
+    CLOSE_FAILS_STAGING(
+            "State.overlappingCallsMatchModel.5",
+            "planted",
+            "SnapshotInstaller.(put|prepare)",
+            c -> c.on(ClosedException.class, _ -> fatal())),
+    CLOSE_OF_STORE_ENDS_SCAN_SILENTLY(
+            "State.overlappingCallsMatchModel.5",
+            "AssertionFailedError",
+            "Cursor.next|StateStore.close",
+            c -> {
+                if (c.is("close")) c.counter().set(1);
+                return c.is("next") && c.counter().get() > 0 ? false : c.proceed();
+            }),
+    VIEW_IS_THREAD_CONFINED(
+            "State.supportsThousandOpenViews",
+            "another thread",
+            "StateStore.view|ReadView.get",
+            c -> confine(c, "view")),
+    SYNC_COMPLETES_IN_MONITOR(
+            "State.allowsCallsFromCompletionCallback",
+            "the store is locked",
+            "StateStore.(commit|view)",
+            StorageBug::completeInMonitor),
+    DEFRAGMENT_CLEARS_INTERRUPT(
+            "State.callsSucceedOnInterruptedThread",
+            "status was cleared",
+            "StateStore.defragment",
+            StorageBug::clearInterrupt),
+    SKIPS_SYNC_AT_SAME_POSITION(
+            "State.commitsAtSamePositionSurviveReopen",
+            "and a reopen",
+            "StateStore.commit",
+            c -> c.store().durableApplied().equals(c.arguments[1]) ? c.with(2, Durability.LAZY) : c.proceed()),
+    SAME_POSITION_NOT_SYNCED(
+            "BlackBox.durableStateSurvivesPowerLoss.6",
+            "after SYNC_AT_SAME_POSITION",
+            "StateStore.commit",
+            c -> c.withoutFsyncIf(c.store().durableApplied().equals(c.arguments[1]))),
+    SKIPS_INSTALL_AT_SAME_POSITION(
+            "State.installsSnapshotFromOwnView",
+            "after the install",
+            "StateStore.beginInstall|SnapshotInstaller.commit",
+            c -> {
+                if (c.is("commit")) return c.counter().get() > 0 ? null : c.proceed();
+                c.counter().set(c.store().applied().equals(c.arguments[0]) ? 1 : 0);
+                return c.proceed();
+            }),
+
+    // Large writes to a state store
+    LOSES_LARGE_VALUE_ON_REOPEN(
+            "State.largeWritesMatchModel.0",
+            "the commit and a reopen",
+            "StateStore.commit",
+            c -> losePutsOnClose(c, put -> put.value().length > Limit.BYTES)),
+    LOSES_LONG_KEY_ON_REOPEN(
+            "State.largeWritesMatchModel.3",
+            "the commit and a reopen",
+            "StateStore.commit",
+            c -> losePutsOnClose(c, put -> put.key().length > Short.MAX_VALUE)),
+    DEFRAGMENT_DROPS_LARGE_VALUE(
+            "State.largeWritesMatchModel.0",
+            "a defragmentation",
+            "StateStore.defragment",
+            c -> rewrite(c.store(), c.store().view(), put -> put.value().length <= Limit.BYTES)),
+    INSTALL_TRUNCATES_LARGE_VALUE(
+            "State.largeWritesMatchModel.0",
+            "an install",
+            "SnapshotInstaller.put",
+            c -> c.with(2, truncated((byte[]) c.arguments[2]))),
+    SPLITS_BATCH_BY_BYTES(
+            "State.largeWritesMatchModel.1",
+            "partial batch",
+            "StateStore.commit",
+            c -> ((WriteBatch) c.arguments[0]).bytes() > Limit.BYTES ? commitInHalves(c) : c.proceed()),
+    SPLITS_BATCH_BY_COUNT(
+            "State.largeWritesMatchModel.2",
+            "partial batch",
+            "StateStore.commit",
+            c -> c.ops().size() > Limit.COUNT ? commitInHalves(c) : c.proceed()),
+    SPLITS_BATCH_ON_DISK(
+            "Reopen.stateWritesAreAtomicAtAnyCrashPoint.3",
+            "matches no commit",
+            "StateStore.commit",
+            c -> c.ops().size() > Limit.COUNT ? commitInHalves(c) : c.proceed()),
+    LIMITS_DELETES_OF_BATCH(
+            "State.largeWritesMatchModel.2",
+            "a deletion",
+            "StateStore.commit",
+            c -> withOps(c, op -> op instanceof WriteBatch.Put || c.counter().incrementAndGet() <= Limit.COUNT)),
+    LOSES_VALUE_OF_BLOCK_SIZE(
+            "State.largeWritesMatchModel.3",
+            "after the commit",
+            "StateStore.commit",
+            c -> withOps(c, op -> !(op instanceof WriteBatch.Put put && put.value().length == 1 << 16))),
+    DEFRAGMENT_DROPS_KEYSPACE(
+            "State.largeWritesMatchModel.4",
+            "a defragmentation",
+            "StateStore.defragment",
+            c -> rewrite(c.store(), c.store().view(), put -> put.keyspace().id() != 40)),
 
     // Provider
     LOG_IGNORES_SETTINGS(
@@ -614,6 +920,12 @@ enum StorageBug {
             "SnapshotInstaller.(put|prepare)",
             c -> c.on(NoSpaceException.class, _ -> fatal()));
 
+    /** The hidden limits of the bugs that concern large writes. */
+    private static final class Limit {
+        static final int BYTES = 16 << 20;
+        static final int COUNT = 65_535;
+    }
+
     /** The suite, the test method and optionally the index of its argument, separated by dots. */
     final String test;
 
@@ -684,6 +996,87 @@ enum StorageBug {
                 .commit((WriteBatch) call.arguments[0], call.store().applied(), Durability.SYNC)
                 .join();
         return call.with(0, new WriteBatch());
+    }
+
+    private static Object commitInHalves(Call call) throws Throwable {
+        List<WriteBatch.Op> ops = call.ops();
+        int half = ops.size() / 2;
+        call.store().commit(batch(ops.subList(0, half)), call.store().applied(), Durability.SYNC).join();
+        return call.with(0, batch(ops.subList(half, ops.size())));
+    }
+
+    private static Object withOps(Call call, Predicate<WriteBatch.Op> filter) throws Throwable {
+        return call.with(0, batch(call.ops().stream().filter(filter).toList()));
+    }
+
+    private static Object losePutsOnClose(Call call, Predicate<WriteBatch.Put> lost) throws Throwable {
+        WriteBatch deletion = new WriteBatch();
+        for (WriteBatch.Op op : call.ops()) {
+            if (op instanceof WriteBatch.Put put && lost.test(put)) deletion.delete(put.keyspace(), put.key());
+        }
+        StateStore store = call.store();
+        return call.damagingOnClose(() -> store.commit(deletion, store.applied(), Durability.SYNC).join());
+    }
+
+    /** Replaces the state with some records of a view, and closes the view. */
+    private static Object rewrite(StateStore store, ReadView view, Predicate<WriteBatch.Put> kept) {
+        try (view;
+                SnapshotInstaller installer = store.beginInstall(view.applied())) {
+            for (int id = 0; id < 256; id++) {
+                Keyspace keyspace = new Keyspace(id, "");
+                try (Cursor cursor = view.cursor(keyspace, null, null, false)) {
+                    while (cursor.next()) {
+                        var put = new WriteBatch.Put(keyspace, cursor.key(), cursor.value());
+                        if (kept.test(put)) installer.put(keyspace, put.key(), put.value());
+                    }
+                }
+            }
+            installer.commit();
+        }
+        return null;
+    }
+
+    private static byte[] truncated(byte[] data) {
+        return Arrays.copyOf(data, Math.min(data.length, Limit.BYTES));
+    }
+
+    private static List<LogEntry> truncated(List<LogEntry> entries) {
+        return entries.stream()
+                .map(e -> new LogEntry(e.index(), e.term(), e.type(), truncated(e.data())))
+                .toList();
+    }
+
+    private static void damageLastEntry(RaftLog log) {
+        long index = log.lastIndex();
+        log.append(List.of(new LogEntry(index, log.term(index), 0, new byte[1])), null).join();
+    }
+
+    /** Fails the other intercepted calls that start while the given method is running. */
+    private static Object failDuring(Call call, String method) throws Throwable {
+        if (!call.is(method)) return call.counter().get() > 0 ? fatal() : call.proceed();
+        call.counter().incrementAndGet();
+        try {
+            // Stands for I/O, during which another thread runs even on one core.
+            LockSupport.parkNanos(100_000);
+            return call.proceed();
+        } finally {
+            call.counter().decrementAndGet();
+        }
+    }
+
+    /** Counts a call until its future completes. */
+    private static Object countWhilePending(Call call) throws Throwable {
+        CompletableFuture<?> future = (CompletableFuture<?>) call.proceed();
+        call.counter().incrementAndGet();
+        return future.thenRun(call.counter()::decrementAndGet);
+    }
+
+    /** Accepts calls only from the thread that last called the given method. */
+    private static Object confine(Call call, String method) throws Throwable {
+        int thread = (int) Thread.currentThread().threadId();
+        if (call.is(method)) call.counter().set(thread);
+        if (call.counter().get() != thread) throw new IllegalStateException("another thread");
+        return call.proceed();
     }
 
     private static Object clearFirst(Call call) throws Throwable {

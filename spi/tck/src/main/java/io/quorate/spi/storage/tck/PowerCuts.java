@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogEntry;
+import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StateStore.Durability;
@@ -66,7 +67,8 @@ final class PowerCuts {
         DURABLE_APPLIED,
         INSTALL,
         DEFRAGMENT,
-        REOPEN
+        REOPEN,
+        SYNC_AT_SAME_POSITION
     }
 
     private static List<LogEntry> newEntries() {
@@ -190,6 +192,13 @@ final class PowerCuts {
             case INSTALL -> {
                 WriterProcess.report(2 * BATCHES);
                 WORKLOAD.stateAfter(2 * BATCHES).installIn(store);
+            }
+            case SYNC_AT_SAME_POSITION -> {
+                // The position alone is synced first, so only the records are not durable yet.
+                LogPosition position = Workload.position(BATCHES + 1);
+                await(store.commit(new WriteBatch(), position, Durability.SYNC));
+                WriterProcess.report(BATCHES + 1);
+                last = WORKLOAD.commit(store, BATCHES + 1, Durability.SYNC);
             }
             case DURABLE_APPLIED -> {}
             case DEFRAGMENT -> store.defragment();

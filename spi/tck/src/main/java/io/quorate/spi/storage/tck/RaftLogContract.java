@@ -20,6 +20,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -34,13 +36,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Functional tests of the {@link RaftLog} contract, without restarts. Every provider of a Raft log
- * extends this class.
+ * Functional tests of the {@link RaftLog} contract, without crashes. Every provider of a Raft log
+ * extends this class. The tests of overlapping calls and large writes also reopen a durable log.
  */
 public abstract class RaftLogContract {
     private static final long TIMEOUT_SECONDS = 60;
 
     @TempDir Path directory;
+    private TestStorageEnv env;
     private RaftLog log;
 
     /** Returns the provider under test. */
@@ -56,7 +59,19 @@ public abstract class RaftLogContract {
         assumeTrue(
                 provider().parts().contains(StorageProvider.Part.LOG),
                 "the provider has no Raft log");
-        log = provider().openLog(TestStorageEnv.forDirectory(directory).with(smallFileSettings()));
+        open(TestStorageEnv.forDirectory(directory).with(smallFileSettings()));
+    }
+
+    private void open(TestStorageEnv newEnv) {
+        if (log != null) log.close();
+        env = newEnv;
+        log = provider().openLog(env);
+    }
+
+    /** Reopens a durable log, and asserts that it matches a model. */
+    private void assertSurvivesReopen(LogModel model, String operation) {
+        if (provider().capabilities().durable()) open(env);
+        assertEquals("", model.difference(log), "after " + operation + " and a reopen");
     }
 
     @AfterEach
@@ -382,18 +397,64 @@ public abstract class RaftLogContract {
         }
     }
 
+    /** Uses the default settings. A quick check only appends the batch. */
+    @ParameterizedTest
+    @EnumSource
+    void largeWritesMatchModel(LargeWrites.Append shape, @TempDir Path other) {
+        open(TestStorageEnv.forDirectory(other));
+        List<LogEntry> entries = LargeWrites.entries(shape, provider().capabilities());
+        HardState state = new HardState(2, 7, 0);
+        LogModel model = LogModel.of(log).append(entries, state);
+        CompletableFuture<Void> durable = log.append(entries, state);
+        assertEquals("", model.difference(log), "after the append");
+        await(durable);
+        assertEquals(entries.size(), log.durableIndex());
+        assertSurvivesReopen(model, "the append");
+        if (Seeds.isQuickCheck()) return;
+
+        for (long maxBytes : new long[] {1 << 20, 1L << 32}) assertReadsInPages(entries, maxBytes);
+
+        int keptCount = entries.size() / 2;
+        List<LogEntry> replacement = entries(keptCount + 1, keptCount + 2, 2);
+        await(log.append(replacement, null));
+        model = model.append(replacement, null);
+        assertSurvivesReopen(model, "a replacement");
+
+        log.compact(keptCount + 1);
+        assertSurvivesReopen(model.compact(keptCount + 1), "a compaction");
+    }
+
+    /** Asserts that each read returns the longest prefix that fits. */
+    private void assertReadsInPages(List<LogEntry> entries, long maxBytes) {
+        for (int from = 0, to; from < entries.size(); from = to) {
+            long bytes = entries.get(from).data().length;
+            for (to = from + 1; to < entries.size(); to++) {
+                bytes += entries.get(to).data().length;
+                if (bytes > maxBytes) break;
+            }
+            assertEntriesEqual(
+                    entries.subList(from, to), log.read(from + 1, entries.size() + 1, maxBytes));
+        }
+    }
+
     /**
-     * Uses the default settings. The log must accept this size because a single entry can produce
-     * an entire state store batch.
+     * A member omits commit indexes that it can recover, and an offline tool writes the hard state
+     * after the entries.
      */
     @Test
-    void acceptsEntryOfMaximumBatchSize(@TempDir Path storeDirectory) {
-        try (RaftLog defaultLog = provider().openLog(TestStorageEnv.forDirectory(storeDirectory))) {
-            List<LogEntry> entries =
-                    List.of(entry(1, 1, (int) StateStoreContract.MIN_BATCH_LIMIT_BYTES));
-            await(defaultLog.append(entries, null));
-            assertEntriesEqual(entries, defaultLog.read(1, 2, Long.MAX_VALUE));
+    void hardStateMayLagBehindEntries() {
+        List<LogEntry> entries = entries(1, 20, 3);
+        LogModel model = LogModel.of(log).append(entries, null);
+        await(log.append(entries, null));
+        assertSurvivesReopen(model, "an append without a hard state");
+        for (HardState state : List.of(new HardState(3, 1, 10), new HardState(4, 2, 5))) {
+            await(log.append(List.of(), state));
+            model = model.append(List.of(), state);
+            assertSurvivesReopen(model, "a change of the commit index");
         }
+        log.compact(15);
+        model.compact(15).assertMatches(log);
+        assertSurvivesReopen(model.compact(15), "a compaction beyond the commit index");
     }
 
     @Test
@@ -407,19 +468,19 @@ public abstract class RaftLogContract {
     }
 
     @Test
-    void appendAndReadSucceedOnInterruptedThread() {
-        Thread.currentThread().interrupt();
-        try {
-            CompletableFuture<Void> future = log.append(entries(1, 3, 1), null);
-            assertTrue(Thread.interrupted());
-            await(future);
-            assertEquals(3, log.durableIndex());
-        } finally {
-            Thread.interrupted();
+    void callsSucceedOnInterruptedThread() {
+        Workload workload = Workload.SNAPSHOTS;
+        Races.whileInterrupted(() -> log.initialize(Workload.IDENTITY));
+        Races.whileInterrupted(() -> await(workload.append(log, 1)));
+        Races.whileInterrupted(() -> log.compact(5));
+        Races.whileInterrupted(() -> workload.logAfter(1, 5).assertMatches(log));
+        Races.whileInterrupted(() -> log.reset(20, 1));
+        CompletableFuture<Void> pending = workload.append(log, 2);
+        Races.whileInterrupted(log::close);
+        await(pending);
+        if (provider().capabilities().durable()) {
+            assertSurvivesReopen(workload.logAfter(2, 20), "interrupts");
         }
-        Thread.currentThread().interrupt();
-        assertEntriesEqual(entries(1, 3, 1), log.read(1, 4, Long.MAX_VALUE));
-        assertTrue(Thread.interrupted());
     }
 
     @Test
@@ -516,14 +577,7 @@ public abstract class RaftLogContract {
         for (int i = 1; i <= Seeds.repetitions(20); i++) {
             await(
                     log.append(entries(i, i, 1), null)
-                            .thenRun(() ->
-                                    Races.start(log::lastIndex)
-                                            .orTimeout(20, TimeUnit.SECONDS)
-                                            .exceptionally(e -> {
-                                                throw new AssertionError(
-                                                        "the log is locked in a callback", e);
-                                            })
-                                            .join()));
+                            .thenRun(() -> Races.assertNotLocked("the log", log::lastIndex)));
         }
     }
 
@@ -539,27 +593,17 @@ public abstract class RaftLogContract {
         }
     }
 
-    @Test
-    @FullRunOnly
-    void supportsConcurrentReadsDuringAppendsAndCompaction() {
-        await(log.append(entries(1, 100, 1), null));
-        Races.readWhile(
-                () -> {
-                    long first = log.baseIndex() + 1;
-                    long last = log.lastIndex();
-                    try {
-                        assertEntriesEqual(
-                                entries(first, last, 1), log.read(first, last + 1, Long.MAX_VALUE));
-                        assertEquals(1, log.term(last));
-                    } catch (IllegalArgumentException e) {
-                        if (log.baseIndex() < first) throw e;
-                    }
-                },
-                () -> {
-                    for (long i = 100; i < 100 + 20L * Seeds.repetitions(100); i += 20) {
-                        await(log.append(entries(i + 1, i + 20, 1), new HardState(1, 1, i)));
-                        log.compact(i - 90);
-                    }
+    @ParameterizedTest
+    @EnumSource
+    void overlappingCallsMatchModel(LogRace.Overlap overlap) {
+        Seeds.forEachSeed(
+                4,
+                seed -> {
+                    LogRace race = new LogRace(log, new Random(seed));
+                    race.run(overlap);
+                    open(env);
+                    if (provider().capabilities().durable()) race.assertRecovered(log);
+                    assertEquals(List.of(), env.reportedFailures());
                 });
     }
 }

@@ -378,7 +378,7 @@ public abstract class ReopenContract {
     // ---- kill -9 of a child process ----
 
     @ParameterizedTest
-    @EnumSource
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "DEFRAGMENTATIONS")
     @FullRunOnly
     void logWritesAreAtomicAtAnyCrashPoint(Workload workload) throws IOException {
         assumePart(Part.LOG);
@@ -424,7 +424,8 @@ public abstract class ReopenContract {
                     switch (workload) {
                         case SMALL_BATCHES -> 60;
                         case LARGE_BATCHES -> 10;
-                        case SNAPSHOTS -> 30;
+                        case SNAPSHOTS, DEFRAGMENTATIONS -> 30;
+                        case HUGE_BATCHES -> 4;
                     };
             Seeds.forEachSeed(
                     images,

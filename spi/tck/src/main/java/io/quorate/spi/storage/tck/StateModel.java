@@ -1,6 +1,8 @@
 package io.quorate.spi.storage.tck;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.spi.storage.Cursor;
@@ -15,7 +17,9 @@ import io.quorate.spi.storage.WriteBatch;
 import org.jspecify.annotations.Nullable;
 
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
@@ -30,6 +34,24 @@ import java.util.function.Consumer;
  * tests.
  */
 record StateModel(LogPosition applied, Map<Keyspace, TreeMap<byte[], byte[]>> keyspaces) {
+    static StateModel empty(LogPosition applied) {
+        Map<Keyspace, TreeMap<byte[], byte[]>> keyspaces = new HashMap<>();
+        for (Keyspace keyspace : StateStoreContract.KEYSPACES) keyspaces.put(keyspace, newMap());
+        return new StateModel(applied, keyspaces);
+    }
+
+    /** Returns the keyspace with an ID. */
+    static Keyspace keyspace(int id) {
+        return StateStoreContract.KEYSPACES.stream()
+                .filter(keyspace -> keyspace.id() == id)
+                .findFirst()
+                .orElseGet(() -> new Keyspace(id, "keyspace" + id));
+    }
+
+    private static TreeMap<byte[], byte[]> newMap() {
+        return new TreeMap<>(Arrays::compareUnsigned);
+    }
+
     static StateModel of(StateStore store) {
         Map<Keyspace, TreeMap<byte[], byte[]>> keyspaces = new HashMap<>();
         try (ReadView view = store.view()) {
@@ -46,7 +68,7 @@ record StateModel(LogPosition applied, Map<Keyspace, TreeMap<byte[], byte[]>> ke
             byte @Nullable [] from,
             byte @Nullable [] to,
             boolean descending) {
-        TreeMap<byte[], byte[]> map = new TreeMap<>(Arrays::compareUnsigned);
+        TreeMap<byte[], byte[]> map = newMap();
         byte[] previousKey = null;
         try (Cursor cursor = view.cursor(keyspace, from, to, descending)) {
             while (cursor.next()) {
@@ -62,14 +84,34 @@ record StateModel(LogPosition applied, Map<Keyspace, TreeMap<byte[], byte[]>> ke
         return map;
     }
 
-    private TreeMap<byte[], byte[]> content(Keyspace keyspace) {
+    /** Returns the records of a keyspace, which the caller must not modify. */
+    TreeMap<byte[], byte[]> content(Keyspace keyspace) {
         return Objects.requireNonNull(keyspaces.get(keyspace));
+    }
+
+    private List<Keyspace> sortedKeyspaces() {
+        return keyspaces.keySet().stream().sorted(Comparator.comparingInt(Keyspace::id)).toList();
     }
 
     private StateModel copyAt(LogPosition position) {
         Map<Keyspace, TreeMap<byte[], byte[]>> copy = new HashMap<>();
         keyspaces.forEach((keyspace, map) -> copy.put(keyspace, new TreeMap<>(map)));
         return new StateModel(position, copy);
+    }
+
+    /** Returns the model after committing a batch. */
+    StateModel with(WriteBatch batch, LogPosition position) {
+        Map<Keyspace, TreeMap<byte[], byte[]>> next = copyAt(position).keyspaces;
+        for (WriteBatch.Op op : batch.ops()) {
+            switch (op) {
+                case WriteBatch.Put(Keyspace keyspace, byte[] key, byte[] value) ->
+                        next.computeIfAbsent(keyspace, _ -> newMap()).put(key, value);
+                case WriteBatch.Delete(Keyspace keyspace, byte[] key) ->
+                        next.computeIfAbsent(keyspace, _ -> newMap()).remove(key);
+                case WriteBatch.Clear(Keyspace keyspace) -> next.put(keyspace, newMap());
+            }
+        }
+        return new StateModel(position, next);
     }
 
     /** Returns the model after committing one put at the next index. */
@@ -99,8 +141,8 @@ record StateModel(LogPosition applied, Map<Keyspace, TreeMap<byte[], byte[]>> ke
         if (roll == 1) return installRandomSnapshot(random, store, onAttempt, onSync);
         LogPosition position =
                 new LogPosition(applied.index() + 1 + random.nextInt(2), applied.term());
-        StateModel next = copyAt(position);
-        WriteBatch batch = next.applyRandomBatch(random);
+        WriteBatch batch = randomBatch(random);
+        StateModel next = with(batch, position);
         boolean sync = random.nextInt(20) == 0;
         onAttempt.accept(next);
         CompletableFuture<Void> future =
@@ -109,31 +151,23 @@ record StateModel(LogPosition applied, Map<Keyspace, TreeMap<byte[], byte[]>> ke
         return next;
     }
 
-    /**
-     * Applies random changes to this model in place, and returns them as a batch. Call this only on
-     * a new copy.
-     */
-    private WriteBatch applyRandomBatch(Random random) {
+    private static WriteBatch randomBatch(Random random) {
         WriteBatch batch = new WriteBatch();
         int count = random.nextInt(12);
         for (int i = 0; i < count; i++) {
             Keyspace keyspace =
                     StateStoreContract.KEYSPACES.get(
                             random.nextInt(StateStoreContract.KEYSPACES.size()));
-            TreeMap<byte[], byte[]> map = content(keyspace);
             byte[] key = randomKey(random);
             int roll = random.nextInt(200);
             if (roll == 0) {
                 batch.clear(keyspace);
-                map.clear();
             } else if (roll < 70) {
                 batch.delete(keyspace, key);
-                map.remove(key);
             } else {
                 byte[] value = new byte[random.nextInt(random.nextInt(20) == 0 ? 5000 : 60)];
                 random.nextBytes(value);
                 batch.put(keyspace, key, value);
-                map.put(key, value);
             }
         }
         return batch;
@@ -152,8 +186,7 @@ record StateModel(LogPosition applied, Map<Keyspace, TreeMap<byte[], byte[]>> ke
             BiConsumer<CompletableFuture<Void>, StateModel> onSync) {
         LogPosition position =
                 new LogPosition(applied.index() + random.nextInt(10), applied.term() + 1);
-        StateModel next = copyAt(position);
-        next.applyRandomBatch(random);
+        StateModel next = with(randomBatch(random), position);
         onAttempt.accept(next);
         next.installIn(store);
         onSync.accept(CompletableFuture.completedFuture(null), next);
@@ -162,10 +195,40 @@ record StateModel(LogPosition applied, Map<Keyspace, TreeMap<byte[], byte[]>> ke
 
     void installIn(StateStore store) {
         try (SnapshotInstaller installer = store.beginInstall(applied)) {
-            for (Keyspace keyspace : StateStoreContract.KEYSPACES) {
-                content(keyspace).forEach((k, v) -> installer.put(keyspace, k, v));
-            }
+            putAll(installer);
             installer.commit();
+        }
+    }
+
+    void putAll(SnapshotInstaller installer) {
+        for (Keyspace keyspace : sortedKeyspaces()) {
+            content(keyspace).forEach((k, v) -> installer.put(keyspace, k, v));
+        }
+    }
+
+    /** Asserts that a store matches this model, whichever method reads it. */
+    void assertReadBack(StateStore store, String when) {
+        assertEquals(applied, store.applied(), when);
+        try (ReadView view = store.view()) {
+            assertEquals("", difference(view), when);
+            assertReadBack(view);
+        }
+    }
+
+    /** Reads every record in the ways that {@link #difference} does not. */
+    void assertReadBack(ReadView view) {
+        for (Keyspace keyspace : sortedKeyspaces()) {
+            try (Cursor cursor = view.cursor(keyspace, null, null, /* descending= */ true)) {
+                content(keyspace)
+                        .descendingMap()
+                        .forEach((key, value) -> {
+                            assertTrue(cursor.next(), "a descending scan ends early");
+                            assertArrayEquals(key, cursor.key(), "descending scan");
+                            StateStoreContract.assertPrefixAndSuffix(value, cursor, 128, 16);
+                            assertArrayEquals(value, view.get(keyspace, key), "get");
+                        });
+                assertFalse(cursor.next(), "a descending scan has too many records");
+            }
         }
     }
 
@@ -202,7 +265,7 @@ record StateModel(LogPosition applied, Map<Keyspace, TreeMap<byte[], byte[]>> ke
 
     String difference(ReadView view) {
         if (!view.applied().equals(applied)) return view.applied() + ", not " + applied;
-        for (Keyspace keyspace : StateStoreContract.KEYSPACES) {
+        for (Keyspace keyspace : sortedKeyspaces()) {
             String actual =
                     difference(content(keyspace), readRange(view, keyspace, null, null, false));
             if (!actual.isEmpty()) return keyspace + ": " + actual;
@@ -215,7 +278,9 @@ record StateModel(LogPosition applied, Map<Keyspace, TreeMap<byte[], byte[]>> ke
         for (Map.Entry<byte[], byte[]> entry : expected.entrySet()) {
             byte[] value = actual.get(entry.getKey());
             if (!Arrays.equals(value, entry.getValue())) {
-                return "wrong value for key " + Arrays.toString(entry.getKey());
+                byte[] key = entry.getKey();
+                return "wrong value for key "
+                        + Arrays.toString(Arrays.copyOf(key, Math.min(key.length, 32)));
             }
         }
         return expected.size() == actual.size()

@@ -45,8 +45,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Functional tests of the {@link StateStore} contract, without restarts. Every provider of a state
- * store extends this class.
+ * Functional tests of the {@link StateStore} contract, without crashes. Every provider of a state
+ * store extends this class. The tests of overlapping calls and large writes also reopen a durable
+ * store.
  */
 public abstract class StateStoreContract {
     static final Keyspace KEYS = new Keyspace(0, "key");
@@ -55,10 +56,8 @@ public abstract class StateStoreContract {
     static final List<Keyspace> KEYSPACES = List.of(KEYS, META, LAST);
     private static final long TIMEOUT_SECONDS = 60;
 
-    /** The batch size that every backend must support; see {@link StorageProvider.Capabilities}. */
-    static final long MIN_BATCH_LIMIT_BYTES = 64 << 20;
-
     @TempDir Path directory;
+    private TestStorageEnv env;
     private StateStore store;
     private long lastIndex;
 
@@ -75,10 +74,19 @@ public abstract class StateStoreContract {
         assumeTrue(
                 provider().parts().contains(StorageProvider.Part.STATE),
                 "the provider has no state store");
-        store =
-                provider()
-                        .openState(
-                                TestStorageEnv.forDirectory(directory).with(smallFileSettings()));
+        open(TestStorageEnv.forDirectory(directory).with(smallFileSettings()));
+    }
+
+    private void open(TestStorageEnv newEnv) {
+        if (store != null) store.close();
+        env = newEnv;
+        store = provider().openState(env);
+    }
+
+    /** Reopens a durable store, and asserts that it matches a model whose commits are synced. */
+    private void assertSurvivesReopen(StateModel model, String operation) {
+        if (provider().capabilities().durable()) open(env);
+        model.assertReadBack(store, "after " + operation + " and a reopen");
     }
 
     @AfterEach
@@ -207,51 +215,75 @@ public abstract class StateStoreContract {
         }
     }
 
-    /**
-     * Uses the default settings. With {@code -Dstorage.scale=K}, tests up to K times the required
-     * batch size, limited by the advertised maximum and the available heap.
-     */
-    @Test
-    void acceptsBatchOfAdvertisedSize(@TempDir Path storeDirectory) {
-        StorageProvider.Capabilities capabilities = provider().capabilities();
-        long heapLimitBytes =
-                Math.max(MIN_BATCH_LIMIT_BYTES, Runtime.getRuntime().maxMemory() / 16);
-        long scaledBytes = Math.min(heapLimitBytes, MIN_BATCH_LIMIT_BYTES * Seeds.scaled(1));
-        long batchBytes = Math.min(capabilities.maxBatchBytes(), scaledBytes);
-        assertTrue(
-                batchBytes >= MIN_BATCH_LIMIT_BYTES,
-                "the maximum batch size is only " + batchBytes + " bytes");
+    /** Uses the default settings. A quick check only commits the batch. */
+    @ParameterizedTest
+    @EnumSource
+    void largeWritesMatchModel(LargeWrites.Batch shape, @TempDir Path other) {
+        open(TestStorageEnv.forDirectory(other));
         WriteBatch batch = new WriteBatch();
-        for (int i = 0; batch.bytes() < batchBytes; i++) {
-            byte[] key = bytes("%04d".formatted(i));
-            batch.put(
-                    META,
-                    key,
-                    randomBytes((int) Math.min(1 << 20, batchBytes - batch.bytes()) - key.length));
-        }
-        byte[] key = randomBytes((int) Math.min(capabilities.maxKeyBytes(), batchBytes / 2));
-        byte[] value =
-                randomBytes((int) Math.min(capabilities.maxValueBytes(), batchBytes - key.length));
-        try (StateStore defaultStore =
-                provider().openState(TestStorageEnv.forDirectory(storeDirectory))) {
-            commitAndAssertReadBack(defaultStore, batch, new LogPosition(1, 1));
-            commitAndAssertReadBack(
-                    defaultStore, singlePut(KEYS, key, value), new LogPosition(2, 1));
+        batch.put(META, bytes("first"), key());
+        LargeWrites.fill(batch, shape, provider().capabilities(), "firstlast".length());
+        batch.put(META, bytes("last"), key());
+        StateModel model = StateModel.empty(LogPosition.NONE).with(batch, new LogPosition(1, 1));
+        Races.readWhile(List.of(this::assertFirstAndLastAreAtomic), () -> commit(batch));
+        model.assertReadBack(store, "after the commit");
+        sync(model.applied());
+        assertSurvivesReopen(model, "the commit");
+        if (Seeds.isQuickCheck()) return;
+
+        store.defragment();
+        assertSurvivesReopen(model, "a defragmentation");
+
+        WriteBatch deletion = new WriteBatch();
+        model.keyspaces()
+                .forEach((keyspace, records) ->
+                        records.keySet().forEach(key -> deletion.delete(keyspace, key)));
+        await(store.commit(deletion, model.applied(), Durability.SYNC));
+        assertSurvivesReopen(model.with(deletion, model.applied()), "a deletion");
+
+        StateModel snapshot = new StateModel(new LogPosition(2, 1), model.keyspaces());
+        snapshot.installIn(store);
+        assertSurvivesReopen(snapshot, "an install");
+        store.verify();
+    }
+
+    private void assertFirstAndLastAreAtomic() {
+        try (ReadView view = store.view()) {
+            boolean committed = view.applied().index() > 0;
+            assertEquals(committed, view.get(META, bytes("first")) != null, "partial batch");
+            assertEquals(committed, view.get(META, bytes("last")) != null, "partial batch");
         }
     }
 
-    private static void commitAndAssertReadBack(
-            StateStore store, WriteBatch batch, LogPosition position) {
-        store.commit(batch, position, Durability.SYNC)
-                .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                .join();
-        try (ReadView view = store.view()) {
-            for (WriteBatch.Op op : batch.ops()) {
-                WriteBatch.Put put = (WriteBatch.Put) op;
-                byte[] actual = view.get(put.keyspace(), put.key());
-                assertArrayEquals(put.value(), actual);
-            }
+    /** A member commits a large command in several batches, all at the previous position. */
+    @Test
+    void commitsAtSamePositionSurviveReopen() {
+        StateModel model = StateModel.empty(LogPosition.NONE);
+        for (int i = 0; i < 6; i++) {
+            LogPosition position = i < 3 ? LogPosition.NONE : new LogPosition(1, 1);
+            WriteBatch batch = singlePut(KEYS, numberedKey(i), numberedValue(i));
+            model = model.with(batch, position);
+            await(store.commit(batch, position, i % 3 == 1 ? Durability.LAZY : Durability.SYNC));
+            if (i % 3 == 1) sync(position);
+            if (i % 3 > 0) assertSurvivesReopen(model, "commits at the same position");
         }
+    }
+
+    /** An offline tool rewrites a store in this way, without changing its position. */
+    @Test
+    void installsSnapshotFromOwnView() {
+        await(Workload.SNAPSHOTS.commit(store, 1, Durability.SYNC));
+        StateModel before = Workload.SNAPSHOTS.stateAfter(1);
+        try (ReadView view = store.view();
+                SnapshotInstaller installer = store.beginInstall(view.applied());
+                Cursor cursor = view.cursor(KEYS, null, null, false)) {
+            while (cursor.next()) installer.put(KEYS, cursor.key(), cursor.value());
+            installer.commit();
+        }
+        WriteBatch omitted = new WriteBatch();
+        omitted.clear(META);
+        omitted.clear(LAST);
+        assertSurvivesReopen(before.with(omitted, before.applied()), "the install");
     }
 
     private static byte[] randomBytes(int length) {
@@ -289,7 +321,7 @@ public abstract class StateStoreContract {
         }
     }
 
-    private static void assertPrefixAndSuffix(
+    static void assertPrefixAndSuffix(
             byte[] value, Cursor cursor, int prefixSize, int suffixSize) {
         byte[] prefix = new byte[prefixSize];
         byte[] suffix = new byte[suffixSize];
@@ -405,17 +437,19 @@ public abstract class StateStoreContract {
         }
     }
 
+    /** Each view is opened and read by a different thread, and closed by a third. */
     @Test
     void supportsThousandOpenViews() {
         List<ReadView> views = new ArrayList<>();
         for (int i = 0; i < 1000; i++) {
             commit(singlePut(KEYS, bytes("k"), bytes("" + i)));
-            views.add(store.view());
+            views.add(Races.onOtherThread(store::view));
             if (i % 100 == 0) sync();
         }
         for (int i = 0; i < 1000; i++) {
-            assertArrayEquals(bytes("" + i), views.get(i).get(KEYS, bytes("k")));
-            views.get(i).close();
+            ReadView view = views.get(i);
+            assertArrayEquals(bytes("" + i), Races.onOtherThread(() -> view.get(KEYS, bytes("k"))));
+            view.close();
         }
     }
 
@@ -650,24 +684,63 @@ public abstract class StateStoreContract {
     }
 
     @Test
-    void commitAndReadSucceedOnInterruptedThread() {
-        Thread.currentThread().interrupt();
-        try {
-            CompletableFuture<Void> future =
-                    store.commit(
-                            singlePut(KEYS, bytes("a"), bytes("1")),
-                            new LogPosition(++lastIndex, 1),
-                            Durability.SYNC);
-            assertTrue(Thread.interrupted());
-            future.orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
-        } finally {
-            Thread.interrupted();
+    void callsSucceedOnInterruptedThread() {
+        Workload workload = Workload.SNAPSHOTS;
+        for (long n = 1; n <= 5; n++) {
+            long number = n;
+            Races.whileInterrupted(() -> workload.write(store, number));
+            Races.whileInterrupted(() -> workload.stateAfter(number).assertReadBack(store, "read"));
         }
-        Thread.currentThread().interrupt();
-        try (ReadView view = store.view()) {
-            assertArrayEquals(bytes("1"), view.get(KEYS, bytes("a")));
+        Races.whileInterrupted(() -> {
+            try (SnapshotInstaller abandoned = store.beginInstall(Workload.position(9))) {
+                workload.stateAfter(9).putAll(abandoned);
+                abandoned.prepare();
+            }
+        });
+        Races.whileInterrupted(store::close);
+        if (provider().capabilities().durable()) {
+            assertSurvivesReopen(workload.stateAfter(5), "interrupts");
         }
-        assertTrue(Thread.interrupted());
+    }
+
+    /**
+     * A member can run its Raft event loop on the thread that completes a sync. That loop reads
+     * views, discards snapshots, and takes locks whose holders call the store.
+     */
+    @Test
+    void allowsCallsFromCompletionCallback() {
+        for (long n = 1; n <= 10; n++) {
+            StateModel model = Workload.SMALL_BATCHES.stateAfter(n);
+            SnapshotInstaller stale = store.beginInstall(model.applied());
+            model.putAll(stale);
+            stale.prepare();
+            await(
+                    Workload.SMALL_BATCHES
+                            .commit(store, n, Durability.SYNC)
+                            .thenRun(() -> {
+                                model.assertReadBack(store, "in a callback");
+                                stale.close();
+                                Races.assertNotLocked("the store", () -> store.view().close());
+                            }));
+        }
+    }
+
+    /** Runs each race with only lazy commits, and with synced ones. */
+    @ParameterizedTest
+    @EnumSource
+    void overlappingCallsMatchModel(StateRace.Overlap overlap) {
+        Seeds.forEachSeed(
+                4,
+                seed -> {
+                    Random random = new Random(seed);
+                    for (boolean syncs : new boolean[] {false, true}) {
+                        StateRace race = new StateRace(store, random, syncs);
+                        race.run(overlap);
+                        open(env);
+                        if (provider().capabilities().durable()) race.assertRecovered(store);
+                        assertEquals(List.of(), env.reportedFailures());
+                    }
+                });
     }
 
     @Test
@@ -807,14 +880,14 @@ public abstract class StateStoreContract {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EnumSource(names = {"SMALL_BATCHES", "LARGE_BATCHES", "SNAPSHOTS"})
     @FullRunOnly
     void batchAndPositionBecomeVisibleAtomically(Workload workload) {
         int batches =
                 switch (workload) {
                     case SMALL_BATCHES -> 100;
-                    case LARGE_BATCHES -> 4;
                     case SNAPSHOTS -> 12;
+                    default -> 4;
                 };
         workload.write(store, 1);
         Races.readWhile(

@@ -33,7 +33,11 @@ enum Workload {
     /** Finds backends that split a batch into several transactions. */
     LARGE_BATCHES(1100, 1000),
     /** Also resets the log, or installs snapshots and defragments the state store. */
-    SNAPSHOTS(20, 500);
+    SNAPSHOTS(20, 500),
+    /** Like {@link #LARGE_BATCHES}, for limits of up to 65,536 operations or 16 MiB. */
+    HUGE_BATCHES(66_000, 256),
+    /** Also defragments the state store on another thread. */
+    DEFRAGMENTATIONS(3, 500);
 
     static final LogIdentity IDENTITY = new LogIdentity(-17, -18);
     private static final int RECENT_BATCHES = 16;
@@ -52,7 +56,7 @@ enum Workload {
 
     /** Every third batch has a long uncommitted suffix, which the next one replaces. */
     long lastIndex(long n) {
-        return (n % 3 == 1 ? n + 2 : n) * width;
+        return n * width + (n % 3 == 1 ? 2 * Math.min(width, 2000) : 0);
     }
 
     HardState hardState(long n) {
@@ -81,15 +85,19 @@ enum Workload {
             append(log, n).join();
             WriterProcess.report(n);
             if (this == SNAPSHOTS) log.reset(n * width, n);
-            else if (n % 5 == 0) log.compact((n - 2) * width);
+            else log.compact(compactIndex(n));
         }
+    }
+
+    private long compactIndex(long n) {
+        return Math.max(0, this == HUGE_BATCHES ? n - 1 : n - n % 5 - 2) * width;
     }
 
     /** Asserts that a log holds whole batches of {@link #writeForever(RaftLog)}. */
     void assertRecovered(RaftLog log, long acknowledged) {
         long n = log.hardState().term();
         assertTrue(n >= acknowledged, "recovered " + n + " of " + acknowledged + " batches");
-        long maxBase = this == SNAPSHOTS ? (n - 1) * width : Math.max(0, n - n % 5 - 2) * width;
+        long maxBase = this == SNAPSHOTS ? (n - 1) * width : compactIndex(n);
         LogModel expected = logAfter(n, Math.min(log.baseIndex(), maxBase));
         if (this == SNAPSHOTS && log.baseIndex() > maxBase) expected = expected.reset(n * width, n);
         assertEquals("", expected.difference(log), "partial batch or reset");
@@ -141,7 +149,14 @@ enum Workload {
 
     void writeForever(StateStore store) {
         SyncTrap.delaySyncs();
-        for (long n = 1; ; n++) WriterProcess.report(write(store, n));
+        CompletableFuture<Void> defragmentation = CompletableFuture.completedFuture(null);
+        for (long n = 1; ; n++) {
+            if (this == DEFRAGMENTATIONS && defragmentation.isDone()) {
+                defragmentation.join();
+                defragmentation = Races.start(store::defragment);
+            }
+            WriterProcess.report(write(store, n));
+        }
     }
 
     /** Asserts that a store holds whole batches, and the position of the last one. */

@@ -194,7 +194,7 @@ final class WriterProcess implements AutoCloseable {
     long suspend(Random random) throws IOException, InterruptedException {
         long startNanos = System.nanoTime();
         awaitReports(1);
-        long writeNanos = Math.clamp(System.nanoTime() - startNanos, 1_000_000, 100_000_000);
+        long writeNanos = Math.clamp(System.nanoTime() - startNanos, 1_000_000, 500_000_000);
         LockSupport.parkNanos(random.nextLong(2 * writeNanos));
         signal("STOP");
         while (hasRunningThread()) LockSupport.parkNanos(200_000);
