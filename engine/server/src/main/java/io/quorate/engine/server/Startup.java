@@ -6,13 +6,12 @@ import static io.quorate.engine.node.settings.FeatureSettings.BOOTSTRAP_DEFRAG_T
 import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
 import static io.quorate.engine.node.settings.MemberSettings.MEMORY_MLOCK;
 import static io.quorate.engine.node.settings.MemberSettings.SOCKET_REUSE_PORT;
 import static io.quorate.engine.node.settings.ObservabilitySettings.LISTEN_METRICS_URLS;
 import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_URLS;
 import static io.quorate.engine.node.settings.PluginSettings.PLUGINS;
-import static io.quorate.engine.node.settings.PluginSettings.STORAGE_LOG;
-import static io.quorate.engine.node.settings.PluginSettings.STORAGE_STATE;
 import static io.quorate.engine.node.settings.SecuritySettings.CLIENT_CERT_AUTH;
 import static io.quorate.engine.node.settings.SecuritySettings.CORS;
 import static io.quorate.engine.node.settings.SecuritySettings.HOST_WHITELIST;
@@ -60,6 +59,7 @@ import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.plugin.PluginRegistry.StoragePlugin;
 import io.quorate.engine.server.plugin.WitnessPlugins;
 import io.quorate.engine.server.process.MemoryLock;
+import io.quorate.engine.server.process.ResourceLimits;
 import io.quorate.engine.server.storage.DataDirectory;
 import io.quorate.engine.server.storage.DiskMetrics;
 import io.quorate.engine.server.storage.IdentityFile;
@@ -74,7 +74,7 @@ import io.quorate.engine.service.http.HttpRoutes;
 import io.quorate.engine.service.pipeline.Pipeline;
 import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.spi.storage.LogIdentity;
-import io.quorate.spi.storage.StorageProvider;
+import io.quorate.spi.storage.StorageProvider.Capabilities;
 import io.quorate.spi.storage.StorageProvider.Part;
 import io.quorate.spi.transport.TransportException;
 import io.quorate.spi.witness.WitnessStore;
@@ -368,7 +368,7 @@ final class Startup {
                                     new CheckedWitnessClient(
                                             store, cluster.membership.localPeerUrls().toString())));
             return Node.start(
-                    nodeConfig(cluster),
+                    nodeConfig(cluster, stores),
                     environment,
                     stores.log(),
                     stores.state(),
@@ -381,15 +381,15 @@ final class Startup {
         }
     }
 
-    private NodeConfig nodeConfig(Cluster cluster) {
+    private NodeConfig nodeConfig(Cluster cluster, Stores stores) {
         InitialMembership membership = cluster.membership;
         List<String> advertisedUrls = MemberUrl.toStrings(config.get(INITIAL_ADVERTISE_PEER_URLS));
-        StorageProvider log =
-                plugins.findStoragePlugin(config.get(STORAGE_LOG), Part.LOG).provider();
-        StorageProvider state =
-                plugins.findStoragePlugin(config.get(STORAGE_STATE), Part.STATE).provider();
+        Capabilities log = stores.capabilities(Part.LOG);
+        Capabilities state = stores.capabilities(Part.STATE);
+        int maxRequestBytes =
+                ResourceLimits.storableRequestBytes(config.get(MAX_REQUEST_BYTES), log, state);
         return new NodeConfig(
-                config.settings(),
+                config.settings().with(MAX_REQUEST_BYTES, maxRequestBytes),
                 // Peers know a member by the URLs with which it was added or discovered, which
                 // may be spelled differently from the advertised ones.
                 config.joinsExistingCluster()
@@ -404,10 +404,10 @@ final class Startup {
                         CHECKPOINT_BYTES,
                         // The default also applies without a backup. A log that is not durable is
                         // held in memory.
-                        log.capabilities().durable()
+                        log.durable()
                                 ? config.get(BACKUP_MAX_LOG_SIZE)
                                 : Stores.memoryBudgetBytes(memory.storageBytes(), Part.LOG),
-                        state.capabilities().stateInHeap(),
+                        state.stateInHeap(),
                         IndexCheckpoints.of(config, plugins)),
                 memory);
     }

@@ -43,14 +43,16 @@ public final class LiveMember implements AutoCloseable {
     }
 
     public LiveMember(MemberLayout layout, ServerConfig.Storage storage) throws Exception {
-        this.dataDir = layout.dataDir();
-        ServerConfig defaults = TestConfigs.singleMember(dataDir, storage.state());
-        server =
-                EtcdServer.start(
-                        TestConfigs.withStorage(defaults, storage)
-                                .with(
-                                        WAL_DIR,
-                                        layout.configuredWalDir().map(Path::toString).orElse("")));
+        this(
+                TestConfigs.withStorage(
+                                TestConfigs.singleMember(layout.dataDir(), storage.state()),
+                                storage)
+                        .with(WAL_DIR, layout.configuredWalDir().map(Path::toString).orElse("")));
+    }
+
+    public LiveMember(ServerConfig config) throws Exception {
+        this.dataDir = MemberLayout.of(config).dataDir();
+        server = EtcdServer.start(config);
         server.ready().get(60, TimeUnit.SECONDS);
         channel =
                 NettyChannelBuilder.forTarget(server.clientUrls().getFirst().hostPort())

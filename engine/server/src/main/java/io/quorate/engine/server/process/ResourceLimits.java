@@ -15,6 +15,7 @@ import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.server.FileDescriptors;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.state.model.Member;
+import io.quorate.spi.storage.StorageProvider.Capabilities;
 
 import java.util.List;
 
@@ -37,6 +38,15 @@ public final class ResourceLimits {
 
     /** The largest default budget of an embedded member. */
     private static final long DEFAULT_BUDGET_BYTES = 256 << 20;
+
+    /** The fields of a stored record that are not part of any request. */
+    private static final int RECORD_OVERHEAD_BYTES = 1 << 10;
+
+    /** Follows from the smallest value limit that the storage SPI allows, which is 8 MiB. */
+    private static final int MIN_STORABLE_BYTES = ((8 << 20) - RECORD_OVERHEAD_BYTES) / 2;
+
+    /** The changes of earlier commands that can share a batch with those of one request. */
+    private static final long PENDING_BATCH_BYTES = 32 << 20;
 
     private ResourceLimits() {}
 
@@ -84,6 +94,32 @@ public final class ResourceLimits {
         checkMemory(limitBytes, heapBytes, maxRequestBytes);
         checkFileDescriptors(FileDescriptors.limit());
         checkAttributes(config.get(NAME), MemberUrl.toStrings(config.get(ADVERTISE_CLIENT_URLS)));
+    }
+
+    /**
+     * Returns the request limit in bytes, lowered to what the storage plugins can store. A request
+     * must be rejected before it is proposed, because a committed entry has to be applied. A lower
+     * limit only causes a warning, because etcd accepts any value.
+     */
+    public static int storableRequestBytes(
+            int maxRequestBytes, Capabilities log, Capabilities state) {
+        // The event record of a v2 write holds the old and the new value. Its batch also holds the
+        // node record, with the new value.
+        long valueLimit = (state.maxValueBytes() - RECORD_OVERHEAD_BYTES) / 2;
+        long batchLimit = (state.maxBatchBytes() - PENDING_BATCH_BYTES) / 3;
+        long limit = Math.min(log.maxBatchBytes(), Math.min(valueLimit, batchLimit));
+        long supportedBytes = Math.max(MIN_STORABLE_BYTES, limit);
+        if (maxRequestBytes <= supportedBytes) return maxRequestBytes;
+        LOG.log(
+                WARNING,
+                "request limit is too large for the storage plugins, so larger writes than the"
+                        + " supported size are rejected; lower it, or choose other plugins",
+                LogFields.of(
+                        "max-request-bytes",
+                        maxRequestBytes,
+                        "supported-request-bytes",
+                        supportedBytes));
+        return (int) supportedBytes;
     }
 
     /** Checks that the member can publish its attributes, without which it never becomes ready. */

@@ -16,6 +16,7 @@ import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageEnv;
 import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.storage.StorageProvider.Capabilities;
 import io.quorate.spi.storage.StorageProvider.Part;
 import io.quorate.spi.toolkit.NioFileIo;
 
@@ -45,11 +46,20 @@ public final class Stores implements AutoCloseable {
 
     private final RaftLog log;
     private final StateStore state;
+    private final StoragePlugin logPlugin;
+    private final StoragePlugin statePlugin;
     private final ExecutorService background;
 
-    private Stores(RaftLog log, StateStore state, ExecutorService background) {
+    private Stores(
+            RaftLog log,
+            StateStore state,
+            StoragePlugin logPlugin,
+            StoragePlugin statePlugin,
+            ExecutorService background) {
         this.log = log;
         this.state = state;
+        this.logPlugin = logPlugin;
+        this.statePlugin = statePlugin;
         this.background = background;
     }
 
@@ -130,7 +140,7 @@ public final class Stores implements AutoCloseable {
             throw e;
         }
         try {
-            Stores stores = new Stores(log, stateFuture.join(), background);
+            Stores stores = new Stores(log, stateFuture.join(), logPlugin, statePlugin, background);
             logOpened(logPlugin, Part.LOG, directory.logDir());
             logOpened(statePlugin, Part.STATE, directory.stateDir());
             return stores;
@@ -200,6 +210,11 @@ public final class Stores implements AutoCloseable {
 
     public StateStore state() {
         return state;
+    }
+
+    /** Returns the limits and guarantees of one part, including those of its decorator. */
+    public Capabilities capabilities(Part part) {
+        return (part == Part.LOG ? logPlugin : statePlugin).provider().capabilities();
     }
 
     /**
