@@ -334,19 +334,23 @@ final class RocksStateStore implements StateStore {
 
     @Override
     public void defragment() {
-        RocksDatabase targetDatabase;
+        CompletableFuture<Void> compaction;
+        // The task is queued under the lock, so that a concurrent close waits for it.
         synchronized (this) {
             requireUsable();
-            targetDatabase = database;
+            RocksDatabase targetDatabase = database;
             targetDatabase.retain();
+            compaction =
+                    CompletableFuture.runAsync(() -> compact(targetDatabase), flusher::execute);
         }
+        IoThread.await(compaction);
+    }
+
+    private void compact(RocksDatabase targetDatabase) {
         try {
-            flusher.call(() -> {
-                LogPosition position = applied();
-                targetDatabase.compact();
-                markSynced(targetDatabase, position);
-                return null;
-            });
+            LogPosition position = applied();
+            targetDatabase.compact();
+            markSynced(targetDatabase, position);
         } catch (StorageException e) {
             throw reportIfFatal(e);
         } finally {

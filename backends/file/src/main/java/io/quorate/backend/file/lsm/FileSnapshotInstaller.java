@@ -17,6 +17,8 @@ import java.util.concurrent.Semaphore;
  * Installs a snapshot as a single SSTable. A dedicated thread writes the file, and the caller
  * blocks when it is {@link #MAX_PENDING_CHUNKS} chunks ahead. A file left behind by a crash is
  * deleted at the next open.
+ *
+ * <p>Staging is synchronized, because closing the store closes the installer from another thread.
  */
 final class FileSnapshotInstaller implements SnapshotInstaller {
     private static final int MAX_PENDING_CHUNKS = 8;
@@ -47,7 +49,7 @@ final class FileSnapshotInstaller implements SnapshotInstaller {
     }
 
     @Override
-    public void put(Keyspace keyspace, byte[] key, byte[] value) {
+    public synchronized void put(Keyspace keyspace, byte[] key, byte[] value) {
         requireOpen();
         if (prepared) {
             throw new IllegalStateException("the snapshot is already prepared; commit it");
@@ -68,7 +70,7 @@ final class FileSnapshotInstaller implements SnapshotInstaller {
     }
 
     @Override
-    public void prepare() {
+    public synchronized void prepare() {
         requireOpen();
         if (prepared) return;
         prepared = true;
@@ -82,8 +84,8 @@ final class FileSnapshotInstaller implements SnapshotInstaller {
     }
 
     /**
-     * Finishes the table on the I/O thread. Must not be synchronized: a thread in {@link #close}
-     * holds the monitor while it waits for the I/O thread, so that would deadlock.
+     * Finishes the table on the I/O thread. Must not be synchronized: the calling thread holds the
+     * monitor while it waits for the I/O thread, so that would deadlock.
      */
     private void finishTable(long fileBytes) throws IOException {
         if (failure != null) throw failure;
@@ -148,9 +150,6 @@ final class FileSnapshotInstaller implements SnapshotInstaller {
     }
 
     private void discard() throws IOException {
-        // Another thread may be in the middle of a put. Recording a failure ensures that any chunks
-        // it still submits are ignored.
-        if (failure == null) failure = new StorageException.ClosedException("install");
         if (pendingTable != null) pendingTable.discard();
         files.discard(table);
     }
