@@ -67,7 +67,8 @@ public final class BrokenProvider extends FaultyBackends.DelegatingProvider {
                         while (!closeActions.isEmpty()) closeActions.remove().run();
                     }
                     return wrap(
-                            method.getReturnType(), invoke(name, new Call(target, method, arguments)));
+                            method.getReturnType(),
+                            invoke(name, new Call(target, method, arguments)));
                 });
     }
 

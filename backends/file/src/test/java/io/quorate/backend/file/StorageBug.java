@@ -254,7 +254,12 @@ enum StorageBug {
             "State.largeWritesMatchModel.1",
             "after the commit",
             "StateStore.commit",
-            c -> withOps(c, op -> op instanceof WriteBatch.Put put && put.value().length < 1 << 20)),
+            c ->
+                    withOps(
+                            c,
+                            op ->
+                                    op instanceof WriteBatch.Put put
+                                            && put.value().length < 1 << 20)),
     SEEKS_BY_KEY_PREFIX(
             "State.longKeysWithCommonPrefixAreOrdered",
             "expected: <3>",
@@ -585,12 +590,22 @@ enum StorageBug {
             "State.overlappingCallsMatchModel.1",
             "the overlapping calls",
             "StateStore.commit",
-            c -> withOps(c, op -> !(op instanceof WriteBatch.Delete && c.overlaps("StateStore.defragment")))),
+            c ->
+                    withOps(
+                            c,
+                            op ->
+                                    !(op instanceof WriteBatch.Delete
+                                            && c.overlaps("StateStore.defragment")))),
     DEFRAGMENT_FORGETS_CLEARS(
             "State.overlappingCallsMatchModel.1",
             "the overlapping calls",
             "StateStore.commit",
-            c -> withOps(c, op -> !(op instanceof WriteBatch.Clear && c.overlaps("StateStore.defragment")))),
+            c ->
+                    withOps(
+                            c,
+                            op ->
+                                    !(op instanceof WriteBatch.Clear
+                                            && c.overlaps("StateStore.defragment")))),
     DEFRAGMENT_FORGETS_COMMITS_ON_CRASH(
             "Reopen.stateWritesAreAtomicAtAnyCrashPoint.4",
             "recovered",
@@ -690,7 +705,10 @@ enum StorageBug {
             "State.commitsAtSamePositionSurviveReopen",
             "and a reopen",
             "StateStore.commit",
-            c -> c.store().durableApplied().equals(c.arguments[1]) ? c.with(2, Durability.LAZY) : c.proceed()),
+            c ->
+                    c.store().durableApplied().equals(c.arguments[1])
+                            ? c.with(2, Durability.LAZY)
+                            : c.proceed()),
     SAME_POSITION_NOT_SYNCED(
             "BlackBox.durableStateSurvivesPowerLoss.6",
             "after SYNC_AT_SAME_POSITION",
@@ -731,7 +749,10 @@ enum StorageBug {
             "State.largeWritesMatchModel.1",
             "partial batch",
             "StateStore.commit",
-            c -> ((WriteBatch) c.arguments[0]).bytes() > Limit.BYTES ? commitInHalves(c) : c.proceed()),
+            c ->
+                    ((WriteBatch) c.arguments[0]).bytes() > Limit.BYTES
+                            ? commitInHalves(c)
+                            : c.proceed()),
     SPLITS_BATCH_BY_COUNT(
             "State.largeWritesMatchModel.2",
             "partial batch",
@@ -746,12 +767,22 @@ enum StorageBug {
             "State.largeWritesMatchModel.2",
             "a deletion",
             "StateStore.commit",
-            c -> withOps(c, op -> op instanceof WriteBatch.Put || c.counter().incrementAndGet() <= Limit.COUNT)),
+            c ->
+                    withOps(
+                            c,
+                            op ->
+                                    op instanceof WriteBatch.Put
+                                            || c.counter().incrementAndGet() <= Limit.COUNT)),
     LOSES_VALUE_OF_BLOCK_SIZE(
             "State.largeWritesMatchModel.3",
             "after the commit",
             "StateStore.commit",
-            c -> withOps(c, op -> !(op instanceof WriteBatch.Put put && put.value().length == 1 << 16))),
+            c ->
+                    withOps(
+                            c,
+                            op ->
+                                    !(op instanceof WriteBatch.Put put
+                                            && put.value().length == 1 << 16))),
     DEFRAGMENT_DROPS_KEYSPACE(
             "State.largeWritesMatchModel.4",
             "a defragmentation",
@@ -1001,7 +1032,9 @@ enum StorageBug {
     private static Object commitInHalves(Call call) throws Throwable {
         List<WriteBatch.Op> ops = call.ops();
         int half = ops.size() / 2;
-        call.store().commit(batch(ops.subList(0, half)), call.store().applied(), Durability.SYNC).join();
+        call.store()
+                .commit(batch(ops.subList(0, half)), call.store().applied(), Durability.SYNC)
+                .join();
         return call.with(0, batch(ops.subList(half, ops.size())));
     }
 
@@ -1009,13 +1042,16 @@ enum StorageBug {
         return call.with(0, batch(call.ops().stream().filter(filter).toList()));
     }
 
-    private static Object losePutsOnClose(Call call, Predicate<WriteBatch.Put> lost) throws Throwable {
+    private static Object losePutsOnClose(Call call, Predicate<WriteBatch.Put> lost)
+            throws Throwable {
         WriteBatch deletion = new WriteBatch();
         for (WriteBatch.Op op : call.ops()) {
-            if (op instanceof WriteBatch.Put put && lost.test(put)) deletion.delete(put.keyspace(), put.key());
+            if (op instanceof WriteBatch.Put put && lost.test(put))
+                deletion.delete(put.keyspace(), put.key());
         }
         StateStore store = call.store();
-        return call.damagingOnClose(() -> store.commit(deletion, store.applied(), Durability.SYNC).join());
+        return call.damagingOnClose(
+                () -> store.commit(deletion, store.applied(), Durability.SYNC).join());
     }
 
     /** Replaces the state with some records of a view, and closes the view. */

@@ -4,7 +4,8 @@ import io.quorate.spi.plugin.Stable;
 
 /**
  * An iterator over a key range of one keyspace, obtained from {@link ReadView#cursor}. It is
- * initially positioned before the first key. Not thread-safe.
+ * initially positioned before the first key. One thread at a time uses it, but not always the same
+ * thread.
  */
 @Stable(since = "1.0")
 public interface Cursor extends AutoCloseable {

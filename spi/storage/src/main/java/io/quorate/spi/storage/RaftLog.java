@@ -25,18 +25,44 @@ import java.util.concurrent.CompletableFuture;
  *   <li>After a {@link StorageException.FatalException}, every call fails until the log is
  *       reopened. An implementation may also treat a {@link StorageException.CorruptionException}
  *       during a read as fatal, and then passes it to {@link StorageEnv#reportFailure}.
- *   <li>Appends and reads succeed on an interrupted thread, and preserve its interrupt status.
- *   <li>The payload of an entry may have any size from 0 to 64 MiB.
+ *   <li>Every call succeeds on an interrupted thread, and preserves its interrupt status.
  * </ul>
  *
- * <p>Thread safety: the caller serializes the mutating methods ({@link #initialize}, {@link
- * #append}, {@link #compact}, {@link #reset}), and each call must see the effects of the previous
- * one. They may be called from different threads. A dependent stage of an append may call {@code
- * append} and {@code compact}, but not {@code initialize}, {@code reset} or {@code close}, which
- * may wait for the thread that runs it. All other methods may be called concurrently from any
- * thread.
+ * <h2>Overlapping calls</h2>
  *
- * <p>After {@link #close}, other methods throw {@link StorageException.ClosedException}.
+ * <p>Any thread may make any call, including a virtual thread. The caller guarantees only this:
+ *
+ * <ul>
+ *   <li>{@link #initialize}, {@link #append}, {@link #compact}, {@link #reset} and {@link #close}
+ *       never overlap with each other. The futures of earlier appends may still be pending.
+ *   <li>A dependent stage of an append may call any method except {@code initialize}, {@code reset}
+ *       and {@code close}. Those may therefore wait for the thread that runs it.
+ *   <li>No thread reads an entry while an append replaces it.
+ * </ul>
+ *
+ * <p>All other calls can overlap. Implementations must guarantee the following:
+ *
+ * <ul>
+ *   <li>Each call sees the effects of all calls that have returned, on whichever thread.
+ *   <li>Entries, terms, indexes and sizes can be read during any other call.
+ *   <li>If a compaction or a reset discards entries while they are read, {@link #read} and {@link
+ *       #term} either return the correct result or throw {@link IllegalArgumentException}.
+ *   <li>A call that overlaps with {@link #close} either succeeds or throws {@link
+ *       StorageException.ClosedException}. After the close, other methods throw that exception.
+ * </ul>
+ *
+ * <h2>Sizes</h2>
+ *
+ * <p>These sizes must also survive a reopen:
+ *
+ * <ul>
+ *   <li>The payload of an entry has from 0 to {@link StorageProvider.Capabilities#maxBatchBytes()}
+ *       bytes.
+ *   <li>A batch can have hundreds of thousands of entries, and more bytes than the largest entry.
+ *       Only the memory of the member limits it. It is atomic whatever its size.
+ *   <li>One call can read, replace or discard all entries. The limit of a read is from 0 to {@link
+ *       Long#MAX_VALUE} bytes.
+ * </ul>
  */
 @Stable(since = "1.0")
 public interface RaftLog extends AutoCloseable {
@@ -100,6 +126,9 @@ public interface RaftLog extends AutoCloseable {
      * <p>Every change needs an fsync, even if it affects only the term, the vote or the commit
      * index. The engine omits the commit indexes that it can recover, and relies on those that it
      * writes, for example after a membership change.
+     *
+     * <p>The log stores the hard state as it is given. Its term may be lower than that of the
+     * entries. Its commit index may be lower than the previous one, or than {@link #baseIndex()}.
      *
      * <p>For throughput, batches appended while an fsync is in progress should share the next one
      * (group commit). An implementation may buffer batches on the heap until they are durable, so

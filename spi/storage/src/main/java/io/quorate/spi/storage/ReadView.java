@@ -7,6 +7,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A consistent, read-only snapshot of a {@link StateStore} as of one commit. Thread-safe. A view
  * must be closed, and may be closed from any thread.
+ *
+ * <p>The caller may keep the arrays that a view or a cursor returns, so an implementation must
+ * never reuse them.
  */
 @Stable(since = "1.0")
 public interface ReadView extends AutoCloseable {

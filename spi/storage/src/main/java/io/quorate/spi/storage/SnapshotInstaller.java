@@ -7,7 +7,11 @@ import io.quorate.spi.plugin.Stable;
  * in bounded memory.
  *
  * <p>Obtain an installer from {@link StateStore#beginInstall}, call {@link #put} for every record,
- * optionally {@link #prepare}, and then {@link #commit}. Always close it. Not thread-safe.
+ * optionally {@link #prepare}, and then {@link #commit}. Always close it.
+ *
+ * <p>One thread at a time uses an installer, but not always the same thread. A member stages the
+ * snapshot on a network thread, and commits or discards it on another one. Meanwhile, the store
+ * gets {@linkplain StateStore other calls}, and may be closed.
  */
 @Stable(since = "1.0")
 public interface SnapshotInstaller extends AutoCloseable {

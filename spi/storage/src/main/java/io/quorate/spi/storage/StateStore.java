@@ -21,13 +21,48 @@ import java.util.concurrent.CompletableFuture;
  *       on the store fails until it is reopened. Views that are already open may continue to work.
  *       An implementation may also treat a {@link StorageException.CorruptionException} during a
  *       read as fatal, and then passes it to {@link StorageEnv#reportFailure}.
- *   <li>Commits and reads succeed on an interrupted thread, and preserve its interrupt status.
- *   <li>Keys and values may be empty. Keys of up to 32 KiB are ordered by all their bytes.
+ *   <li>Every call succeeds on an interrupted thread, and preserves its interrupt status. This
+ *       includes the calls on views, cursors and installers.
  * </ul>
  *
- * <p>Thread safety: one thread at a time commits; any thread may open and read views concurrently.
+ * <h2>Overlapping calls</h2>
  *
- * <p>After {@link #close}, other methods throw {@link StorageException.ClosedException}.
+ * <p>Any thread may make any call, including a virtual thread. The caller guarantees only this:
+ *
+ * <ul>
+ *   <li>{@link #commit}, {@link SnapshotInstaller#commit()} and {@link #close} never overlap with
+ *       each other. The futures of earlier synced commits may still be pending.
+ *   <li>{@link #verify} overlaps only with reads.
+ *   <li>One thread at a time uses a cursor or an installer, but not always the same thread.
+ * </ul>
+ *
+ * <p>All other calls can overlap. Implementations must guarantee the following:
+ *
+ * <ul>
+ *   <li>{@link #defragment} changes neither the content nor the position. It keeps every commit and
+ *       install that overlaps with it, also after a reopen or a crash. It leaves an open installer
+ *       usable. Several defragmentations can run at once.
+ *   <li>Views, positions and sizes can be read during any other call. A view or a cursor can stay
+ *       open during any number of commits, defragmentations and installs.
+ *   <li>{@link #close} can overlap with reads, a defragmentation and the staging of a snapshot.
+ *       Each such call, and each pending future, either succeeds or fails with {@link
+ *       StorageException.ClosedException}. Views, cursors and installers can be closed afterwards.
+ *   <li>After {@link #close}, other methods throw {@link StorageException.ClosedException}.
+ * </ul>
+ *
+ * <h2>Sizes</h2>
+ *
+ * <p>These sizes apply to commits and installs alike, and must survive a defragmentation and a
+ * reopen:
+ *
+ * <ul>
+ *   <li>A key has from 0 bytes to 32 KiB. Keys are ordered by all their bytes.
+ *   <li>A value has from 0 to {@link StorageProvider.Capabilities#maxValueBytes()} bytes.
+ *   <li>A batch has up to {@link StorageProvider.Capabilities#maxBatchBytes()} bytes, and any
+ *       number of operations. It is atomic whatever its size.
+ *   <li>A snapshot, a keyspace that is cleared and the range of a cursor can be larger than the
+ *       heap. All 256 keyspaces can be in use.
+ * </ul>
  */
 @Stable(since = "1.0")
 public interface StateStore extends AutoCloseable {
@@ -49,14 +84,24 @@ public interface StateStore extends AutoCloseable {
      * when this method returns.
      *
      * <p>With {@link Durability#SYNC}, the future completes on any thread when this commit and all
-     * earlier ones are durable; dependent stages must not block. With {@link Durability#LAZY}, the
-     * future is already complete, and the backend decides when to sync, which may be at once. A
-     * backend that syncs before it returns may return a completed future in both cases.
+     * earlier ones are durable. With {@link Durability#LAZY}, the future is already complete, and
+     * the backend decides when to sync, which may be at once. A backend that syncs before it
+     * returns may return a completed future in both cases.
+     *
+     * <p>The caller continues to commit while futures are pending. If an install replaces a commit
+     * before it is synced, its future still completes normally. A dependent stage may read from the
+     * store and close an installer, so the implementation must not hold a lock while it completes a
+     * future.
+     *
+     * <p>Any number of consecutive commits can have the same position, including {@link
+     * LogPosition#NONE}. An unchanged position therefore does not mean that there is nothing to
+     * sync.
      *
      * <p>If the future fails with {@link StorageException.NoSpaceException}, the commit remains
      * visible but is not durable, as if it had been lazy. The next synced commit retries it.
      *
-     * @param batch the changes, which may be empty; the store takes ownership of their arrays
+     * @param batch the changes, which may be empty; the store may keep their arrays, but must not
+     *     modify them or the batch
      * @param position the last log entry that the state reflects after this batch; may equal the
      *     previous position
      * @param durability whether to sync
@@ -78,7 +123,8 @@ public interface StateStore extends AutoCloseable {
      * until {@link SnapshotInstaller#commit()}. Commits are still accepted in the meantime, but are
      * discarded with the old state. The next open frees the space of an unfinished install.
      *
-     * @param position the last log entry that the snapshot includes
+     * @param position the last log entry that the snapshot includes; may equal the store's
+     *     position, and may be lower if the installer is never committed
      * @throws IllegalStateException if another installer is open
      */
     SnapshotInstaller beginInstall(LogPosition position);
@@ -109,7 +155,11 @@ public interface StateStore extends AutoCloseable {
         return 0;
     }
 
-    /** Returns unused space to the file system. May block commits, but never views. */
+    /**
+     * Returns unused space to the file system. Other threads continue to commit, read and install
+     * snapshots meanwhile. This method may block commits and installs, but never views. It must not
+     * wait for a view or an installer to be closed.
+     */
     void defragment();
 
     /**

@@ -76,11 +76,13 @@ public interface StorageProvider extends Plugin {
     }
 
     /**
-     * The fixed limits and guarantees of a backend.
+     * The fixed limits and guarantees of a backend. A member rejects the requests that could exceed
+     * these limits, whatever its {@code --max-request-bytes} is.
      *
      * @param maxKeyBytes the maximum key size; at least 32 KiB
      * @param maxValueBytes the maximum value size; at least 8 MiB
-     * @param maxBatchBytes the maximum size of a {@link WriteBatch}; at least 64 MiB
+     * @param maxBatchBytes the maximum size of a {@link WriteBatch}, and of a log entry; at least
+     *     64 MiB
      * @param durable whether synced data survives the process; false only for ephemeral backends
      * @param stateInHeap whether the entire state is kept on the heap, so that {@code -Xmx} limits
      *     its size

@@ -109,10 +109,13 @@ final class LargeWrites {
         return (int) Math.min(limits.maxBatchBytes(), scaledBytes);
     }
 
-    /** Returns the powers of two and their neighbors, at which length fields and blocks overflow. */
+    /**
+     * Returns the powers of two and their neighbors, at which length fields and blocks overflow.
+     */
     private static int[] boundarySizes(int maxExponent) {
         return IntStream.rangeClosed(0, maxExponent)
-                .flatMap(exponent -> IntStream.rangeClosed((1 << exponent) - 1, (1 << exponent) + 1))
+                .flatMap(
+                        exponent -> IntStream.rangeClosed((1 << exponent) - 1, (1 << exponent) + 1))
                 .distinct()
                 .toArray();
     }

@@ -68,7 +68,9 @@ final class LogRace {
                 List.of(untilClosed(this::readEntries), untilClosed(this::readStatus)),
                 () -> {
                     // Continues if the reader has had little time, but not if it has failed.
-                    for (int i = 0; i < APPENDS || (readCount.get() < APPENDS && i < 5 * APPENDS); i++) {
+                    for (int i = 0;
+                            i < APPENDS || (readCount.get() < APPENDS && i < 5 * APPENDS);
+                            i++) {
                         write(overlap);
                     }
                     // Nothing has discarded these entries, so they show what an overlap has lost.
@@ -113,7 +115,9 @@ final class LogRace {
         model = model.append(entries, state);
         CompletableFuture<Void> future = log.append(entries, state);
         committed = last;
-        pendingAppends.add(future.thenRun(untilClosed(this::readStatus)).thenRun(untilClosed(() -> read(last, last + 1))));
+        pendingAppends.add(
+                future.thenRun(untilClosed(this::readStatus))
+                        .thenRun(untilClosed(() -> read(last, last + 1))));
         if (pendingAppends.size() > MAX_PENDING_APPENDS) await(pendingAppends.remove());
     }
 

@@ -69,7 +69,8 @@ final class Races {
 
     /** Computes a value on a new virtual thread, as a request handler does, and waits for it. */
     static <T> T onOtherThread(Supplier<T> task) {
-        CompletableFuture<T> result = CompletableFuture.supplyAsync(task, Thread::startVirtualThread);
+        CompletableFuture<T> result =
+                CompletableFuture.supplyAsync(task, Thread::startVirtualThread);
         await(result);
         return result.join();
     }

@@ -321,8 +321,7 @@ public abstract class StateStoreContract {
         }
     }
 
-    static void assertPrefixAndSuffix(
-            byte[] value, Cursor cursor, int prefixSize, int suffixSize) {
+    static void assertPrefixAndSuffix(byte[] value, Cursor cursor, int prefixSize, int suffixSize) {
         byte[] prefix = new byte[prefixSize];
         byte[] suffix = new byte[suffixSize];
         assertEquals(value.length, cursor.readValuePrefixAndSuffix(prefix, suffix));
