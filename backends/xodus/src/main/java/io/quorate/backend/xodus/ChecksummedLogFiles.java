@@ -631,6 +631,8 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
             try {
                 return file.read(output, position, offset, count, checksums);
             } catch (IOException e) {
+                // Closing the store does not wait for the reads of open views.
+                if (closing) throw new StorageException.ClosedException(path(address).toString());
                 throw toStorageException("cannot read " + path(address), e);
             }
         }

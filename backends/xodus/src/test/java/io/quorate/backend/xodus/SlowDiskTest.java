@@ -1,12 +1,16 @@
 package io.quorate.backend.xodus;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StateStore.Durability;
+import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.WriteBatch;
 import io.quorate.spi.storage.tck.SimulatedDisk;
 import io.quorate.spi.storage.tck.SimulatedDisk.Operation;
@@ -16,33 +20,31 @@ import org.junit.jupiter.api.Test;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 
-/** Verifies that views do not block each other on disk reads. */
+/** Verifies what happens while a view is blocked in a disk read. */
 class SlowDiskTest {
     private static final Keyspace KEYSPACE = new Keyspace(0, "key");
     private static final int KEY_COUNT = 2_000;
     private static final byte[] VALUE = new byte[300];
 
     private final SimulatedDisk disk = new SimulatedDisk();
+    private final TestStorageEnv env =
+            TestStorageEnv.forDirectory(Path.of("state"))
+                    .withFileIo(disk)
+                    .with("page-bytes", "1KiB")
+                    .with("cache-bytes", "64KiB");
     private volatile Thread slowReader;
 
     @Test
     void blockedReadDoesNotBlockOtherViews() throws Exception {
-        TestStorageEnv env =
-                TestStorageEnv.forDirectory(Path.of("state"))
-                        .withFileIo(disk)
-                        .with("page-bytes", "1KiB")
-                        .with("cache-bytes", "64KiB");
         try (StateStore store = new XodusStorageProvider().openState(env)) {
             populateStore(store);
-            DiskOperationBlocker readBlocker =
-                    new DiskOperationBlocker(
-                            disk,
-                            operation ->
-                                    operation == Operation.READ
-                                            && Thread.currentThread() == slowReader);
+            DiskOperationBlocker readBlocker = blockSlowReader();
             try (ReadView firstView = store.view();
                     ReadView secondView = store.view()) {
                 slowReader = Thread.ofPlatform().unstarted(() -> readAllKeys(firstView));
@@ -59,6 +61,31 @@ class SlowDiskTest {
                 }
             }
         }
+    }
+
+    /** A reported failure would turn a graceful shutdown into a failed one. */
+    @Test
+    void readThatCloseCutsShortIsNotAStorageFailure() throws Exception {
+        StateStore store = new XodusStorageProvider().openState(env);
+        populateStore(store);
+        DiskOperationBlocker readBlocker = blockSlowReader();
+        try (ReadView view = store.view()) {
+            FutureTask<Void> read = new FutureTask<>(() -> readAllKeys(view), null);
+            slowReader = Thread.ofPlatform().unstarted(read);
+            slowReader.start();
+            readBlocker.awaitBlocked();
+            store.close();
+            readBlocker.release();
+            ExecutionException failure = assertThrows(ExecutionException.class, read::get);
+            assertInstanceOf(StorageException.ClosedException.class, failure.getCause());
+        }
+        assertEquals(List.of(), env.reportedFailures());
+    }
+
+    private DiskOperationBlocker blockSlowReader() {
+        return new DiskOperationBlocker(
+                disk,
+                operation -> operation == Operation.READ && Thread.currentThread() == slowReader);
     }
 
     private static void populateStore(StateStore store) {

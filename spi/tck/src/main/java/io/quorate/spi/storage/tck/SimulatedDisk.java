@@ -437,6 +437,8 @@ public final class SimulatedDisk implements FileIo {
             synchronized (SimulatedDisk.this) {
                 requireOpen();
                 before(Operation.READ, path);
+                // The channel may have been closed while a fault blocked this read.
+                requireOpen();
                 if (position >= inode.size) return -1;
                 int count = (int) Math.min(target.remaining(), inode.size - position);
                 if (shortReadRandom != null && count > 1) {
