@@ -773,6 +773,24 @@ enum StorageBug {
                             op ->
                                     op instanceof WriteBatch.Put
                                             || c.counter().incrementAndGet() <= Limit.COUNT)),
+    LIMITS_KEYS_OF_CLEAR(
+            "State.largeWritesMatchModel.2",
+            "a clear",
+            "StateStore.commit",
+            c ->
+                    withOps(
+                            c,
+                            op ->
+                                    !(op instanceof WriteBatch.Clear
+                                            && c.store().sizeInUse() > 1 << 20))),
+    LIMITS_UNSYNCED_COMMITS(
+            "State.manyLazyCommitsSurviveOneSync",
+            "many lazy commits",
+            "StateStore.commit",
+            c ->
+                    c.counter().incrementAndGet() == 10_000
+                            ? losePutsOnClose(c, _ -> true)
+                            : c.proceed()),
     LOSES_VALUE_OF_BLOCK_SIZE(
             "State.largeWritesMatchModel.3",
             "after the commit",

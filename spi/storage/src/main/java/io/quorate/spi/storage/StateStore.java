@@ -60,6 +60,7 @@ import java.util.concurrent.CompletableFuture;
  *   <li>A value has from 0 to {@link StorageProvider.Capabilities#maxValueBytes()} bytes.
  *   <li>A batch has up to {@link StorageProvider.Capabilities#maxBatchBytes()} bytes, and any
  *       number of operations. It is atomic whatever its size.
+ *   <li>Any number of lazy commits can precede a sync.
  *   <li>A snapshot, a keyspace that is cleared and the range of a cursor can be larger than the
  *       heap. All 256 keyspaces can be in use.
  * </ul>

@@ -67,7 +67,7 @@ final class LogRace {
         Races.readWhile(
                 List.of(untilClosed(this::readEntries), untilClosed(this::readStatus)),
                 () -> {
-                    // Continues if the reader has had little time, but not if it has failed.
+                    // A reader that has had little CPU time gets more appends to overlap with.
                     for (int i = 0;
                             i < APPENDS || (readCount.get() < APPENDS && i < 5 * APPENDS);
                             i++) {

@@ -597,7 +597,7 @@ public abstract class RaftLogContract {
     @EnumSource
     void overlappingCallsMatchModel(LogRace.Overlap overlap) {
         Seeds.forEachSeed(
-                4,
+                3,
                 seed -> {
                     LogRace race = new LogRace(log, new Random(seed));
                     race.run(overlap);

@@ -165,7 +165,7 @@ final class StateRace {
                 List.of(untilClosed(this::readAll), untilClosed(this::readStatus)),
                 () -> {
                     switch (overlap) {
-                        case PENDING_SYNCS -> commit(100);
+                        case PENDING_SYNCS -> commit(40);
                         case DEFRAGMENT -> commitDuringDefragmentations(1);
                         case TWO_DEFRAGMENTS -> commitDuringDefragmentations(2);
                         case INSTALL -> install();

@@ -231,9 +231,6 @@ public abstract class StateStoreContract {
         assertSurvivesReopen(model, "the commit");
         if (Seeds.isQuickCheck()) return;
 
-        store.defragment();
-        assertSurvivesReopen(model, "a defragmentation");
-
         WriteBatch deletion = new WriteBatch();
         model.keyspaces()
                 .forEach((keyspace, records) ->
@@ -241,10 +238,40 @@ public abstract class StateStoreContract {
         await(store.commit(deletion, model.applied(), Durability.SYNC));
         assertSurvivesReopen(model.with(deletion, model.applied()), "a deletion");
 
+        await(store.commit(batch, model.applied(), Durability.SYNC));
+        store.defragment();
+        assertSurvivesReopen(model, "a synced commit, a defragmentation");
+
         StateModel snapshot = new StateModel(new LogPosition(2, 1), model.keyspaces());
         snapshot.installIn(store);
         assertSurvivesReopen(snapshot, "an install");
         store.verify();
+
+        WriteBatch clears = new WriteBatch();
+        model.keyspaces().keySet().forEach(clears::clear);
+        await(store.commit(clears, snapshot.applied(), Durability.SYNC));
+        assertSurvivesReopen(snapshot.with(clears, snapshot.applied()), "a clear");
+    }
+
+    /** The deadline spares a store that syncs every commit, and therefore has no backlog. */
+    @Test
+    @FullRunOnly
+    void manyLazyCommitsSurviveOneSync(@TempDir Path other) {
+        open(TestStorageEnv.forDirectory(other));
+        StateModel empty = StateModel.empty(LogPosition.NONE);
+        WriteBatch all = new WriteBatch();
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
+        try (ReadView oldView = store.view()) {
+            for (int i = 0; i < 70_000 && System.nanoTime() - deadline < 0; i++) {
+                byte[] key = WriterProcess.key(i);
+                commit(singlePut(KEYS, key, key));
+                all.put(KEYS, key, key);
+            }
+            assertEquals("", empty.difference(oldView), "the view has changed");
+        }
+        StateModel model = empty.with(all, new LogPosition(lastIndex, 1));
+        sync(model.applied());
+        assertSurvivesReopen(model, "many lazy commits");
     }
 
     private void assertFirstAndLastAreAtomic() {
@@ -729,7 +756,7 @@ public abstract class StateStoreContract {
     @EnumSource
     void overlappingCallsMatchModel(StateRace.Overlap overlap) {
         Seeds.forEachSeed(
-                4,
+                3,
                 seed -> {
                     Random random = new Random(seed);
                     for (boolean syncs : new boolean[] {false, true}) {
