@@ -557,14 +557,15 @@ enum StorageBug {
             "RaftLog.read",
             c -> c.with(2, (long) c.arguments[2] & Integer.MAX_VALUE)),
     SPLITS_LARGE_APPEND(
-            "Reopen.logWritesAreAtomicAtAnyCrashPoint.3",
+            "Reopen.hugeBatchesAreAtomicAtAnyCrashPoint.0",
             "partial batch",
             "RaftLog.append",
             c -> {
                 List<LogEntry> entries = c.entries();
                 if (entries.size() <= Limit.COUNT) return c.proceed();
-                c.log().append(entries.subList(0, Limit.COUNT), null).join();
-                return c.with(0, entries.subList(Limit.COUNT, entries.size()));
+                int half = entries.size() / 2;
+                c.log().append(entries.subList(0, half), null).join();
+                return c.with(0, entries.subList(half, entries.size()));
             }),
 
     // Overlapping calls to a state store
@@ -607,7 +608,7 @@ enum StorageBug {
                                     !(op instanceof WriteBatch.Clear
                                             && c.overlaps("StateStore.defragment")))),
     DEFRAGMENT_FORGETS_COMMITS_ON_CRASH(
-            "Reopen.stateWritesAreAtomicAtAnyCrashPoint.4",
+            "Reopen.stateWritesAreAtomicAtAnyCrashPoint.3",
             "recovered",
             "StateStore.commit",
             c -> c.overlaps("StateStore.defragment") ? c.with(2, Durability.LAZY) : c.proceed()),
@@ -759,7 +760,7 @@ enum StorageBug {
             "StateStore.commit",
             c -> c.ops().size() > Limit.COUNT ? commitInHalves(c) : c.proceed()),
     SPLITS_BATCH_ON_DISK(
-            "Reopen.stateWritesAreAtomicAtAnyCrashPoint.3",
+            "Reopen.hugeBatchesAreAtomicAtAnyCrashPoint.1",
             "matches no commit",
             "StateStore.commit",
             c -> c.ops().size() > Limit.COUNT ? commitInHalves(c) : c.proceed()),
@@ -1067,6 +1068,7 @@ enum StorageBug {
             if (op instanceof WriteBatch.Put put && lost.test(put))
                 deletion.delete(put.keyspace(), put.key());
         }
+        if (deletion.isEmpty()) return call.proceed();
         StateStore store = call.store();
         return call.damagingOnClose(
                 () -> store.commit(deletion, store.applied(), Durability.SYNC).join());

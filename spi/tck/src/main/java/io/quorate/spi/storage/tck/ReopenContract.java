@@ -378,17 +378,37 @@ public abstract class ReopenContract {
     // ---- kill -9 of a child process ----
 
     @ParameterizedTest
-    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "DEFRAGMENTATIONS")
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = {"HUGE_BATCHES", "DEFRAGMENTATIONS"})
     @FullRunOnly
     void logWritesAreAtomicAtAnyCrashPoint(Workload workload) throws IOException {
         assumePart(Part.LOG);
+        Map<String, String> settings = settingsFor(workload, smallLogSettings());
         forEachCrashImage(
                 "log",
                 workload,
-                smallLogSettings(),
+                settings,
                 (path, acknowledged) -> {
-                    try (RaftLog log = openLog(path)) {
+                    TestStorageEnv env = TestStorageEnv.forDirectory(path).with(settings);
+                    try (RaftLog log = provider().openLog(env)) {
                         workload.assertRecovered(log, acknowledged);
+                    }
+                });
+    }
+
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "HUGE_BATCHES")
+    @FullRunOnly
+    void stateWritesAreAtomicAtAnyCrashPoint(Workload workload) throws IOException {
+        assumePart(Part.STATE);
+        Map<String, String> settings = settingsFor(workload, smallStateSettings());
+        forEachCrashImage(
+                "state",
+                workload,
+                settings,
+                (path, acknowledged) -> {
+                    TestStorageEnv env = TestStorageEnv.forDirectory(path).with(settings);
+                    try (StateStore store = provider().openState(env)) {
+                        workload.assertRecovered(store, acknowledged);
                     }
                 });
     }
@@ -396,17 +416,15 @@ public abstract class ReopenContract {
     @ParameterizedTest
     @EnumSource
     @FullRunOnly
-    void stateWritesAreAtomicAtAnyCrashPoint(Workload workload) throws IOException {
-        assumePart(Part.STATE);
-        forEachCrashImage(
-                "state",
-                workload,
-                smallStateSettings(),
-                (path, acknowledged) -> {
-                    try (StateStore store = openState(path)) {
-                        workload.assertRecovered(store, acknowledged);
-                    }
-                });
+    @Tag("nightly")
+    void hugeBatchesAreAtomicAtAnyCrashPoint(Part part) throws IOException {
+        if (part == Part.LOG) logWritesAreAtomicAtAnyCrashPoint(Workload.HUGE_BATCHES);
+        else stateWritesAreAtomicAtAnyCrashPoint(Workload.HUGE_BATCHES);
+    }
+
+    /** A huge batch would fill hundreds of small files, so it gets the default settings. */
+    private static Map<String, String> settingsFor(Workload workload, Map<String, String> small) {
+        return workload == Workload.HUGE_BATCHES ? Map.of() : small;
     }
 
     /** Verifies copies of a suspended writer's files, which is much cheaper than a JVM per kill. */
@@ -425,7 +443,7 @@ public abstract class ReopenContract {
                         case SMALL_BATCHES -> 60;
                         case LARGE_BATCHES -> 10;
                         case SNAPSHOTS, DEFRAGMENTATIONS -> 30;
-                        case HUGE_BATCHES -> 4;
+                        case HUGE_BATCHES -> 8;
                     };
             Seeds.forEachSeed(
                     images,

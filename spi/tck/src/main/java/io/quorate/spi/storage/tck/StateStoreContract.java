@@ -42,6 +42,7 @@ import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
@@ -280,6 +281,8 @@ public abstract class StateStoreContract {
             assertEquals(committed, view.get(META, bytes("first")) != null, "partial batch");
             assertEquals(committed, view.get(META, bytes("last")) != null, "partial batch");
         }
+        // A part of a large batch takes milliseconds, so this leaves the CPU to the commit.
+        LockSupport.parkNanos(100_000);
     }
 
     /** A member commits a large command in several batches, all at the previous position. */
