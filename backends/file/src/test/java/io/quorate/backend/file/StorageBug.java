@@ -557,7 +557,7 @@ enum StorageBug {
             "RaftLog.read",
             c -> c.with(2, (long) c.arguments[2] & Integer.MAX_VALUE)),
     SPLITS_LARGE_APPEND(
-            "Reopen.hugeBatchesAreAtomicAtAnyCrashPoint.0",
+            "Log.largeWritesMatchModel.2",
             "partial batch",
             "RaftLog.append",
             c -> {
@@ -681,7 +681,7 @@ enum StorageBug {
             c -> c.on(ClosedException.class, _ -> fatal())),
     CLOSE_OF_STORE_ENDS_SCAN_SILENTLY(
             "State.overlappingCallsMatchModel.5",
-            "AssertionFailedError",
+            "CompletionException",
             "Cursor.next|StateStore.close",
             c -> {
                 if (c.is("close")) c.counter().set(1);

@@ -34,6 +34,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * Functional tests of the {@link RaftLog} contract, without crashes. Every provider of a Raft log
@@ -405,9 +406,13 @@ public abstract class RaftLogContract {
         List<LogEntry> entries = LargeWrites.entries(shape, provider().capabilities());
         HardState state = new HardState(2, 7, 0);
         LogModel model = LogModel.of(log).append(entries, state);
-        CompletableFuture<Void> durable = log.append(entries, state);
-        assertEquals("", model.difference(log), "after the append");
-        await(durable);
+        Races.readWhile(
+                List.of(() -> assertAllOrNoneAreDurable(entries.size())),
+                () -> {
+                    CompletableFuture<Void> durable = log.append(entries, state);
+                    assertEquals("", model.difference(log), "after the append");
+                    await(durable);
+                });
         assertEquals(entries.size(), log.durableIndex());
         assertSurvivesReopen(model, "the append");
         if (Seeds.isQuickCheck()) return;
@@ -417,11 +422,18 @@ public abstract class RaftLogContract {
         int keptCount = entries.size() / 2;
         List<LogEntry> replacement = entries(keptCount + 1, keptCount + 2, 2);
         await(log.append(replacement, null));
-        model = model.append(replacement, null);
-        assertSurvivesReopen(model, "a replacement");
+        LogModel replaced = model.append(replacement, null);
+        assertSurvivesReopen(replaced, "a replacement");
 
         log.compact(keptCount + 1);
-        assertSurvivesReopen(model.compact(keptCount + 1), "a compaction");
+        assertSurvivesReopen(replaced.compact(keptCount + 1), "a compaction");
+    }
+
+    private void assertAllOrNoneAreDurable(long count) {
+        long durableIndex = log.durableIndex();
+        assertTrue(durableIndex == 0 || durableIndex == count, "partial batch");
+        // A part of a large batch takes milliseconds, so this leaves the CPU to the append.
+        LockSupport.parkNanos(100_000);
     }
 
     /** Asserts that each read returns the longest prefix that fits. */

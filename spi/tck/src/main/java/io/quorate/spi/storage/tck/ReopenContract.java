@@ -378,7 +378,9 @@ public abstract class ReopenContract {
     // ---- kill -9 of a child process ----
 
     @ParameterizedTest
-    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = {"HUGE_BATCHES", "DEFRAGMENTATIONS"})
+    @EnumSource(
+            mode = EnumSource.Mode.EXCLUDE,
+            names = {"HUGE_BATCHES", "DEFRAGMENTATIONS"})
     @FullRunOnly
     void logWritesAreAtomicAtAnyCrashPoint(Workload workload) throws IOException {
         assumePart(Part.LOG);
