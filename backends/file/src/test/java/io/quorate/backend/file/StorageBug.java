@@ -1065,8 +1065,9 @@ enum StorageBug {
             throws Throwable {
         WriteBatch deletion = new WriteBatch();
         for (WriteBatch.Op op : call.ops()) {
-            if (op instanceof WriteBatch.Put put && lost.test(put))
+            if (op instanceof WriteBatch.Put put && lost.test(put)) {
                 deletion.delete(put.keyspace(), put.key());
+            }
         }
         if (deletion.isEmpty()) return call.proceed();
         StateStore store = call.store();

@@ -65,7 +65,9 @@ final class LogRace {
     /** Runs the race, and closes the log. */
     void run(Overlap overlap) {
         Races.readWhile(
-                List.of(untilClosed(this::readEntries), untilClosed(this::readStatus)),
+                List.of(
+                        untilClosed(this::readEntries),
+                        Races.polling(untilClosed(this::readStatus))),
                 () -> {
                     // A reader that has had little CPU time gets more appends to overlap with.
                     for (int i = 0;

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -43,9 +44,15 @@ final class Races {
     private static void repeat(Runnable read, AtomicBoolean done) {
         do {
             read.run();
-            // Lets the writer run if there are more threads than cores.
-            Thread.yield();
         } while (!done.get());
+    }
+
+    /** Returns a cheap read that pauses afterwards, so that repeating it does not occupy a core. */
+    static Runnable polling(Runnable read) {
+        return () -> {
+            read.run();
+            LockSupport.parkNanos(10_000);
+        };
     }
 
     /** Runs a task on a new thread, and returns when that thread is running. */

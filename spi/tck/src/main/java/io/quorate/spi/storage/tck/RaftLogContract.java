@@ -34,7 +34,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 
 /**
  * Functional tests of the {@link RaftLog} contract, without crashes. Every provider of a Raft log
@@ -407,7 +406,7 @@ public abstract class RaftLogContract {
         HardState state = new HardState(2, 7, 0);
         LogModel model = LogModel.of(log).append(entries, state);
         Races.readWhile(
-                List.of(() -> assertAllOrNoneAreDurable(entries.size())),
+                List.of(Races.polling(() -> assertAllOrNoneAreDurable(entries.size()))),
                 () -> {
                     CompletableFuture<Void> durable = log.append(entries, state);
                     assertEquals("", model.difference(log), "after the append");
@@ -432,8 +431,6 @@ public abstract class RaftLogContract {
     private void assertAllOrNoneAreDurable(long count) {
         long durableIndex = log.durableIndex();
         assertTrue(durableIndex == 0 || durableIndex == count, "partial batch");
-        // A part of a large batch takes milliseconds, so this leaves the CPU to the append.
-        LockSupport.parkNanos(100_000);
     }
 
     /** Asserts that each read returns the longest prefix that fits. */

@@ -162,7 +162,7 @@ final class StateRace {
 
     private void race(Overlap overlap) {
         Races.readWhile(
-                List.of(untilClosed(this::readAll), untilClosed(this::readStatus)),
+                List.of(untilClosed(this::readAll), Races.polling(untilClosed(this::readStatus))),
                 () -> {
                     switch (overlap) {
                         case PENDING_SYNCS -> commit(40);

@@ -42,7 +42,6 @@ import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
@@ -226,7 +225,8 @@ public abstract class StateStoreContract {
         LargeWrites.fill(batch, shape, provider().capabilities(), "firstlast".length());
         batch.put(META, bytes("last"), key());
         StateModel model = StateModel.empty(LogPosition.NONE).with(batch, new LogPosition(1, 1));
-        Races.readWhile(List.of(this::assertFirstAndLastAreAtomic), () -> commit(batch));
+        Races.readWhile(
+                List.of(Races.polling(this::assertFirstAndLastAreAtomic)), () -> commit(batch));
         model.assertReadBack(store, "after the commit");
         sync(model.applied());
         assertSurvivesReopen(model, "the commit");
@@ -281,8 +281,6 @@ public abstract class StateStoreContract {
             assertEquals(committed, view.get(META, bytes("first")) != null, "partial batch");
             assertEquals(committed, view.get(META, bytes("last")) != null, "partial batch");
         }
-        // A part of a large batch takes milliseconds, so this leaves the CPU to the commit.
-        LockSupport.parkNanos(100_000);
     }
 
     /** A member commits a large command in several batches, all at the previous position. */
