@@ -29,7 +29,6 @@ import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 
@@ -92,7 +91,7 @@ final class StateRace {
     private volatile Version committed;
 
     /** The latest version that the store has reported as durable. */
-    private final AtomicReference<Version> durable;
+    private volatile Version durable;
 
     private volatile boolean closing;
     private long lastKey;
@@ -107,7 +106,7 @@ final class StateRace {
         this.random = random;
         this.syncs = syncs;
         committed = new Version(0, StateModel.empty(store.applied()));
-        durable = new AtomicReference<>(committed);
+        durable = committed;
         for (int i = 0; i < 2; i++) commit(newContent(), 1, Durability.SYNC);
         awaitSyncs();
     }
@@ -127,7 +126,7 @@ final class StateRace {
 
     /** Asserts that the reopened store has every commit that was durable. */
     void assertRecovered(StateStore reopened) {
-        Version oldest = durable.get();
+        Version oldest = durable;
         try (ReadView view = reopened.view()) {
             find(oldest, view, "after a reopen").assertReadBack(view);
         }
@@ -187,7 +186,7 @@ final class StateRace {
 
     /** Makes the cheap calls, which are frequent enough to hit short windows. */
     private void readStatus() {
-        long durableIndex = durable.get().model.applied().index();
+        long durableIndex = durable.model.applied().index();
         long index = committed.model.applied().index();
         assertTrue(store.durableApplied().index() >= durableIndex, "durableApplied()" + WENT_BACK);
         assertTrue(store.applied().index() >= index, "applied()" + WENT_BACK);
@@ -350,8 +349,8 @@ final class StateRace {
         return version;
     }
 
-    private void markDurable(Version version) {
-        durable.accumulateAndGet(version, (a, b) -> a.number > b.number ? a : b);
+    private synchronized void markDurable(Version version) {
+        if (version.number > durable.number) durable = version;
     }
 
     private void awaitSyncs() {
