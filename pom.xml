@@ -67,6 +67,7 @@
     <!-- For tests only, but Maven resolves test dependencies in the quick build too. -->
     <module>spi/tck</module>
     <module>distribution/testing/fuzz</module>
+    <module>distribution/testing/kit</module>
   </modules>
 
   <!-- All dependency and plugin versions are defined here. -->
@@ -117,6 +118,7 @@
     <mima.version>2.4.39</mima.version>
     <slf4j.version>2.0.20</slf4j.version>
     <junit.version>6.1.3</junit.version>
+    <awaitility.version>4.4.0</awaitility.version>
     <archunit.version>1.5.1</archunit.version>
     <jazzer.version>0.30.0</jazzer.version>
     <jmh.version>1.37</jmh.version>
@@ -404,6 +406,11 @@
             <artifactId>opencensus-impl</artifactId>
           </exclusion>
         </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.awaitility</groupId>
+        <artifactId>awaitility</artifactId>
+        <version>${awaitility.version}</version>
       </dependency>
       <dependency>
         <groupId>com.code-intelligence</groupId>
@@ -759,6 +766,11 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-distribution-fuzz</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-distribution-test-kit</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -16,6 +16,7 @@ import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
+import io.quorate.testing.TcpProxy;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -127,7 +128,7 @@ final class ClientTest {
     void failsOverWhenMemberStops() throws IOException {
         var firstMember = cluster.startMember();
         var secondMember = cluster.startMember();
-        ResettingProxy proxy = new ResettingProxy(firstMember.port());
+        TcpProxy proxy = new TcpProxy(firstMember.port());
         Client client = newClient(proxy.endpoint(), secondMember.endpoint());
         client.kv().get("a");
         client.kv().get("a");
@@ -168,7 +169,7 @@ final class ClientTest {
     void writeWithUnknownOutcomeIsNotRetried() throws IOException {
         var member = cluster.startMember();
         var otherMember = cluster.startMember();
-        try (ResettingProxy proxy = new ResettingProxy(member.port())) {
+        try (TcpProxy proxy = new TcpProxy(member.port())) {
             member.putFault = Optional.of(out -> proxy.resetConnections());
             Client client = newClient(proxy.endpoint(), otherMember.endpoint());
             assertEquals(Status.Code.UNAVAILABLE, failureCodeOf(() -> client.kv().put("a", "1")));
@@ -204,7 +205,7 @@ final class ClientTest {
     @Test
     void reconnectsAfterConnectionReset() throws IOException {
         var member = cluster.startMember();
-        try (ResettingProxy proxy = new ResettingProxy(member.port())) {
+        try (TcpProxy proxy = new TcpProxy(member.port())) {
             Client client = newClient(proxy.endpoint());
             for (int i = 1; i <= 5; i++) {
                 client.kv().get("a");

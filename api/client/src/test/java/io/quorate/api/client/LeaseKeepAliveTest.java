@@ -12,6 +12,7 @@ import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.FakeCluster.Transport;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.proto.LeaseKeepAliveResponse;
+import io.quorate.testing.TcpProxy;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -66,7 +67,7 @@ final class LeaseKeepAliveTest {
         // No periodic renewal is due, so each response follows a new connection.
         cluster.ttlSeconds = 600;
         createLease(7);
-        ResettingProxy proxy = closeLater(new ResettingProxy(cluster.startMember().port()));
+        TcpProxy proxy = closeLater(new TcpProxy(cluster.startMember().port()));
         Client client = newClient(proxy.endpoint());
         var renewedTtls = new LinkedBlockingQueue<Long>();
         try (var keepAlive =
@@ -175,7 +176,7 @@ final class LeaseKeepAliveTest {
     @Test
     void keepAliveFailsWhenTtlElapsesWithoutResponse() throws Exception {
         createLease(7);
-        ResettingProxy proxy = new ResettingProxy(cluster.startMember().port());
+        TcpProxy proxy = new TcpProxy(cluster.startMember().port());
         Client client = newClient(proxy.endpoint());
         var renewedTtls = new LinkedBlockingQueue<Long>();
         try (var keepAlive =

@@ -11,6 +11,7 @@ import io.quorate.api.proto.WatchCreateRequest;
 import io.quorate.api.proto.WatchGrpc;
 import io.quorate.api.proto.WatchResponse;
 import io.quorate.api.proto.mvcc.Event;
+import io.quorate.testing.TcpProxy;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -69,7 +70,7 @@ final class WatchTest {
     @Test
     void missesNoEventsWhenDisconnectedBeforeFirstEvent() throws IOException {
         var member = cluster.startMember();
-        ResettingProxy proxy = closeLater(new ResettingProxy(member.port()));
+        TcpProxy proxy = closeLater(new TcpProxy(member.port()));
         Client client = newClient(proxy.endpoint());
         cluster.put("0", "a");
         try (Watch watch = client.watch("a")) {
@@ -95,14 +96,12 @@ final class WatchTest {
         var firstMember = cluster.startMember();
         var secondMember = cluster.startMember();
         Random byteLimits = new Random(seed + 1);
-        ResettingProxy firstProxy =
+        TcpProxy firstProxy =
                 closeLater(
-                        new ResettingProxy(
-                                firstMember.port(), () -> 400 + byteLimits.nextInt(20_000)));
-        ResettingProxy secondProxy =
+                        new TcpProxy(firstMember.port(), () -> 400 + byteLimits.nextInt(20_000)));
+        TcpProxy secondProxy =
                 closeLater(
-                        new ResettingProxy(
-                                secondMember.port(), () -> 400 + byteLimits.nextInt(20_000)));
+                        new TcpProxy(secondMember.port(), () -> 400 + byteLimits.nextInt(20_000)));
         Client client = newClient(firstProxy.endpoint(), secondProxy.endpoint());
         var request =
                 WatchCreateRequest.newBuilder()
@@ -148,7 +147,7 @@ final class WatchTest {
     @Test
     void progressNotificationAdvancesResumeRevision() throws IOException {
         var member = cluster.startMember();
-        ResettingProxy proxy = closeLater(new ResettingProxy(member.port()));
+        TcpProxy proxy = closeLater(new TcpProxy(member.port()));
         Client client = newClient(proxy.endpoint());
         try (Watch watch = client.watch("a")) {
             for (int i = 0; i < 9; i++) {
@@ -215,7 +214,7 @@ final class WatchTest {
     @Test
     void closeUnblocksReconnectingReader() throws Exception {
         var member = cluster.startMember();
-        ResettingProxy proxy = new ResettingProxy(member.port());
+        TcpProxy proxy = new TcpProxy(member.port());
         Client client = newClient(proxy.endpoint());
         Watch watch = client.watch("a");
         proxy.close();

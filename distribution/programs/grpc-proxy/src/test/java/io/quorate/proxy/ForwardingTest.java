@@ -20,6 +20,7 @@ import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.lock.LockGrpc;
 import io.quorate.api.proto.lock.LockRequest;
 import io.quorate.proxy.TestMember.ClientListener;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -119,7 +120,7 @@ final class ForwardingTest {
             closing.join();
         }
         // The waiter's key is deleted asynchronously, and other tests compare revisions.
-        while (client.kv().get("stop/" + Long.toHexString(waiter)).isPresent()) Thread.yield();
+        Wait.until(() -> client.kv().get("stop/" + Long.toHexString(waiter)).isEmpty());
     }
 
     /** etcd's proxy does not support RangeStream. */

@@ -3,8 +3,6 @@ package io.quorate.proxy;
 import static io.quorate.engine.node.settings.FeatureSettings.WATCH_PROGRESS_NOTIFY_INTERVAL;
 import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
 
-import static org.junit.jupiter.api.Assertions.assertTrue;
-
 import io.grpc.ServerServiceDefinition;
 import io.helidon.webserver.http.HttpRouting;
 import io.quorate.api.client.Client;
@@ -22,6 +20,7 @@ import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.V3Services;
 import io.quorate.engine.state.command.Command;
 import io.quorate.spi.storage.tck.InMemoryStorageEnv;
+import io.quorate.testing.Wait;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -32,7 +31,6 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -120,11 +118,7 @@ public final class TestMember implements AutoCloseable {
     }
 
     public static void await(String description, BooleanSupplier condition) {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
-        while (!condition.getAsBoolean()) {
-            assertTrue(System.nanoTime() - deadline < 0, "timed out waiting until " + description);
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
-        }
+        Wait.until(condition::getAsBoolean, () -> ": " + description);
     }
 
     @Override

@@ -19,6 +19,7 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.spi.storage.StorageException;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Test;
 
@@ -60,7 +61,7 @@ class BackpressureTest {
             writes.forEach(TestMember::await);
             assertEquals(18, member.getAll().count());
             assertEquals(0, memory.raft().rejectionCount());
-            TestCluster.until(() -> memory.raft().usedBytes() == 0);
+            Wait.until(() -> memory.raft().usedBytes() == 0);
         }
     }
 
@@ -116,7 +117,7 @@ class BackpressureTest {
             for (int i = 0; i < 20; i++) await(member.put("k" + i + VALUE, ""));
             store.failCommitsWith(new StorageException.NoSpaceException("full", null));
             var delete = member.node.kv().propose(new Command.DeleteRange(bytes("k"), bytes("l")));
-            TestCluster.until(() -> !member.node.maintenance().alarms().isEmpty());
+            Wait.until(() -> !member.node.maintenance().alarms().isEmpty());
             assertEquals(20, member.node.state().kv().keyCount());
 
             member.node.close();
@@ -155,11 +156,11 @@ class BackpressureTest {
             assertEquals(20, member.getAll().count());
 
             store.failCommitsWith(null);
-            TestCluster.until(() -> {
+            Wait.until(() -> {
                 member.tick();
                 return !member.node.kv().propose(delete).isCompletedExceptionally();
             });
-            TestCluster.until(() -> member.node.state().kv().keyCount() == 0);
+            Wait.until(() -> member.node.state().kv().keyCount() == 0);
         }
     }
 
@@ -212,7 +213,7 @@ class BackpressureTest {
             for (int i = 0; i < 50; i++) await(leader.put("k" + i, VALUE));
 
             MemoryPool pool = memory.raft();
-            TestCluster.until(() -> pool.rejectionCount() > 0);
+            Wait.until(() -> pool.rejectionCount() > 0);
             assertTrue(pool.usedBytes() < 25L * VALUE.length(), pool.usedBytes() + " bytes");
             log.release();
             assertTrue(cluster.hashesMatch());

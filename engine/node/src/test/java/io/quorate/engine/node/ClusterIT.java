@@ -1,7 +1,5 @@
 package io.quorate.engine.node;
 
-import static io.quorate.engine.node.TestCluster.until;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -12,6 +10,7 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.Member;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -65,7 +64,7 @@ final class ClusterIT {
             assertFalse(staleRead.isDone() && !staleRead.isCompletedExceptionally());
             assertFalse(lostWrite.isDone() && !lostWrite.isCompletedExceptionally());
             // Without a quorum, the old leader steps down by itself.
-            until(() -> oldLeader.node.cluster().leader() == 0);
+            Wait.until(() -> oldLeader.node.cluster().leader() == 0);
             long revision = newLeader.revision();
             cluster.network.rejoin(oldLeader.id());
             assertEquals("after", oldLeader.get("key"));
@@ -88,7 +87,7 @@ final class ClusterIT {
             cluster.network.isolate(isolatedFollower.id());
             CompletableFuture<Void> read = isolatedFollower.node.kv().readBarrier();
             TestMember.await(leader.put("key", "after"));
-            until(() -> isolatedFollower.node.cluster().leader() == 0);
+            Wait.until(() -> isolatedFollower.node.cluster().leader() == 0);
             assertFalse(read.isDone());
             cluster.network.rejoin(isolatedFollower.id());
             TestMember.await(read);
@@ -108,7 +107,7 @@ final class ClusterIT {
                             candidateLog,
                             TestCluster.openState(TestCluster.memoryProvider(), null));
             cluster.awaitReady();
-            until(() -> candidate.node.state().membership().clusterVersion().isPresent());
+            Wait.until(() -> candidate.node.state().membership().clusterVersion().isPresent());
             Replica leader = cluster.leader();
             if (leader == candidate) {
                 Replica other = cluster.followers().getFirst();
@@ -124,7 +123,7 @@ final class ClusterIT {
             long term = leader.node.cluster().term();
             candidateLog.stall();
             var unused = leader.node.cluster().moveLeader(candidate.id());
-            until(() -> candidate.node.cluster().term() == term + 1);
+            Wait.until(() -> candidate.node.cluster().term() == term + 1);
             // Completes after the Raft loop iteration in which the member became a candidate.
             TestMember.await(candidate.node.raftStatus());
             for (Replica other : cluster.replicas.values()) {
@@ -138,7 +137,7 @@ final class ClusterIT {
                 }
             }
             candidateLog.release();
-            until(() -> candidate.node.cluster().leader() == candidate.id());
+            Wait.until(() -> candidate.node.cluster().leader() == candidate.id());
             assertEquals(term + 1, candidate.node.cluster().term());
         }
     }
@@ -178,7 +177,7 @@ final class ClusterIT {
             }
             writes.forEach(TestMember::await);
             // Once it knows no leader, the isolated follower has campaigned.
-            until(() -> isolatedFollower.node.cluster().leader() == 0);
+            Wait.until(() -> isolatedFollower.node.cluster().leader() == 0);
             cluster.network.rejoin(isolatedFollower.id());
             assertEquals("value", isolatedFollower.get("key199"));
             // With pre-vote, a rejoining member does not depose the leader.
@@ -194,7 +193,7 @@ final class ClusterIT {
             Replica leader = cluster.leader();
             List<Replica> others = cluster.followers();
             others.forEach(other -> cluster.network.isolate(other.id()));
-            TestCluster.until(() -> leader.node.cluster().leader() == 0);
+            Wait.until(() -> leader.node.cluster().leader() == 0);
             CompletableFuture<Result> pendingWrite = leader.put("key", "value");
             CompletableFuture<Void> pendingRead = leader.node.kv().readBarrier();
             others.forEach(other -> cluster.network.rejoin(other.id()));
@@ -212,7 +211,7 @@ final class ClusterIT {
             TestMember.await(cluster.leader().put("key", "value"));
             assertEquals("value", isolatedFollower.get("key"));
             cluster.network.isolate(isolatedFollower.id());
-            until(() -> isolatedFollower.node.cluster().leader() == 0);
+            Wait.until(() -> isolatedFollower.node.cluster().leader() == 0);
             CompletableFuture<Void> read = isolatedFollower.node.kv().readBarrier();
             CompletableFuture<Result> write = isolatedFollower.put("key", "other");
             assertEquals("value", isolatedFollower.getLocally("key"));
@@ -338,12 +337,10 @@ final class ClusterIT {
             followers.forEach(follower -> logs.get(follower.name).stall());
             CompletableFuture<Result> first =
                     leader.node.cluster().reconfigure(addLearnerCommand(7));
-            TestCluster.until(
-                    () -> leader.log.lastIndex() > leader.node.cluster().committedIndex());
+            Wait.until(() -> leader.log.lastIndex() > leader.node.cluster().committedIndex());
             CompletableFuture<Result> second =
                     leader.node.cluster().reconfigure(addLearnerCommand(8));
-            TestCluster.until(
-                    () -> leader.log.lastIndex() > leader.node.cluster().committedIndex() + 1);
+            Wait.until(() -> leader.log.lastIndex() > leader.node.cluster().committedIndex() + 1);
             assertFalse(first.isDone() || second.isDone());
             followers.forEach(follower -> logs.get(follower.name).release());
             TestMember.await(first);

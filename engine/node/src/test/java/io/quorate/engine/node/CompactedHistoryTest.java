@@ -22,6 +22,7 @@ import io.quorate.engine.state.mvcc.RevisionPins.Pin;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.WriteBatch;
 import io.quorate.spi.toolkit.ForwardingStateStore;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -89,7 +90,7 @@ class CompactedHistoryTest {
         List<CompletableFuture<Result>> results = proposeInOneBatch(commands);
 
         assertEquals(EtcdError.NO_SPACE, errorOf(results.get(results.size() - 2)));
-        TestCluster.until(() -> !state.alarms().isEmpty());
+        Wait.until(() -> !state.alarms().isEmpty());
         assertEquals(
                 List.of(new Alarm(member.node.cluster().memberId(), Alarm.NOSPACE)),
                 state.alarms());
@@ -102,11 +103,10 @@ class CompactedHistoryTest {
         long revision = state.revision();
         store.stall();
         var _ = member.put("stalled", "");
-        TestCluster.until(() -> state.revision() > revision);
+        Wait.until(() -> state.revision() > revision);
         long committedIndex = member.node.maintenance().status().committedIndex();
         var _ = member.node.kv().propose(new Command.Compact(revision, false));
-        TestCluster.until(
-                () -> member.node.maintenance().status().committedIndex() > committedIndex);
+        Wait.until(() -> member.node.maintenance().status().committedIndex() > committedIndex);
 
         CompletableFuture<Result> put = member.put("large", VALUE.repeat(8));
         store.release();
@@ -129,7 +129,7 @@ class CompactedHistoryTest {
             if (put.handle((result, thrown) -> thrown != null).join()) {
                 assertEquals(EtcdError.OVERLOADED, errorOf(put));
                 member.advanceClock(Duration.ofSeconds(10));
-                TestCluster.until(() -> state.storage().memoryBytes() <= memory.stateBytes());
+                Wait.until(() -> state.storage().memoryBytes() <= memory.stateBytes());
                 continue;
             }
             written++;
@@ -157,7 +157,7 @@ class CompactedHistoryTest {
 
         var _ = proposeInOneBatch(commands);
 
-        TestCluster.until(() -> !state.alarms().isEmpty());
+        Wait.until(() -> !state.alarms().isEmpty());
         assertEquals(
                 List.of(new Alarm(member.node.cluster().memberId(), Alarm.NOSPACE)),
                 state.alarms());

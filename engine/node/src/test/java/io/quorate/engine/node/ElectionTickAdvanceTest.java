@@ -19,6 +19,7 @@ import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.node.runtime.Ticker;
 import io.quorate.engine.node.runtime.Workers;
 import io.quorate.engine.raft.RaftRole;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -165,8 +166,7 @@ final class ElectionTickAdvanceTest {
         // From now on the leader sends only heartbeats, and only when it is ticked.
         members.values().forEach(member -> TestMember.await(member.node.ready()));
         a.tick();
-        TestCluster.until(
-                () -> b.node.cluster().appliedIndex() == a.node.cluster().committedIndex());
+        Wait.until(() -> b.node.cluster().appliedIndex() == a.node.cluster().committedIndex());
         network.awaitDelivery(b.node.cluster().memberId());
         long term = a.node.cluster().term();
         b.poll();
@@ -222,7 +222,7 @@ final class ElectionTickAdvanceTest {
                                     () -> 0,
                                     Workers.threads()));
             // A member does not campaign before it has applied the initial configuration.
-            TestCluster.until(
+            Wait.until(
                     () -> TestMember.await(node.raftStatus()).applied() >= initialCluster.size());
         }
 
@@ -258,7 +258,7 @@ final class ElectionTickAdvanceTest {
         }
 
         private void awaitLeadership() {
-            TestCluster.until(() -> role() == RaftRole.LEADER);
+            Wait.until(() -> role() == RaftRole.LEADER);
         }
     }
 }

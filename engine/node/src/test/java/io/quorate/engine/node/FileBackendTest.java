@@ -1,6 +1,5 @@
 package io.quorate.engine.node;
 
-import static io.quorate.engine.node.TestCluster.until;
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.text;
 
@@ -12,6 +11,7 @@ import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.spi.storage.RaftLog;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -102,7 +102,7 @@ class FileBackendTest {
             assertTrue(member.node.cluster().appliedIndex() > 8_000);
             // The log is compacted after the state store is flushed, which may finish after the
             // writes.
-            until(() -> {
+            Wait.until(() -> {
                 await(member.put("k", value));
                 return writtenLog.lastIndex() - writtenLog.baseIndex() < maxEntries;
             });

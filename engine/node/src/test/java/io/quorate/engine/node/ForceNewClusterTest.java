@@ -8,6 +8,8 @@ import io.quorate.backend.file.FileStorageProvider;
 import io.quorate.engine.node.TestCluster.Replica;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.StorageProvider;
+import io.quorate.testing.CapturedLog;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -74,7 +76,7 @@ final class ForceNewClusterTest {
     @Test
     void promotionOfALearnerIsNotCountedAsARemoval() {
         try (TestCluster cluster = TestCluster.unstarted(1);
-                CapturedLog log = new CapturedLog()) {
+                CapturedLog log = new CapturedLog("io.quorate.engine.node")) {
             Replica voter = cluster.start("a", storageProvider, directory.resolve("a"));
             cluster.awaitReady();
             Member learner = voter.addMember("http://member:300", true);
@@ -99,7 +101,7 @@ final class ForceNewClusterTest {
             cluster.followers().forEach(other -> cluster.network.isolate(other.id()));
             long lastIndexBefore = leader.log.lastIndex();
             leader.put("late", "value");
-            TestCluster.until(() -> leader.log.durableIndex() > lastIndexBefore);
+            Wait.until(() -> leader.log.durableIndex() > lastIndexBefore);
             String name = leader.name;
             // Fail the member, so that it does not transfer leadership on shutdown.
             leader.node.fail(new AssertionError("killed"));

@@ -1,6 +1,5 @@
 package io.quorate.engine.node;
 
-import static io.quorate.engine.node.TestCluster.until;
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.errorOf;
 import static io.quorate.engine.node.TestMember.text;
@@ -25,6 +24,7 @@ import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.tck.SimulatedDisk;
 import io.quorate.spi.storage.tck.TestStorageEnv;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -70,7 +70,7 @@ class FullDiskIT {
     }
 
     private static void tickUntil(TestMember member, BooleanSupplier condition) {
-        until(() -> {
+        Wait.until(() -> {
             member.tick();
             return condition.getAsBoolean();
         });
@@ -174,7 +174,7 @@ class FullDiskIT {
             await(member.put("k", "w"));
             assertEquals(
                     "w", text(member.get("k").value()), "the write is in the log and in memory");
-            until(() -> !member.node.maintenance().alarms().isEmpty());
+            Wait.until(() -> !member.node.maintenance().alarms().isEmpty());
             assertEquals(EtcdError.NO_SPACE, errorOf(member.put("x", "y")));
             long committedIndex = store.applied().index();
 
@@ -201,7 +201,7 @@ class FullDiskIT {
                 new StorageException.NoSpaceException("the simulated disk is full", null));
         log.fillDisk();
         CompletableFuture<Result> blockedWrite = member.put("k", "w");
-        until(() -> !member.node.maintenance().alarms().isEmpty());
+        Wait.until(() -> !member.node.maintenance().alarms().isEmpty());
         member.close();
         assertEquals(EtcdError.STOPPED, errorOf(blockedWrite));
         assertFalse(member.failure.isDone());
@@ -220,18 +220,18 @@ class FullDiskIT {
             cluster.awaitReady();
             Replica leader = ensureLeaderOtherThan(cluster, laggingReplica);
             await(leader.put("k", "old"));
-            until(() -> "old".equals(laggingReplica.getLocally("k")));
+            Wait.until(() -> "old".equals(laggingReplica.getLocally("k")));
             isolateUntilLogCompacted(cluster, leader, laggingReplica);
             state.failInstalls();
             cluster.network.rejoin(laggingReplica.id());
-            until(laggingReplica.node.kv()::isRefusingClients);
+            Wait.until(laggingReplica.node.kv()::isRefusingClients);
             assertEquals(EtcdError.REFUSED, errorOf(laggingReplica.put("x", "y")));
             await(leader.put("x", "y"));
             assertEquals(
                     "old", laggingReplica.getLocally("k"), "the old state store must be intact");
 
             state.release();
-            until(() -> "new".equals(laggingReplica.getLocally("k")));
+            Wait.until(() -> "new".equals(laggingReplica.getLocally("k")));
             awaitRecovery(laggingReplica);
             await(leader.put("k", "newer"));
             assertTrue(cluster.hashesMatch());
@@ -254,7 +254,7 @@ class FullDiskIT {
             await(leader.put("x", "y"));
 
             simulatedLogOf(fullReplica).freeSpace();
-            until(() ->
+            Wait.until(() ->
                     fullReplica.node.cluster().appliedIndex()
                             >= leader.node.cluster().appliedIndex());
             awaitRecovery(fullReplica);
@@ -286,7 +286,7 @@ class FullDiskIT {
     }
 
     private static void awaitRecovery(Replica replica) {
-        until(() -> !replica.node.cluster().isOutOfSpace());
+        Wait.until(() -> !replica.node.cluster().isOutOfSpace());
         assertEquals(List.of(), replica.node.state().alarms());
     }
 
@@ -299,11 +299,12 @@ class FullDiskIT {
             await(leader.put("k", "v"));
             simulatedLogOf(fullReplica).fillDisk();
             await(proposeEmptyDelete(leader));
-            until(fullReplica.node.cluster()::isOutOfSpace);
+            Wait.until(fullReplica.node.cluster()::isOutOfSpace);
             cluster.awaitTicks(3);
             simulatedLogOf(leader).fillDisk();
             CompletableFuture<Result> blockedWrite = proposeEmptyDelete(leader);
-            until(() -> leader.node.maintenance().alarms().contains(noSpaceAlarm(leader.node)));
+            Wait.until(
+                    () -> leader.node.maintenance().alarms().contains(noSpaceAlarm(leader.node)));
 
             cluster.awaitTicks(3 * TestMember.CONFIG.electionTicks());
             assertEquals(leader.id(), healthyMember.node.cluster().leader());
@@ -329,7 +330,7 @@ class FullDiskIT {
             Replica fullReplica = cluster.followers().getFirst();
             simulatedLogOf(fullReplica).fillDisk();
             await(leader.put("k", "v"));
-            until(() ->
+            Wait.until(() ->
                     fullReplica
                             .node
                             .maintenance()
@@ -340,7 +341,7 @@ class FullDiskIT {
             }
             int batchesBefore = simulatedLogOf(fullReplica).batchSizes().size();
             simulatedLogOf(fullReplica).freeSpace();
-            until(() ->
+            Wait.until(() ->
                     fullReplica.node.cluster().appliedIndex()
                             >= leader.node.cluster().committedIndex());
             int newBatchCount = simulatedLogOf(fullReplica).batchSizes().size() - batchesBefore;
@@ -360,7 +361,7 @@ class FullDiskIT {
         NodeConfig config = TestMember.configWithSnapshotCount(1, 1);
         try (TestMember member = new TestMember(config, new SimulatedLog(), store).awaitReady()) {
             store.stallFlushes();
-            until(() -> {
+            Wait.until(() -> {
                 await(member.put("k", "v"));
                 return store.isFlushing();
             });
@@ -391,18 +392,18 @@ class FullDiskIT {
             cluster.awaitReady();
             Replica leader = ensureLeaderOtherThan(cluster, laggingReplica);
             await(leader.put("k", "old"));
-            until(() -> "old".equals(laggingReplica.getLocally("k")));
+            Wait.until(() -> "old".equals(laggingReplica.getLocally("k")));
             isolateUntilLogCompacted(cluster, leader, laggingReplica);
             log.fillDisk();
             cluster.network.rejoin(laggingReplica.id());
-            until(() -> log.failedResets() > 0);
+            Wait.until(() -> log.failedResets() > 0);
             // Each retry flushes the state store, which would normally trigger log compaction.
             cluster.awaitTicks(3 * DiskSpaceMonitor.RETRY_TICKS);
             assertFalse(laggingReplica.failure.isDone());
             assertTrue(log.failedResets() < 2 * 3, "the reset must be retried only periodically");
 
             log.freeSpace();
-            until(() -> log.baseIndex() > 0 && "new".equals(laggingReplica.getLocally("k")));
+            Wait.until(() -> log.baseIndex() > 0 && "new".equals(laggingReplica.getLocally("k")));
             awaitRecovery(laggingReplica);
             await(leader.put("k", "newer"));
             assertTrue(cluster.hashesMatch());
@@ -426,7 +427,7 @@ class FullDiskIT {
             cluster.awaitReady();
             if (cluster.leader() != laggingReplica) {
                 await(cluster.leader().node.cluster().moveLeader(laggingReplica.id()));
-                until(() -> cluster.leader() == laggingReplica);
+                Wait.until(() -> cluster.leader() == laggingReplica);
             }
             // Without ticks, the stalled leader does not transfer leadership.
             cluster.stopTicks();
@@ -436,14 +437,14 @@ class FullDiskIT {
             for (int i = 0; i < 2; i++) {
                 long committedIndex = laggingReplica.node.cluster().committedIndex();
                 laggingReplica.put("k", "old");
-                until(() -> laggingReplica.node.cluster().committedIndex() > committedIndex);
+                Wait.until(() -> laggingReplica.node.cluster().committedIndex() > committedIndex);
             }
             long lastIndex = log.lastIndex();
             cluster.network.isolate(laggingReplica.id());
             for (int i = 0; i < uncommittedEntries; i++) {
                 laggingReplica.put("k", "lost");
             }
-            until(() -> log.lastIndex() > lastIndex + uncommittedEntries / 2);
+            Wait.until(() -> log.lastIndex() > lastIndex + uncommittedEntries / 2);
             cluster.resumeTicks();
             Replica leader = cluster.leaderOtherThan(laggingReplica);
             while (leader.log.baseIndex() <= lastIndex) {
@@ -452,15 +453,15 @@ class FullDiskIT {
             assertTrue(leader.log.lastIndex() < log.lastIndex());
             log.failResets();
             cluster.network.rejoin(laggingReplica.id());
-            until(() -> cluster.network.snapshotCountTo(laggingReplica.id()) > 0);
+            Wait.until(() -> cluster.network.snapshotCountTo(laggingReplica.id()) > 0);
             cluster.awaitTicks(TestMember.CONFIG.electionTicks());
             state.release();
-            until(() -> log.failedResets() > 0);
+            Wait.until(() -> log.failedResets() > 0);
             laggingReplica.close();
 
             SimulatedStore.SurvivingStorage survivors = state.copyAfterCrash(log, new Random(1));
             Replica restarted = cluster.start("a", survivors.log(), survivors.store());
-            until(() -> "new".equals(restarted.getLocally("k")));
+            Wait.until(() -> "new".equals(restarted.getLocally("k")));
             assertTrue(cluster.hashesMatch());
         }
     }

@@ -16,6 +16,7 @@ import io.quorate.engine.state.compat.EtcdApplySettings;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.StorageException;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -86,8 +87,7 @@ final class LaggingStateTest {
             removedReplica.close();
             // No further write follows that could carry the commit index.
             SimulatedLog log = (SimulatedLog) survivor.log;
-            TestCluster.until(
-                    () -> log.copyAfterCrash(DURABLE_ONLY).hardState().commit() >= removalIndex);
+            Wait.until(() -> log.copyAfterCrash(DURABLE_ONLY).hardState().commit() >= removalIndex);
             SimulatedLog crashedLog = log.copyAfterCrash(DURABLE_ONLY);
             survivor.close();
 

@@ -1,8 +1,7 @@
 package io.quorate.engine.node;
 
-import static io.quorate.engine.node.TestCluster.until;
-
 import io.quorate.engine.node.TestCluster.Replica;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Test;
 
@@ -38,6 +37,6 @@ class LeaderLogTest {
         String pattern =
                 "raft.node: %x %s leader [1-9a-f][0-9a-f]* at term [1-9][0-9]*"
                         .formatted(member.id(), verb);
-        until(() -> messages.stream().anyMatch(message -> message.matches(pattern)));
+        Wait.until(() -> messages.stream().anyMatch(message -> message.matches(pattern)));
     }
 }

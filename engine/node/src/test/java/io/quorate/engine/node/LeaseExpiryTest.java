@@ -20,6 +20,7 @@ import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.lease.Lease;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.EtcdError;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -222,14 +223,14 @@ class LeaseExpiryTest {
     @Test
     @Tag("SE-71")
     void simultaneousExpiriesAreRevokedInOneScanDespiteNoSpaceAlarm() {
-        TestCluster.until(() -> !member.node.state().protocol().isEtcdCompatible());
+        Wait.until(() -> !member.node.state().protocol().isEtcdCompatible());
         List<CompletableFuture<Result>> grants = new ArrayList<>();
         for (int id = 1; id <= 1200; id++) grants.add(member.node.leases().grant(id, 10));
         grants.forEach(TestMember::await);
         await(member.node.kv().propose(new Command.RaiseAlarm(new Alarm(1, Alarm.NOSPACE))));
         member.advanceClock(Duration.ofSeconds(10));
         // The clock does not advance here, so no further scan starts.
-        TestCluster.until(() -> member.node.state().leases().all().isEmpty());
+        Wait.until(() -> member.node.state().leases().all().isEmpty());
     }
 
     @Test
@@ -240,9 +241,8 @@ class LeaseExpiryTest {
         grant(7, 10);
         store.stall();
         var blockedWrite = member.put("k", "v");
-        while (member.node.cluster().committedIndex() == member.node.cluster().appliedIndex()) {
-            Thread.onSpinWait();
-        }
+        Wait.until(() ->
+                member.node.cluster().committedIndex() != member.node.cluster().appliedIndex());
         var timeToLive = member.node.leases().timeToLive(7);
         member.awaitRaftLoop();
         var renewal = member.node.leases().renew(8);
@@ -273,10 +273,10 @@ class LeaseExpiryTest {
         long revision = member.node.state().revision();
         store.stall();
         var blockedWrite = member.put("k", "v");
-        TestCluster.until(() -> member.node.state().revision() > revision);
+        Wait.until(() -> member.node.state().revision() > revision);
         long revocationIndex = member.node.cluster().committedIndex() + 1;
         var revocation = member.node.kv().propose(new Command.LeaseRevoke(7));
-        TestCluster.until(() -> member.node.cluster().committedIndex() >= revocationIndex);
+        Wait.until(() -> member.node.cluster().committedIndex() >= revocationIndex);
         CompletableFuture<Long> renewal = member.node.leases().renew(7);
         assertEquals(10, await(member.node.leases().renew(8)));
         assertFalse(renewal.isDone());

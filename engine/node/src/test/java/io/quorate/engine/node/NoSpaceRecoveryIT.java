@@ -20,6 +20,7 @@ import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.v2store.V2Command;
 import io.quorate.spi.storage.StorageProvider;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -146,7 +147,7 @@ class NoSpaceRecoveryIT {
     /** Follows the runbook, optionally with a restart before each step and after the last one. */
     private void recover(List<Command> deletions, boolean restarts) throws IOException {
         // An alarm that the apply loop has proposed may still be in flight.
-        while (state().alarms().isEmpty()) Thread.yield();
+        Wait.until(() -> !state().alarms().isEmpty());
         Alarm alarm = new Alarm(member.node.cluster().memberId(), Alarm.NOSPACE);
         List<Runnable> steps =
                 List.of(

@@ -21,6 +21,7 @@ import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.StorageException;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -257,9 +258,8 @@ class NodeTest {
         store.stall();
         CompletableFuture<Result> write = member.put("k", "w");
         // Reads wait for the write only once it is committed.
-        while (member.node.cluster().committedIndex() == member.node.cluster().appliedIndex()) {
-            Thread.onSpinWait();
-        }
+        Wait.until(() ->
+                member.node.cluster().committedIndex() != member.node.cluster().appliedIndex());
         CompletableFuture<Void> read = member.node.kv().readBarrier();
         member.awaitRaftLoop();
         assertFalse(read.isDone());

@@ -40,6 +40,7 @@ import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.RejectionReason;
 import io.quorate.spi.transport.SnapshotBody;
 import io.quorate.spi.transport.Transport;
+import io.quorate.testing.CapturedLog;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -273,7 +274,7 @@ final class PeerManagerTest {
             transport.connected = true;
             handler.admit(ORIGINAL);
             tick();
-            try (var log = new CapturedLog()) {
+            try (var log = new CapturedLog("io.quorate.engine.node")) {
                 assertEquals(Optional.of(RejectionReason.MEMBER_ID_MISMATCH), handler.admit(OTHER));
                 String message =
                         "refused a member at another peer URL; stop it if it is a copy, or update its peer URL if it has moved";

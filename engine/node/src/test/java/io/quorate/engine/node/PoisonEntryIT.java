@@ -37,6 +37,7 @@ import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.WriteBatch;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -148,7 +149,7 @@ final class PoisonEntryIT {
             forwardProposal(cluster, follower, leader, List.of());
             forwardProposal(cluster, follower, leader, entries);
 
-            TestCluster.until(() -> leader.getLocally("valid") != null || leader.failure.isDone());
+            Wait.until(() -> leader.getLocally("valid") != null || leader.failure.isDone());
             assertFalse(leader.failure.isDone(), () -> leader.failure.join().toString());
             assertEquals(index + 1, leader.node.cluster().committedIndex());
             cluster.resumeTicks();
@@ -296,7 +297,7 @@ final class PoisonEntryIT {
         } else {
             try (var cluster = unstartedCluster()) {
                 TestCluster.Replica member = cluster.start("a", log, store);
-                TestCluster.until(() -> member.revision() == 72);
+                Wait.until(() -> member.revision() == 72);
             }
         }
 

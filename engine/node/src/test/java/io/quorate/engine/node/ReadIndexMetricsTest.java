@@ -9,6 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.engine.node.TestCluster.Replica;
 import io.quorate.engine.state.model.EtcdError;
+import io.quorate.testing.CapturedLog;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -60,7 +62,7 @@ class ReadIndexMetricsTest {
     @Test
     void overdueRequestIsLogged() {
         String message = "waiting for ReadIndex response took too long, retrying";
-        try (var log = new CapturedLog()) {
+        try (var log = new CapturedLog("io.quorate.engine.node")) {
             cluster.awaitTicks(5);
             assertNull(log.field(message, "retry-timeout"));
             nanos.addAndGet(Duration.ofMillis(501).toNanos());
@@ -91,7 +93,7 @@ class ReadIndexMetricsTest {
     void leaderChangeCountsAsFailed() {
         long failedBefore = failed();
         cluster.network.isolate(leader.id());
-        TestCluster.until(() -> follower.metrics.gauge("etcd_server_has_leader", "").value() == 0);
+        Wait.until(() -> follower.metrics.gauge("etcd_server_has_leader", "").value() == 0);
         cluster.network.rejoin(follower.id());
         await(read);
         assertTrue(failed() > failedBefore);

@@ -1,12 +1,11 @@
 package io.quorate.engine.node;
 
-import static io.quorate.engine.node.TestCluster.until;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.engine.node.TestCluster.Replica;
 import io.quorate.engine.state.command.Result;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -42,7 +41,7 @@ class ReplicationRoundTest {
         cluster.awaitReady();
         leader = cluster.leader();
         follower = cluster.followers().getFirst();
-        until(() -> leader.node.state().membership().clusterVersion().isPresent());
+        Wait.until(() -> leader.node.state().membership().clusterVersion().isPresent());
         cluster.awaitTicks(5);
         cluster.stopTicks();
         TestMember.await(leader.put("key", "value"));
@@ -55,7 +54,7 @@ class ReplicationRoundTest {
         });
         long index = logs.get(leader).lastIndex() + 1;
         writes.add(leader.put("first", "value"));
-        until(() -> logs.get(follower).durableIndex() == index);
+        Wait.until(() -> logs.get(follower).durableIndex() == index);
     }
 
     @AfterEach
@@ -90,6 +89,6 @@ class ReplicationRoundTest {
         forwardProposal();
         assertEquals(index, logs.get(leader).lastIndex());
         frozen = false;
-        until(() -> logs.get(follower).durableIndex() == index + 1);
+        Wait.until(() -> logs.get(follower).durableIndex() == index + 1);
     }
 }

@@ -1,6 +1,5 @@
 package io.quorate.engine.node;
 
-import static io.quorate.engine.node.TestCluster.until;
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.bytes;
 import static io.quorate.engine.node.settings.FeatureSettings.SNAPSHOT_CATCHUP_ENTRIES;
@@ -26,6 +25,7 @@ import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.toolkit.ForwardingRaftLog;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -66,7 +66,7 @@ final class SnapshotIT {
             assertTrue(leader.log.lastIndex() - isolatedFollower.log.lastIndex() > 5000);
             cluster.network.rejoin(isolatedFollower.id());
             assertEquals("value", isolatedFollower.get("key299"));
-            until(() -> cluster.network.snapshotCountTo(isolatedFollower.id()) > 0);
+            Wait.until(() -> cluster.network.snapshotCountTo(isolatedFollower.id()) > 0);
             assertTrue(cluster.hashesMatch());
         }
     }
@@ -82,7 +82,7 @@ final class SnapshotIT {
             CompletableFuture<Integer> writer =
                     CompletableFuture.supplyAsync(() -> writeUntil(done, leader));
             cluster.network.rejoin(isolatedFollower.id());
-            until(() -> isolatedFollower.log.baseIndex() > 0);
+            Wait.until(() -> isolatedFollower.log.baseIndex() > 0);
             done.set(true);
             int writeCount = writer.join();
             assertEquals("value", isolatedFollower.get("more" + (writeCount - 1)));
@@ -105,7 +105,7 @@ final class SnapshotIT {
                 long previousIndex = isolatedFollower.log.baseIndex();
                 cluster.network.rejoin(isolatedFollower.id());
                 leader.node.kv().propose(new Command.Compact(leader.revision() - 5, false));
-                until(() -> isolatedFollower.log.baseIndex() > previousIndex);
+                Wait.until(() -> isolatedFollower.log.baseIndex() > previousIndex);
                 assertTrue(cluster.network.snapshotCountTo(isolatedFollower.id()) >= round);
             }
             assertEquals("value", isolatedFollower.get("key299"));
@@ -198,7 +198,7 @@ final class SnapshotIT {
         if (leader != target) {
             await(leader.node.cluster().moveLeader(target.id()));
         }
-        until(() -> cluster.leader() == target);
+        Wait.until(() -> cluster.leader() == target);
         return target;
     }
 
@@ -238,9 +238,9 @@ final class SnapshotIT {
             cluster.network.failSnapshots(isolatedFollower.id(), 2);
             isolateUntilLogCompacted(cluster, leader, isolatedFollower);
             cluster.network.rejoin(isolatedFollower.id());
-            until(() -> cluster.network.snapshotCountTo(isolatedFollower.id()) >= 2);
+            Wait.until(() -> cluster.network.snapshotCountTo(isolatedFollower.id()) >= 2);
             assertEquals("value", isolatedFollower.getLocally("old"));
-            until(() -> isolatedFollower.getLocally("key299") != null);
+            Wait.until(() -> isolatedFollower.getLocally("key299") != null);
             assertEquals(3, cluster.network.snapshotCountTo(isolatedFollower.id()));
             assertFalse(isolatedFollower.failure.isDone());
             assertTrue(cluster.hashesMatch());
@@ -257,7 +257,7 @@ final class SnapshotIT {
             cluster.network.holdSnapshots(isolatedFollower.id(), snapshotLatch);
             isolateUntilLogCompacted(cluster, leader, isolatedFollower);
             cluster.network.rejoin(isolatedFollower.id());
-            until(() -> cluster.network.snapshotCountTo(isolatedFollower.id()) == 1);
+            Wait.until(() -> cluster.network.snapshotCountTo(isolatedFollower.id()) == 1);
             long baseIndex = leader.log.baseIndex();
             putKeys(leader, "later", 300);
             assertEquals(baseIndex, leader.log.baseIndex());
@@ -296,7 +296,7 @@ final class SnapshotIT {
             isolateUntilLogCompacted(cluster, leader, isolatedFollower);
             state.stallInstalls();
             cluster.network.rejoin(isolatedFollower.id());
-            until(() ->
+            Wait.until(() ->
                     isolatedFollower.metric("etcd_server_snapshot_apply_in_progress_total") == 1);
             assertEquals(1, leader.metric("etcd_network_snapshot_send_failures" + toLabel));
             assertEquals(
@@ -310,8 +310,8 @@ final class SnapshotIT {
             assertEquals(
                     0, isolatedFollower.metric("etcd_snap_db_save_total_duration_seconds_count"));
             state.release();
-            until(() -> leader.metric("etcd_network_snapshot_send_success" + toLabel) == 1);
-            until(() ->
+            Wait.until(() -> leader.metric("etcd_network_snapshot_send_success" + toLabel) == 1);
+            Wait.until(() ->
                     isolatedFollower.metric("etcd_network_snapshot_receive_success" + fromLabel)
                             == 1);
             assertEquals(0, leader.metric("etcd_network_snapshot_send_inflights_total" + toLabel));
@@ -321,16 +321,17 @@ final class SnapshotIT {
                             "etcd_network_snapshot_receive_inflights_total" + fromLabel));
             String durationSuffix = "_total_duration_seconds_count";
             // These metrics are updated one after another.
-            until(() ->
+            Wait.until(() ->
                     leader.metric("etcd_network_snapshot_send" + durationSuffix + toLabel) == 1);
-            until(() ->
+            Wait.until(() ->
                     isolatedFollower.metric(
                                     "etcd_network_snapshot_receive" + durationSuffix + fromLabel)
                             == 1);
-            until(() ->
+            Wait.until(() ->
                     isolatedFollower.metric("etcd_snap_db_save_total_duration_seconds_count") == 1);
-            until(() -> isolatedFollower.metric("etcd_snap_db_fsync_duration_seconds_count") == 1);
-            until(() ->
+            Wait.until(() ->
+                    isolatedFollower.metric("etcd_snap_db_fsync_duration_seconds_count") == 1);
+            Wait.until(() ->
                     isolatedFollower.metric("etcd_server_snapshot_apply_in_progress_total") == 0);
             // The leader's own checkpoints.
             double checkpointCount =
@@ -353,7 +354,7 @@ final class SnapshotIT {
             cluster.network.holdSnapshots(isolatedFollower.id(), snapshotLatch);
             isolateUntilLogCompacted(cluster, leader, isolatedFollower);
             cluster.network.rejoin(isolatedFollower.id());
-            until(() -> cluster.network.snapshotCountTo(isolatedFollower.id()) == 1);
+            Wait.until(() -> cluster.network.snapshotCountTo(isolatedFollower.id()) == 1);
             await(leader.node.cluster().moveLeader(transferee.id()));
             putKeys(transferee, "later", 300);
             snapshotLatch.countDown();
@@ -375,14 +376,14 @@ final class SnapshotIT {
             store.stall();
             Member learner = leader.addMember("http://member:200", true);
             // The slow follower knows that the change is committed, but cannot finish applying it.
-            until(() ->
+            Wait.until(() ->
                     await(slowFollower.node.raftStatus()).hardState().commit()
                             >= leader.node.cluster().committedIndex());
             isolateUntilLogCompacted(cluster, leader, slowFollower);
             await(leader.node.cluster().reconfigure(new Command.MemberRemove(learner.id())));
             putKeys(leader, "later", 100);
             cluster.network.rejoin(slowFollower.id());
-            until(() ->
+            Wait.until(() ->
                     await(slowFollower.node.raftStatus()).hardState().commit()
                             > leader.log.baseIndex());
             store.release();
@@ -490,7 +491,7 @@ final class SnapshotIT {
             assertEquals("value", isolatedFollower.get("key299"));
             await(leader.node.cluster().moveLeader(isolatedFollower.id()));
             assertTrue(await(isolatedFollower.node.leases().timeToLive(78)).isPresent());
-            until(() -> isolatedFollower.getLocally("short") == null);
+            Wait.until(() -> isolatedFollower.getLocally("short") == null);
             assertEquals("x", isolatedFollower.get("long"));
             assertEquals(List.of(78L), isolatedFollower.node.leases().ids());
             assertTrue(cluster.hashesMatch());
@@ -514,8 +515,8 @@ final class SnapshotIT {
             assertEquals("value", joinedReplica.get("key299"));
             assertTrue(cluster.network.snapshotCountTo(joinedReplica.id()) > 0);
             await(leader.node.cluster().reconfigure(new Command.MemberPromote(addedMember.id())));
-            until(() -> !joinedReplica.node.maintenance().status().learner());
-            until(() -> leader.metric("etcd_server_learner_promote_successes") == 1);
+            Wait.until(() -> !joinedReplica.node.maintenance().status().learner());
+            Wait.until(() -> leader.metric("etcd_server_learner_promote_successes") == 1);
             await(leader.node.cluster().moveLeader(joinedReplica.id()));
             await(joinedReplica.put("last", "value"));
             assertTrue(cluster.hashesMatch());

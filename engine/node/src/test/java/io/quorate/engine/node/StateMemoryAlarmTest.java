@@ -16,6 +16,7 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.Permission;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -57,7 +58,7 @@ class StateMemoryAlarmTest {
             assertEquals(EtcdError.NO_SPACE, errorOf(member.node.kv().propose(growth)));
         }
         // An alarm that the apply loop has proposed may still be in flight.
-        while (member.node.state().alarms().isEmpty()) Thread.yield();
+        Wait.until(() -> !member.node.state().alarms().isEmpty());
         Alarm alarm = new Alarm(member.node.cluster().memberId(), Alarm.NOSPACE);
         assertEquals(List.of(alarm), member.node.state().alarms());
         assertNotNull(member.get("0/0" + "x".repeat(500)));

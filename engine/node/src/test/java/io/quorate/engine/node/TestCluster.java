@@ -34,6 +34,7 @@ import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageProvider;
+import io.quorate.testing.Wait;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -52,7 +53,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -76,8 +76,6 @@ public final class TestCluster implements AutoCloseable {
      * stalls.
      */
     private static final Duration TICK_WITH_FILES = Duration.ofSeconds(1);
-
-    private static final long TIMEOUT_NANOS = Duration.ofSeconds(60).toNanos();
 
     /** A member that does not process a tick within this time is not waited for. */
     private static final long TICK_TIMEOUT_SECONDS = 5;
@@ -131,7 +129,7 @@ public final class TestCluster implements AutoCloseable {
     void awaitTicks(int count) {
         // One tick may be in progress.
         long targetTick = ticks + count + 1;
-        until(() -> ticks >= targetTick);
+        Wait.until(() -> ticks >= targetTick);
     }
 
     /**
@@ -328,7 +326,7 @@ public final class TestCluster implements AutoCloseable {
     /** Waits for a leader that a majority follows, and returns it. */
     public Replica leader() {
         List<Replica> leaders = new ArrayList<>();
-        until(() -> {
+        Wait.until(() -> {
             leaders.clear();
             replicas.values().stream().filter(this::isFollowedByMajority).forEach(leaders::add);
             return leaders.size() == 1;
@@ -338,7 +336,7 @@ public final class TestCluster implements AutoCloseable {
 
     /** Waits for a different leader, and returns it. */
     Replica leaderOtherThan(Replica oldLeader) {
-        until(() -> leader() != oldLeader);
+        Wait.until(() -> leader() != oldLeader);
         return leader();
     }
 
@@ -362,17 +360,6 @@ public final class TestCluster implements AutoCloseable {
         return replicas.values().stream().filter(r -> r != leader).toList();
     }
 
-    /** Waits until a condition holds. */
-    public static void until(BooleanSupplier condition) {
-        long deadline = System.nanoTime() + TIMEOUT_NANOS;
-        while (!condition.getAsBoolean()) {
-            if (System.nanoTime() - deadline > 0) {
-                throw new AssertionError("timed out waiting for the condition");
-            }
-            java.util.concurrent.locks.LockSupport.parkNanos(1_000_000);
-        }
-    }
-
     /**
      * Waits until all members have caught up, and returns whether their key-value hashes are equal.
      */
@@ -383,7 +370,7 @@ public final class TestCluster implements AutoCloseable {
                         .mapToLong(r -> r.node.cluster().committedIndex())
                         .max()
                         .orElseThrow();
-        until(() ->
+        Wait.until(() ->
                 replicas.values().stream()
                         .allMatch(r -> r.node.cluster().appliedIndex() >= committedIndex));
         return replicas.values().stream().map(r -> r.node.state().kv().hashKv(0)).distinct().count()

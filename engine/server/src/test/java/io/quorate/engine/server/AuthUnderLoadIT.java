@@ -46,6 +46,7 @@ import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.ReadView;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -68,8 +69,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 
 /**
  * Toggles auth, changes users and roles, and restarts members while clients write thousands of
@@ -148,15 +147,14 @@ class AuthUnderLoadIT {
                         List.copyOf(STORAGE_PLUGIN_BY_MEMBER.keySet())
                                 .get(random.nextInt(STORAGE_PLUGIN_BY_MEMBER.size())));
                 long target = writes.get() + WRITES_BETWEEN_RESTARTS;
-                awaitCondition(() -> writes.get() >= target);
+                Wait.until(() -> writes.get() >= target);
             }
             stopped = true;
             for (CompletableFuture<Void> task : tasks) task.get(120, TimeUnit.SECONDS);
             printThroughput(System.nanoTime() - start, cpuNanos() - cpuStart);
 
-            awaitCondition(
-                    () -> succeeds(root, AuthGrpc.getAuthDisableMethod(), authDisableRequest()));
-            awaitCondition(() -> put(root, "w/end", "end").isOk());
+            Wait.until(() -> succeeds(root, AuthGrpc.getAuthDisableMethod(), authDisableRequest()));
+            Wait.until(() -> put(root, "w/end", "end").isOk());
             verifyHistory(root, writers);
             awaitConvergence();
         }
@@ -263,25 +261,25 @@ class AuthUnderLoadIT {
      * make it fail.
      */
     private void createUsersAndRole(Client root) {
-        awaitCondition(() ->
+        Wait.until(() ->
                 succeedsOrAlreadyExists(root, AuthGrpc.getUserAddMethod(), addUserRequest("root")));
-        awaitCondition(() ->
+        Wait.until(() ->
                 succeeds(
                         root, AuthGrpc.getUserGrantRoleMethod(), grantRoleRequest("root", "root")));
         for (String name : List.of("u0", "u1")) {
-            awaitCondition(() ->
+            Wait.until(() ->
                     succeedsOrAlreadyExists(
                             root, AuthGrpc.getUserAddMethod(), addUserRequest(name)));
         }
-        awaitCondition(
+        Wait.until(
                 () -> succeedsOrAlreadyExists(root, AuthGrpc.getRoleAddMethod(), addRoleRequest()));
-        awaitCondition(() ->
+        Wait.until(() ->
                 succeeds(
                         root,
                         AuthGrpc.getRoleGrantPermissionMethod(),
                         grantPermissionRequest(Permission.Type.READWRITE, "w0")));
         for (String name : List.of("u0", "u1")) {
-            awaitCondition(() ->
+            Wait.until(() ->
                     succeeds(root, AuthGrpc.getUserGrantRoleMethod(), grantRoleRequest(name, "r")));
         }
     }
@@ -297,7 +295,7 @@ class AuthUnderLoadIT {
     private void changeUsersAndRoles(Client root) {
         while (!stopped) {
             long target = responseCount() + RESPONSES_BETWEEN_CHANGES;
-            awaitCondition(() -> stopped || responseCount() >= target);
+            Wait.until(() -> stopped || responseCount() >= target);
             int user = random.nextInt(2);
             boolean changed =
                     switch (random.nextInt(12)) {
@@ -359,7 +357,7 @@ class AuthUnderLoadIT {
         if (random.nextBoolean()) {
             var delete = AuthUserDeleteRequest.newBuilder().setName(name).build();
             boolean deleted = succeeds(root, AuthGrpc.getUserDeleteMethod(), delete);
-            awaitCondition(() ->
+            Wait.until(() ->
                     stopped
                             || succeedsOrAlreadyExists(
                                     root, AuthGrpc.getUserAddMethod(), addUserRequest(name)));
@@ -369,7 +367,7 @@ class AuthUnderLoadIT {
         }
         var delete = AuthRoleDeleteRequest.newBuilder().setRole("r").build();
         boolean deleted = succeeds(root, AuthGrpc.getRoleDeleteMethod(), delete);
-        awaitCondition(() ->
+        Wait.until(() ->
                 stopped
                         || succeedsOrAlreadyExists(
                                 root, AuthGrpc.getRoleAddMethod(), addRoleRequest()));
@@ -403,14 +401,6 @@ class AuthUnderLoadIT {
             return Status.OK;
         } catch (StatusRuntimeException e) {
             return e.getStatus();
-        }
-    }
-
-    private static void awaitCondition(BooleanSupplier condition) {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(120);
-        while (!condition.getAsBoolean()) {
-            assertTrue(System.nanoTime() - deadline < 0, "timed out waiting for condition");
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
         }
     }
 
@@ -494,7 +484,7 @@ class AuthUnderLoadIT {
 
     /** Waits until all members have identical keys, users, roles and other state. */
     private void awaitConvergence() {
-        awaitCondition(() -> {
+        Wait.until(() -> {
             Set<String> states = ConcurrentHashMap.newKeySet();
             for (EtcdServer server : servers.values()) {
                 StateReader state = server.node().state();

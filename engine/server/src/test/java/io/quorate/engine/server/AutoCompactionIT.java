@@ -2,6 +2,8 @@ package io.quorate.engine.server;
 
 import static io.quorate.engine.node.settings.ClusteringSettings.AUTO_COMPACTION_RETENTION;
 
+import io.quorate.testing.Wait;
+
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -18,6 +20,6 @@ final class AutoCompactionIT extends ClusterTestBase {
         server.ready().get(60, TimeUnit.SECONDS);
         put(server, "key", "1");
         put(server, "key", "2");
-        await(() -> server.node().state().kv().compactRevision() >= 3);
+        Wait.until(() -> server.node().state().kv().compactRevision() >= 3);
     }
 }

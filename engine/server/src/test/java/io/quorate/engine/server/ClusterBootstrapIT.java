@@ -27,6 +27,8 @@ import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.storage.DataDirectory;
 import io.quorate.engine.server.storage.Stores;
 import io.quorate.spi.storage.LogIdentity;
+import io.quorate.testing.CapturedLog;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -296,12 +298,12 @@ final class ClusterBootstrapIT extends ClusterTestBase {
     void clusterIdMismatchIsLoggedAndStopsNoMember() throws Exception {
         List<EtcdServer> servers = bootstrap("a", "b", "c");
         servers.get(2).close();
-        try (var log = new CapturedLog()) {
+        try (var log = new CapturedLog("io.quorate.engine")) {
             ServerConfig defaults = config("c", "other", false);
 
             EtcdServer otherClusterMember =
                     start(defaults.with(INITIAL_CLUSTER_TOKEN, "another-token"));
-            await(() ->
+            Wait.until(() ->
                     log.contains("request cluster ID mismatch")
                             && log.contains(
                                     "request sent was ignored by remote peer due to cluster ID"

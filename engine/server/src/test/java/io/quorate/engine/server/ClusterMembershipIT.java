@@ -31,6 +31,7 @@ import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.SnapshotRequest;
 import io.quorate.api.proto.StatusRequest;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -84,7 +85,7 @@ final class ClusterMembershipIT extends ClusterTestBase {
                                         .setID(addedMember.getID())
                                         .build()));
         assertEquals(2, members(first).size());
-        await(() -> !second.node().cluster().isLearner());
+        Wait.until(() -> !second.node().cluster().isLearner());
         assertRejected(
                 "etcdserver: can only promote a learner member",
                 Status.Code.FAILED_PRECONDITION,
@@ -168,7 +169,7 @@ final class ClusterMembershipIT extends ClusterTestBase {
             assertEquals(4, members.size());
             assertTrue(members.stream().noneMatch(m -> m.getIsLearner() || m.getID() == removedId));
         }
-        await(() ->
+        Wait.until(() ->
                 servers.stream().map(s -> s.node().state().kv().hashKv(0).hash()).distinct().count()
                         == 1);
     }
@@ -296,7 +297,7 @@ final class ClusterMembershipIT extends ClusterTestBase {
                 () -> asUser("alice", auth, clusterStub(follower)).memberPromote(promoteRequest));
         retryChange(
                 () -> asUser("root", auth, clusterStub(follower)).memberPromote(promoteRequest));
-        await(() -> !learner.node().cluster().isLearner());
+        Wait.until(() -> !learner.node().cluster().isLearner());
         assertRejected(
                 "etcdserver: can only promote a learner member",
                 Status.Code.FAILED_PRECONDITION,
@@ -331,7 +332,8 @@ final class ClusterMembershipIT extends ClusterTestBase {
                         .formatted(
                                 first.node().cluster().memberId(),
                                 stoppedMember.node().cluster().memberId());
-        await(() -> !httpGet(first.clientUrls().getFirst(), "/metrics").contains(activePeerSample));
+        Wait.until(() ->
+                !httpGet(first.clientUrls().getFirst(), "/metrics").contains(activePeerSample));
         assertRejected(
                 "etcdserver: unhealthy cluster",
                 Status.Code.UNAVAILABLE,

@@ -7,7 +7,6 @@ import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 
@@ -25,6 +24,7 @@ import io.quorate.api.proto.MemberRemoveRequest;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Timeout;
@@ -40,9 +40,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
 /** Base class for tests of in-process members that communicate over real sockets. */
@@ -100,7 +98,8 @@ public abstract class ClusterTestBase {
 
     /** Waits until all members know a leader, and returns it. */
     static EtcdServer awaitLeader(List<EtcdServer> servers) throws Exception {
-        await(() -> servers.stream().allMatch(server -> server.node().cluster().leader() != 0));
+        Wait.until(
+                () -> servers.stream().allMatch(server -> server.node().cluster().leader() != 0));
         long leader = servers.getFirst().node().cluster().leader();
         return servers.stream()
                 .filter(s -> s.node().cluster().memberId() == leader)
@@ -112,14 +111,6 @@ public abstract class ClusterTestBase {
         clusterStub(server)
                 .memberAdd(
                         MemberAddRequest.newBuilder().addPeerURLs(url).setIsLearner(true).build());
-    }
-
-    public static void await(Callable<Boolean> condition) throws Exception {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-        while (!condition.call()) {
-            assertTrue(System.nanoTime() - deadline < 0, "timed out waiting for condition");
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
-        }
     }
 
     public interface Action {
@@ -153,7 +144,7 @@ public abstract class ClusterTestBase {
         for (String name : names) servers.add(start(config(name, name, false)));
         for (EtcdServer server : servers) server.ready().get(60, TimeUnit.SECONDS);
         // A ready member has published its name, but the others may not have applied that yet.
-        await(() ->
+        Wait.until(() ->
                 servers.stream()
                         .flatMap(server -> server.node().state().membership().members().stream())
                         .noneMatch(member -> member.name().isEmpty()));

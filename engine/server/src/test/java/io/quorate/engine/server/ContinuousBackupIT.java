@@ -20,6 +20,7 @@ import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.BackupPlugins;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.spi.backup.BackupStore;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -54,7 +55,8 @@ class ContinuousBackupIT extends ClusterTestBase {
             put(server, "key", "v" + i);
         }
         EtcdServer failing = server;
-        await(() -> metric(failing, "failures_total") > 0 && metric(failing, "lag_seconds") > 0);
+        Wait.until(
+                () -> metric(failing, "failures_total") > 0 && metric(failing, "lag_seconds") > 0);
         server.close();
         Files.delete(backups);
         Files.createSymbolicLink(backups, store);
@@ -88,7 +90,7 @@ class ContinuousBackupIT extends ClusterTestBase {
     }
 
     private static void awaitBackup(EtcdServer server) throws Exception {
-        await(() ->
+        Wait.until(() ->
                 metric(server, "last_revision") == server.node().state().revision()
                         && metric(server, "lag_seconds") == 0);
     }

@@ -18,6 +18,7 @@ import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.WriteBatch;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -85,7 +86,7 @@ final class CorruptMemberIT extends ClusterTestBase {
         corruptValue(directory.resolve("c"));
         start(withCorruptCheck(config("c", "c", false), frequentCheck));
         Alarm corruptAlarm = new Alarm(corruptId, Alarm.CORRUPT);
-        await(() -> servers.get(0).node().state().alarms().contains(corruptAlarm));
+        Wait.until(() -> servers.get(0).node().state().alarms().contains(corruptAlarm));
         assertEquals(Set.of(corruptAlarm), Set.copyOf(servers.get(0).node().state().alarms()));
     }
 

@@ -17,7 +17,6 @@ import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
 import static io.quorate.engine.node.settings.PolicySettings.AUDIT_LOG;
 import static io.quorate.engine.node.settings.PolicySettings.MEMORY_LIMIT;
 import static io.quorate.engine.node.settings.SecuritySettings.PEER_AUTO_TLS;
-import static io.quorate.engine.server.ClusterTestBase.await;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -35,6 +34,7 @@ import io.quorate.api.common.MemberUrl;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.spi.storage.StorageException;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -147,7 +147,7 @@ class EmbeddedMemberIT {
             put(first);
             var second = new FutureTask<>(() -> start(single("file")));
             Thread thread = Thread.ofPlatform().daemon().start(second);
-            await(() -> Arrays.toString(thread.getStackTrace()).contains("sleepBeforeRetry"));
+            Wait.until(() -> Arrays.toString(thread.getStackTrace()).contains("sleepBeforeRetry"));
             thread.interrupt();
             Throwable failure = assertThrows(ExecutionException.class, second::get).getCause();
             assertInstanceOf(StorageException.LockedException.class, failure.getCause());
@@ -271,7 +271,7 @@ class EmbeddedMemberIT {
                         new FutureTask<Void>(() -> {
                             while (true) acknowledged.set(put(client, KEY));
                         }));
-                await(() -> acknowledged.get() > 50);
+                Wait.until(() -> acknowledged.get() > 50);
                 leader.node().fail(new StorageException.FatalException("injected", null));
                 leader.close();
             }

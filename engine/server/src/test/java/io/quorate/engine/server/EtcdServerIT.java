@@ -20,6 +20,8 @@ import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.storage.MemberLayout;
+import io.quorate.testing.CapturedLog;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -104,13 +106,13 @@ class EtcdServerIT {
     void lockedDataDirectoryLogsWarningAndWaits() throws Exception {
         EtcdServer first = EtcdServer.start(config("file", ANY_PORT));
         try (first;
-                var log = new CapturedLog()) {
+                var log = new CapturedLog("io.quorate.engine")) {
             first.ready().get(60, TimeUnit.SECONDS);
             put(first, "key", "value");
             CompletableFuture<EtcdServer> second = new CompletableFuture<>();
             Thread.ofVirtual()
                     .start(() -> second.complete(EtcdServer.start(config("file", ANY_PORT))));
-            ClusterTestBase.await(() ->
+            Wait.until(() ->
                     log.contains("db file is flocked by another process, or taking too long"));
             assertFalse(second.isDone());
             first.close();

@@ -33,6 +33,7 @@ import io.quorate.api.proto.WatchCreateRequest;
 import io.quorate.api.proto.WatchGrpc;
 import io.quorate.api.proto.WatchRequest;
 import io.quorate.api.proto.WatchResponse;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -186,7 +187,7 @@ final class FollowerServingIT extends ClusterTestBase {
         assertEquals(follower.node().cluster().memberId(), liveResponse.getHeader().getMemberId());
         // Watches from a past revision are served even without a leader.
         leader.close();
-        await(() -> follower.node().cluster().leader() == 0);
+        Wait.until(() -> follower.node().cluster().leader() == 0);
         requests.onNext(watchRequest("key", 1));
         assertTrue(responses.poll(60, TimeUnit.SECONDS).getCreated());
         assertEquals("before", nextEventValue(responses));
@@ -251,11 +252,11 @@ final class FollowerServingIT extends ClusterTestBase {
                         "etcd_network_peer_round_trip_time_seconds_count{To=\"%2$s\"} ",
                         "etcd_network_active_peers{Local=\"%1$s\",Remote=\"%2$s\"} 1\n")) {
             String expected = "\n" + sample.formatted(localId, peerId);
-            await(() -> httpGet(url, "/metrics").contains(expected));
+            Wait.until(() -> httpGet(url, "/metrics").contains(expected));
         }
 
         servers.get(1).close();
-        await(() -> !survivor.node().cluster().expectsLeader());
+        Wait.until(() -> !survivor.node().cluster().expectsLeader());
         HttpURLConnection healthConnection =
                 (HttpURLConnection) URI.create(url.text() + "/health").toURL().openConnection();
         assertEquals(503, healthConnection.getResponseCode());
@@ -283,7 +284,7 @@ final class FollowerServingIT extends ClusterTestBase {
         EtcdServer survivor = servers.get(0);
         put(survivor, "key", "value");
         servers.get(1).close();
-        await(() -> survivor.node().cluster().leader() == 0);
+        Wait.until(() -> survivor.node().cluster().leader() == 0);
 
         var kv = KVGrpc.newBlockingStub(channel(survivor)).withDeadlineAfter(60, TimeUnit.SECONDS);
         var cluster = clusterStub(survivor);

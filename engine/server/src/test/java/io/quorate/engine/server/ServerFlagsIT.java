@@ -48,6 +48,8 @@ import io.quorate.api.tls.SelfSignedCertificates;
 import io.quorate.api.tls.pem.Pem;
 import io.quorate.engine.node.membership.MemberIds;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.testing.CapturedLog;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -125,7 +127,7 @@ final class ServerFlagsIT extends ClusterTestBase {
     void dataDirThatOthersCanReadLogsWarning() throws Exception {
         Path dataDir = Files.createDirectory(directory.resolve("data"));
         Files.setPosixFilePermissions(dataDir, PosixFilePermissions.fromString("rwxr-xr-x"));
-        try (var log = new CapturedLog()) {
+        try (var log = new CapturedLog("io.quorate.engine")) {
             startAndAwaitReady(TestConfigs.singleMember(dataDir, "file"));
             assertTrue(log.contains("check file permission"));
         }
@@ -260,7 +262,7 @@ final class ServerFlagsIT extends ClusterTestBase {
     void httpUrlIgnoresCertificateWithWarning() throws Exception {
         var files =
                 SelfSignedCertificates.loadOrGenerate(directory.resolve("keys"), List.of("a"), 1);
-        try (var log = new CapturedLog()) {
+        try (var log = new CapturedLog("io.quorate.engine")) {
             EtcdServer server =
                     startAndAwaitReady(
                             singleMember()
@@ -309,12 +311,12 @@ final class ServerFlagsIT extends ClusterTestBase {
                                 .with(WARNING_APPLY_DURATION, "1ns"));
         // The first request may exceed even the default durations.
         put(server, "k", "v");
-        try (var log = new CapturedLog()) {
+        try (var log = new CapturedLog("io.quorate.engine")) {
             put(server, "k", "w");
-            await(() ->
+            Wait.until(() ->
                     log.contains("request stats") && log.contains("apply request took too long"));
             put(server, "slow", "secret");
-            await(() -> log.contains("request content=key:\"slow\" value_size:6"));
+            Wait.until(() -> log.contains("request content=key:\"slow\" value_size:6"));
             assertTrue(log.contains("request=put:<key:\"slow\" value_size:6>"));
         }
     }

@@ -31,6 +31,7 @@ import io.quorate.api.proto.election.LeaderRequest;
 import io.quorate.api.proto.lock.LockGrpc;
 import io.quorate.api.proto.lock.LockRequest;
 import io.quorate.engine.state.command.Command;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -97,7 +98,7 @@ final class ShutdownIT extends ClusterTestBase {
                         LeaseGrpc.getLeaseKeepAliveMethod(),
                         LeaseKeepAliveRequest.newBuilder().setID(1).build());
         for (Call stream : List.of(observer, watch, keepAlive)) stream.responded.get();
-        await(() -> keys(channel).size() == 6);
+        Wait.until(() -> keys(channel).size() == 6);
         assertTrue(Files.exists(socketFile));
 
         Thread stopping = Thread.ofPlatform().start(server::close);

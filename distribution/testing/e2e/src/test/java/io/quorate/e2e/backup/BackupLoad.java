@@ -22,7 +22,7 @@ import io.quorate.api.proto.RangeResponse;
 import io.quorate.api.proto.RequestOp;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.mvcc.KeyValue;
-import io.quorate.e2e.framework.Cluster;
+import io.quorate.testing.Wait;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -242,7 +242,7 @@ final class BackupLoad implements AutoCloseable {
     }
 
     private void await(BooleanSupplier condition) {
-        Cluster.await(
+        Wait.until(
                 () -> !failures.isEmpty() || condition.getAsBoolean(),
                 () -> ": the load is at revision " + revision() + " and step " + completedSteps);
         if (!failures.isEmpty()) throw new AssertionError(failures.peek());

@@ -12,11 +12,11 @@ import io.quorate.api.proto.DeleteRangeRequest;
 import io.quorate.api.proto.RangeResponse;
 import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.Certificates;
-import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.Runbook;
 import io.quorate.e2e.framework.ServiceHost;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -234,7 +234,7 @@ final class BackupRunbookIT {
 
     private void awaitBackedUp() {
         long revision = read().getHeader().getRevision();
-        Cluster.await(
+        Wait.until(
                 () ->
                         metric(
                                         first.follow(BACKUP, "Backup is lagging"),

@@ -11,6 +11,7 @@ import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.Processes;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -108,7 +109,7 @@ final class EtcdctlLongRunningIT {
                                 start(etcdctlBinary, member, "elect", "race", "two")) {
                     String observerOutput = observer.readLines(2);
                     // Wait until the second candidate is queued before the first resigns.
-                    Cluster.await(
+                    Wait.until(
                             () ->
                                     etcdctl(
                                                             etcdctlBinary,
@@ -160,7 +161,7 @@ final class EtcdctlLongRunningIT {
     private static void handOver(Member member, EtcdctlProcess holder, EtcdctlProcess waiter)
             throws IOException {
         // A contender watches the key of its predecessor.
-        Cluster.await(
+        Wait.until(
                 () ->
                         member.metric("etcd_debugging_mvcc_keys_total") == 2
                                 && member.metric("etcd_debugging_mvcc_watcher_total") == 1,
@@ -188,7 +189,7 @@ final class EtcdctlLongRunningIT {
             }
             // The cluster version follows the request asynchronously.
             outputs.add(output.replaceAll("3\\.[67]", "X.Y"));
-            Cluster.await(
+            Wait.until(
                     () -> member.metric("etcd_cluster_version", "\"3.7\"") == 1,
                     member::diagnostics);
         }
@@ -257,7 +258,7 @@ final class EtcdctlLongRunningIT {
     }
 
     private static void awaitContents(Path etcdctlBinary, Member member, String expected) {
-        Cluster.await(
+        Wait.until(
                 () ->
                         etcdctl(etcdctlBinary, member, "get", "", "--prefix")
                                 .stdout()

@@ -14,6 +14,7 @@ import io.etcd.jetcd.maintenance.HashKVResponse;
 import io.etcd.jetcd.maintenance.StatusResponse;
 import io.etcd.jetcd.options.DeleteOption;
 import io.quorate.e2e.framework.Members;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -168,7 +169,7 @@ final class JetcdMaintenanceIT {
         scenario.recordLine("filled: " + putUntilRejected(kv));
         // If the last put exceeded the quota only at apply time, the alarm is raised after its
         // response.
-        io.quorate.e2e.framework.Cluster.await(
+        Wait.until(
                 () -> !await(maintenance.listAlarms()).getAlarms().isEmpty(), () -> ": no alarm");
         AlarmMember alarm = await(maintenance.listAlarms()).getAlarms().getFirst();
         StatusResponse status = await(maintenance.statusMember(scenario.uri()));

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.common.JsonReader;
 import io.quorate.e2e.framework.Certificates;
-import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Processes;
+import io.quorate.testing.Wait;
 
 import java.io.IOException;
 import java.net.URI;
@@ -127,7 +127,7 @@ public final class KubeApiServer implements AutoCloseable {
 
     public void awaitReady() {
         for (String path : List.of("/readyz", "/api/v1/namespaces/default")) {
-            Cluster.await(
+            Wait.until(
                     () -> sendWithRetry("GET", path, "").status() == 200, () -> "; see " + logFile);
         }
     }
@@ -145,7 +145,7 @@ public final class KubeApiServer implements AutoCloseable {
                         .method(method, BodyPublishers.ofString(body))
                         .build();
         List<Response> responses = new ArrayList<>();
-        Cluster.await(
+        Wait.until(
                 () -> {
                     assertTrue(process.isAlive(), "the API server exited; see " + logFile);
                     responses.add(sendOnce(request, !responses.isEmpty()));

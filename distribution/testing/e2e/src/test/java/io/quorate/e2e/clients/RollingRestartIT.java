@@ -14,6 +14,7 @@ import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -26,8 +27,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
+import java.util.concurrent.Callable;
 
 /**
  * Restarts each of three members with SIGTERM under the load of etcd's Go client, jetcd with both
@@ -75,7 +75,7 @@ final class RollingRestartIT {
         try {
             cluster.put("gate/holder", "");
             startClients(all.stream().map(Member::endpoint).toList());
-            Cluster.await(() -> countKeys(cluster, "gate/") > clients.size(), clients::toString);
+            Wait.until(() -> countKeys(cluster, "gate/") > clients.size(), clients::toString);
             awaitLoad();
             // In the order of the endpoints, so that the clients that use one at a time meet each.
             for (Member member : all) {
@@ -107,7 +107,7 @@ final class RollingRestartIT {
             targets.put(client, client.count(WRITTEN) + WRITES_PER_STEP);
         }
         targets.forEach((client, target) ->
-                Cluster.await(() -> client.count(WRITTEN) >= target, clients::toString));
+                Wait.until(() -> client.count(WRITTEN) >= target, clients::toString));
     }
 
     /** Releases the gate, and waits for what the clients are still owed. */
@@ -121,8 +121,7 @@ final class RollingRestartIT {
             renewals.put(client.name(), client.count(RENEWED));
             locks.put(client.name(), client.count(LOCKED));
         }
-        Cluster.await(
-                () -> cluster.etcdctl("del", "gate/holder").exitCode() == 0, clients::toString);
+        Wait.until(() -> cluster.etcdctl("del", "gate/holder").exitCode() == 0, clients::toString);
 
         long deadline = System.nanoTime() + LOSS_TIMEOUT.toNanos();
         Map<String, Integer> failures = new TreeMap<>();
@@ -150,12 +149,8 @@ final class RollingRestartIT {
         return failures;
     }
 
-    private static boolean holdsBy(long deadlineNanos, BooleanSupplier condition) {
-        while (!condition.getAsBoolean()) {
-            if (System.nanoTime() - deadlineNanos > 0) return false;
-            LockSupport.parkNanos(Duration.ofMillis(20).toNanos());
-        }
-        return true;
+    private static boolean holdsBy(long deadlineNanos, Callable<Boolean> condition) {
+        return Wait.holdsWithin(Duration.ofNanos(deadlineNanos - System.nanoTime()), condition);
     }
 
     private static int countKeys(Cluster cluster, String prefix) {

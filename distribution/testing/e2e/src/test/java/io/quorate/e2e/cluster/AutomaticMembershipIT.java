@@ -16,6 +16,7 @@ import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.WitnessState;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -316,7 +317,7 @@ final class AutomaticMembershipIT {
         copy(b.dataDir().toString(), files.resolve("earlier"));
         b.resume();
         c.kill();
-        Cluster.await(
+        Wait.until(
                 () -> client.etcdctlAt(a, "put", "key", "acknowledged").stdout().contains("OK"),
                 a::diagnostics);
         a.kill();
@@ -474,7 +475,7 @@ final class AutomaticMembershipIT {
     private void awaitProtected(Member... expected) {
         awaitActivity("stable", expected);
         for (Member member : expected) {
-            Cluster.await(
+            Wait.until(
                     () -> WitnessState.PROTECTED.isReportedBy(member.endpoint()),
                     member::diagnostics);
         }
@@ -523,7 +524,7 @@ final class AutomaticMembershipIT {
         assertEquals(1, memberList(voter).lines().filter(line -> line.endsWith("true")).count());
 
         write("desired", "size=2");
-        Cluster.await(() -> memberList(voter).lines().count() == 2, voter::diagnostics);
+        Wait.until(() -> memberList(voter).lines().count() == 2, voter::diagnostics);
         awaitActivity("not_desired", replica);
     }
 
@@ -580,7 +581,7 @@ final class AutomaticMembershipIT {
         Member[] desired = Stream.of(ordinals).map(hosts::get).toArray(Member[]::new);
         Stream.of(desired).filter(member -> !member.isAlive()).forEach(Member::launch);
         awaitActivity("stable", desired);
-        Cluster.await(
+        Wait.until(
                 () -> {
                     List<String> lines = memberList(desired[0]).lines().toList();
                     return lines.size() == ordinals.length
@@ -628,7 +629,7 @@ final class AutomaticMembershipIT {
     private void putAndAwaitBackup(Member member, String value) {
         String output = client.etcdctlAt(member, "put", "key", value, "-w", "fields").stdout();
         long revision = Long.parseLong(output.replaceAll("(?s).*\"Revision\" : (\\d+).*", "$1"));
-        Cluster.await(
+        Wait.until(
                 () -> member.metric("quorate_backup_last_revision") >= revision,
                 member::diagnostics);
     }
@@ -719,7 +720,7 @@ final class AutomaticMembershipIT {
 
     private void awaitActivity(String activity, Member... expected) {
         String sample = "quorate_membership_activity{activity=\"%s\"} 1".formatted(activity);
-        Cluster.await(
+        Wait.until(
                 () -> Stream.of(expected).allMatch(member -> metrics(member).contains(sample)),
                 () -> ": " + activity + all.stream().map(Member::diagnostics).collect(joining()));
     }

@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.e2e.framework.Binaries;
-import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.NamespaceNetwork;
 import io.quorate.e2e.framework.NamespaceNetwork.Host;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -197,7 +197,7 @@ final class DiscoveryNetworkIT {
         nameServer.outputWriter().append('\n').flush();
         assertThreeMembersFormCluster();
         String getCommand = Binaries.quorateEtcdctl() + " --discovery-srv example.com get key";
-        Cluster.await(
+        Wait.until(
                 () -> clientHost.tryRun(getCommand).stdout().equals("key\nvalue\n"),
                 () -> ": " + clientHost.tryRun(getCommand));
         assertFourthMemberIsRejected("cannot find local etcd member");
@@ -229,7 +229,7 @@ final class DiscoveryNetworkIT {
      */
     private void awaitEtcdctlOutput(int memberIndex, String args, String expected) {
         String command = etcdctlCommand("--endpoints=10.0.1.1" + memberIndex + ":2379 " + args);
-        Cluster.await(
+        Wait.until(
                 () -> clientHost.tryRun(command).stdout().strip().equals(expected),
                 () -> ": " + clientHost.tryRun(command));
     }

@@ -14,7 +14,7 @@ import io.quorate.api.proto.LeaseKeepAliveRequest;
 import io.quorate.api.proto.LeaseKeepAliveResponse;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
-import io.quorate.e2e.framework.Cluster;
+import io.quorate.testing.Wait;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -113,7 +113,7 @@ final class LeaseLoad implements AutoCloseable {
     }
 
     private void await(BooleanSupplier condition) {
-        Cluster.await(
+        Wait.until(
                 () -> failure.isDone() || condition.getAsBoolean(),
                 () -> "; " + renewalCount + " renewals succeeded");
         failure.getNow(null);

@@ -8,6 +8,7 @@ import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.Processes;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -17,13 +18,12 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
+import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -153,18 +153,13 @@ final class ReadmeClusterIT {
         return Exec.run(List.of("sh", "-ec", script), Map.of(), "");
     }
 
-    private void await(BooleanSupplier condition) throws IOException {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
-        while (!condition.getAsBoolean()) {
-            if (System.nanoTime() - deadline > 0) {
-                StringBuilder logs = new StringBuilder();
-                for (int i = 0; i < processes.size(); i++) {
-                    logs.append(Files.readString(directory.resolve("log" + i)));
-                }
-                throw new AssertionError("timed out waiting for a condition\n" + logs);
-            }
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
+    private void await(Callable<Boolean> condition) throws IOException {
+        if (Wait.holdsWithin(Duration.ofSeconds(TIMEOUT_SECONDS), condition)) return;
+        StringBuilder logs = new StringBuilder();
+        for (int i = 0; i < processes.size(); i++) {
+            logs.append(Files.readString(directory.resolve("log" + i)));
         }
+        throw new AssertionError("timed out waiting for a condition\n" + logs);
     }
 
     private static int countMatches(String pattern, String text) {

@@ -20,6 +20,7 @@ import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.PeerNetwork;
 import io.quorate.e2e.framework.Runbook;
 import io.quorate.e2e.framework.ServiceHost;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -83,7 +84,7 @@ final class ReplicaIT {
             var watch =
                     CompletableFuture.supplyAsync(
                             () -> client.etcdctlAt(replica, "watch", "key", "--rev=2"));
-            Cluster.await(
+            Wait.until(
                     () -> replica.metric("etcd_debugging_mvcc_watcher_total") == 1,
                     replica::diagnostics);
             network.partition("voter", "replica");
@@ -96,7 +97,7 @@ final class ReplicaIT {
             assertTrue(voter.metric("quorate_replica_lag_entries") > 0);
 
             network.heal();
-            Cluster.await(() -> probe(replica, "/readyz") == 200, replica::diagnostics);
+            Wait.until(() -> probe(replica, "/readyz") == 200, replica::diagnostics);
             assertEquals("second", client.get(replica, "key"));
             // The voter's checks leave the replica out.
             assertFalse(voter.log().contains("failed hash kv request"), voter::diagnostics);
@@ -144,7 +145,7 @@ final class ReplicaIT {
         String[] removal = printedCommands(second).getFirst();
         second.removeFlags("--replica").start();
         // The cluster counts as unhealthy until its members have been connected for five seconds.
-        Cluster.await(() -> client.etcdctlAt(voter, removal).exitCode() == 0, voter::diagnostics);
+        Wait.until(() -> client.etcdctlAt(voter, removal).exitCode() == 0, voter::diagnostics);
         second.awaitExit();
         Members.deleteRecursively(second.dataDir());
         register(voter, second).start();
@@ -213,7 +214,7 @@ final class ReplicaIT {
             assertEquals(200, http(voter, "/v3/lock/lock", lock).join().statusCode());
             var waiter = http(replica, "/v3/lock/lock", lock);
             var v2Watch = http(replica, "/v2/keys/a?wait=true", "");
-            Cluster.await(
+            Wait.until(
                     () ->
                             replica.metric("etcd_debugging_mvcc_watcher_total") > 0
                                     && replica.metric("etcd_debugging_store_watchers") == 1,
@@ -230,7 +231,7 @@ final class ReplicaIT {
             }
 
             assertTrue(mount("-o", "remount,size=1g", disk.toString()));
-            Cluster.await(
+            Wait.until(
                     () -> probe(replica, "/health") == 200 && probe(replica, "/readyz") == 200,
                     replica::diagnostics);
             assertEquals("written", client.get(replica, "key"));
@@ -263,7 +264,7 @@ final class ReplicaIT {
 
     private void fillUntil(Member voter, int keyBytes, int valueBytes, BooleanSupplier condition) {
         try (var writer = new EtcdClient(voter)) {
-            Cluster.await(
+            Wait.until(
                     () -> {
                         writer.kvBlocking
                                 .withDeadlineAfter(60, TimeUnit.SECONDS)

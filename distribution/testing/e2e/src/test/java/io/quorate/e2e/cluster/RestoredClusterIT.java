@@ -10,6 +10,7 @@ import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -128,7 +129,7 @@ final class RestoredClusterIT {
         CompletableFuture<String> mismatchLogged = restoredMember.whenLogged(MISMATCH_MESSAGE);
         launchAndAwaitReady(restoredMembers);
         restoredMember.await(mismatchLogged);
-        Cluster.await(() -> survivor.log().contains(MISMATCH_MESSAGE), survivor::diagnostics);
+        Wait.until(() -> survivor.log().contains(MISMATCH_MESSAGE), survivor::diagnostics);
 
         assertNotEquals(oldCluster.clusterId(), statusField(cluster, restoredMember, "cluster_id"));
         Set<String> ids = memberIds(cluster, restoredMember);

@@ -14,6 +14,7 @@ import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.StatusResponse;
 import io.quorate.e2e.framework.FaultInjectingCluster;
 import io.quorate.e2e.framework.Members;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -30,12 +31,12 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 
 /**
  * A follower that has fallen behind the log's retention receives a snapshot over a throttled link
@@ -315,14 +316,10 @@ final class SlowSnapshotIT {
         }
     }
 
-    private static void await(long seconds, BooleanSupplier condition) {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
-        while (!condition.getAsBoolean()) {
-            if (System.nanoTime() - deadline > 0) {
-                throw new AssertionError("the condition was not met within " + seconds + " s");
-            }
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
-        }
+    private static void await(long seconds, Callable<Boolean> condition) {
+        assertTrue(
+                Wait.holdsWithin(Duration.ofSeconds(seconds), condition),
+                "the condition was not met within " + seconds + " s");
     }
 
     private static double toSeconds(long nanos) {

@@ -18,6 +18,7 @@ import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.ReleaseArtifacts;
 import io.quorate.e2e.framework.WitnessState;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -250,7 +251,7 @@ final class WitnessIT {
     }
 
     private void awaitState(WitnessState state, Member... expected) {
-        Cluster.await(
+        Wait.until(
                 () -> Stream.of(expected).map(Member::endpoint).allMatch(state::isReportedBy),
                 () -> ": " + state);
     }

@@ -9,9 +9,9 @@ import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import io.quorate.e2e.fault.FuzzV2Requests.Route;
 import io.quorate.e2e.fault.FuzzV3Requests.Rpc;
-import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -217,7 +217,7 @@ final class ApiFuzzIT {
                         "application/json",
                         utf8(rootUserJson),
                         TIMEOUT);
-        Cluster.await(() -> addV2Root.sender.apply(anyMember()).isEmpty(), () -> ": no v2 root");
+        Wait.until(() -> addV2Root.sender.apply(anyMember()).isEmpty(), () -> ": no v2 root");
         List<Operation> operations = operations();
         long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
         boolean lastRound = false;
@@ -256,7 +256,7 @@ final class ApiFuzzIT {
     private void assertEndpointsReadable() {
         for (String endpoint : READ_ENDPOINTS) {
             Request request = readRequest(endpoint, Duration.ofSeconds(30));
-            Cluster.await(
+            Wait.until(
                     () ->
                             cluster.running().stream()
                                     .map(request.sender)

@@ -29,9 +29,9 @@ import io.quorate.api.proto.AuthUserRevokeRoleRequest;
 import io.quorate.api.proto.WatchCreateRequest;
 import io.quorate.api.proto.auth.Permission;
 import io.quorate.api.proto.mvcc.Event;
-import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.FaultInjectingCluster;
 import io.quorate.e2e.framework.Members;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -140,7 +140,7 @@ final class AuthKillIT {
     }
 
     private static void awaitCondition(BooleanSupplier condition) {
-        Cluster.await(condition, () -> "; seed " + SEED);
+        Wait.until(condition::getAsBoolean, () -> "; seed " + SEED);
     }
 
     private Client connectAs(FaultInjectingCluster cluster, String user) {

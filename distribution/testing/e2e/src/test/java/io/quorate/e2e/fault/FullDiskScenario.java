@@ -13,11 +13,11 @@ import io.quorate.api.proto.AlarmType;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RangeResponse;
-import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.EtcdClient;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
+import io.quorate.testing.Wait;
 
 import java.nio.file.Path;
 import java.util.List;
@@ -58,7 +58,7 @@ public final class FullDiskScenario {
 
                 runCommand("mount", "-o", "remount,size=512m", directory.toString());
 
-                Cluster.await(
+                Wait.until(
                         () -> countAlarms(client) == 0 && !isRejectedForSpace(client, seed),
                         member::diagnostics);
                 put(client, acknowledgedPuts, seed);
@@ -110,7 +110,7 @@ public final class FullDiskScenario {
             if (countAlarms(client) == 1 && isRejectedForSpace(client, seed)) {
                 return acknowledgedPuts;
             }
-            Cluster.await(
+            Wait.until(
                     () -> countRecoveries(member) > recoveries,
                     () -> "no alarm or no rejection on a full disk" + member.diagnostics());
         }
@@ -132,7 +132,7 @@ public final class FullDiskScenario {
             } catch (StatusRuntimeException failure) {
                 // The put that fills the disk waits for space and then fails with an ordinary
                 // timeout.
-                Cluster.await(() -> isRejectedForSpace(client, seed), member::diagnostics);
+                Wait.until(() -> isRejectedForSpace(client, seed), member::diagnostics);
                 return i;
             }
         }

@@ -39,6 +39,7 @@ import io.quorate.e2e.framework.EtcdClient;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
+import io.quorate.testing.Wait;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -169,7 +170,7 @@ final class FuzzCluster implements AutoCloseable {
     private <T> T retry(Member target, Function<Member, T> action) {
         var result = new AtomicReference<T>();
         var error = new AtomicReference<>("");
-        Cluster.await(
+        Wait.until(
                 () -> {
                     assertMembersAlive();
                     try {
@@ -331,7 +332,7 @@ final class FuzzCluster implements AutoCloseable {
     /** Invariant: all members have the same keys, v2 nodes, leases, members, users and roles. */
     void assertEqualHashes() {
         List<List<Long>> hashes = new ArrayList<>();
-        Cluster.await(
+        Wait.until(
                 () -> {
                     hashes.clear();
                     for (Member member : allMembers) hashes.add(retry(member, this::hashes));

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Client;
 import io.quorate.api.proto.HashKVResponse;
-import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.FaultInjectingCluster;
 import io.quorate.e2e.framework.history.ListClient;
 import io.quorate.e2e.framework.history.RegisterClient;
@@ -19,6 +18,7 @@ import io.quorate.engine.checker.RegisterModel;
 import io.quorate.engine.checker.RegisterModel.Input;
 import io.quorate.engine.checker.RegisterModel.Output;
 import io.quorate.engine.checker.WatchValidator.Change;
+import io.quorate.testing.Wait;
 
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -62,7 +62,7 @@ final class HistoryWorkload implements AutoCloseable {
     /** Starts the clients, and waits until the checks have enough operations. */
     void start() {
         startClients();
-        Cluster.await(() -> operationCount.get() >= 500, () -> "; seed " + seed);
+        Wait.until(() -> operationCount.get() >= 500, () -> "; seed " + seed);
     }
 
     /** Stops the clients, and checks what they have recorded. All members must be running. */

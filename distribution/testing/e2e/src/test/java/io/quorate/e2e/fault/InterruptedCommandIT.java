@@ -7,11 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.e2e.cli.StartupErrorIT;
 import io.quorate.e2e.framework.Binaries;
-import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.ReleaseArtifacts;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -108,7 +108,7 @@ final class InterruptedCommandIT {
         runSuccessfully(etcdctlCommand(member, "user", "add", "root:secret"));
         runSuccessfully(etcdctlCommand(member, "auth", "enable"));
         runSuccessfully(etcdctlCommand(member, ROOT_USER_FLAG, "snapshot", "save", snapshot));
-        Cluster.await(() -> member.metric("quorate_backup_lag_seconds") == 0, member::diagnostics);
+        Wait.until(() -> member.metric("quorate_backup_lag_seconds") == 0, member::diagnostics);
         member.kill();
         sourceDataDir = member.dataDir();
     }
@@ -202,7 +202,7 @@ final class InterruptedCommandIT {
         Member source = createMember().addFlags("--transport=rafthttp");
         copyDataDirectory(sourceDataDir, source);
         source.start();
-        Cluster.await(() -> source.metric("quorate_cluster_protocol_version") == 0, () -> "");
+        Wait.until(() -> source.metric("quorate_cluster_protocol_version") == 0, () -> "");
         source.stop();
         runWithFaults(
                 fault -> {

@@ -25,10 +25,10 @@ import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.TxnResponse;
 import io.quorate.api.proto.mvcc.KeyValue;
 import io.quorate.e2e.framework.Binaries;
-import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.EtcdClient;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -177,7 +177,7 @@ final class KillIT {
             compact(client, compactRevision);
         }
         if (awaitCheckpoint) {
-            Cluster.await(() -> member.metric(CHECKPOINT_METRIC) > 1, member::diagnostics);
+            Wait.until(() -> member.metric(CHECKPOINT_METRIC) > 1, member::diagnostics);
         }
         assertTrue(member.isAlive(), () -> "the server exited unexpectedly" + member.diagnostics());
         member.kill();

@@ -25,6 +25,7 @@ import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.EtcdClient;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -171,7 +172,7 @@ final class MonitoringComparisonIT {
         for (Path stall : stalls) Files.createFile(stall);
         try (var client = new EtcdClient(members.getFirst())) {
             var write = client.kv.put(put(0).build());
-            Cluster.await(
+            Wait.until(
                     () -> stalls.stream().allMatch(stall -> stall.toFile().length() > 0),
                     members.getFirst()::diagnostics);
             assertThrows(TimeoutException.class, () -> write.get(2, TimeUnit.SECONDS));
@@ -181,7 +182,7 @@ final class MonitoringComparisonIT {
         for (Member member : members) member.awaitLog("slow fdatasync");
         members.getFirst().awaitLog("/etcdserverpb.KV/Put");
         String commits = "etcd_disk_backend_commit_duration_seconds_count";
-        Cluster.await(
+        Wait.until(
                 () ->
                         members.stream().mapToDouble(member -> member.metric(commits)).sum()
                                 > before.get(commits),

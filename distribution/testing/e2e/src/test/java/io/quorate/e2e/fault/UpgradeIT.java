@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.e2e.cluster.ProductionCluster;
 import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.Certificates;
-import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.ReleaseArtifacts;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -170,7 +170,7 @@ final class UpgradeIT {
     }
 
     private static void awaitBackup(Member member) {
-        Cluster.await(
+        Wait.until(
                 () ->
                         member.metric("quorate_backup_last_snapshot_timestamp_seconds") > 0
                                 && member.metric("quorate_backup_lag_seconds") == 0,
@@ -198,7 +198,7 @@ final class UpgradeIT {
     /** Reads the logs, because the metrics require a client certificate. */
     private static void awaitProtected(FaultTarget cluster) {
         for (Member member : cluster.members()) {
-            Cluster.await(
+            Wait.until(
                     () ->
                             member.log()
                                     .lines()

@@ -9,13 +9,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Client;
 import io.quorate.e2e.framework.Binaries;
-import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.FaultInjectingCluster;
 import io.quorate.e2e.framework.FaultInjectingCluster.Node;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.ReleaseArtifacts;
 import io.quorate.e2e.framework.WitnessState;
 import io.quorate.plugin.s3.SeaweedFs;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -347,6 +347,6 @@ final class WitnessFaultIT {
     }
 
     private static void await(String description, BooleanSupplier condition) {
-        Cluster.await(condition, () -> ": " + description + "; seed " + SEED);
+        Wait.until(condition::getAsBoolean, () -> ": " + description + "; seed " + SEED);
     }
 }

@@ -3,6 +3,8 @@ package io.quorate.e2e.framework;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.testing.Wait;
+
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -10,7 +12,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
@@ -267,18 +268,7 @@ public final class Cluster {
 
     /** Polls a condition. A timeout fails the test with the logs of all members. */
     public void await(BooleanSupplier condition) {
-        await(condition, this::diagnostics);
-    }
-
-    /** Polls a condition. A timeout fails the test with the supplied details. */
-    public static void await(BooleanSupplier condition, Supplier<String> diagnostics) {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
-        while (!condition.getAsBoolean()) {
-            if (System.nanoTime() - deadline > 0) {
-                throw new AssertionError("timed out waiting for a condition" + diagnostics.get());
-            }
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
-        }
+        Wait.until(condition::getAsBoolean, this::diagnostics);
     }
 
     public String diagnostics() {

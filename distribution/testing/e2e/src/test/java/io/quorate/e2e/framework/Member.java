@@ -1,5 +1,7 @@
 package io.quorate.e2e.framework;
 
+import io.quorate.testing.Wait;
+
 import java.io.BufferedReader;
 import java.io.BufferedWriter;
 import java.io.IOException;
@@ -372,7 +374,7 @@ public final class Member {
      * line is written.
      */
     public void awaitLog(String text) {
-        Cluster.await(() -> log().contains(text), () -> ": " + text + diagnostics());
+        Wait.until(() -> log().contains(text), () -> ": " + text + diagnostics());
     }
 
     /** Returns the output of all starts of this member. */

@@ -9,10 +9,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.e2e.framework.Binaries;
-import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.ReleaseArtifacts;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -101,7 +101,7 @@ final class ChartIT {
                    {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": true}}}]}}
                 """
                         .formatted(plural, group, kind));
-        Cluster.await(() -> namespace.find(plural).isPresent(), () -> ": " + plural);
+        Wait.until(() -> namespace.find(plural).isPresent(), () -> ": " + plural);
     }
 
     @AfterAll
@@ -272,7 +272,7 @@ final class ChartIT {
 
     /** Makes this many of four pods ready. */
     private static void reportReadyPods(int count) {
-        Cluster.await(() -> namespace.list("pods").size() == 4, () -> ": four pods");
+        Wait.until(() -> namespace.list("pods").size() == 4, () -> ": four pods");
         for (int ordinal = 0; ordinal < 4; ordinal++) {
             namespace.send(
                     "PATCH",
@@ -282,7 +282,7 @@ final class ChartIT {
                     """
                             .formatted(ordinal < count ? "True" : "False"));
         }
-        Cluster.await(
+        Wait.until(
                 () -> namespace.get("statefulsets/etcd").number("status.readyReplicas") == count,
                 () -> ": " + count + " ready pods");
     }
@@ -335,7 +335,7 @@ final class ChartIT {
     }
 
     private static void assertReplicasShareOnlyTheHeadlessService(Namespace full, Json voter) {
-        Cluster.await(
+        Wait.until(
                 () -> full.find("pods/etcd-replica-1").isPresent(),
                 () -> ": " + full.list("events"));
         Json replica = full.get("pods/etcd-replica-1");
@@ -387,7 +387,7 @@ final class ChartIT {
 
     /** The Pod Security profile is enforced only when the controller creates a pod. */
     private static Json awaitFirstPod(Namespace target) {
-        Cluster.await(
+        Wait.until(
                 () -> target.find("pods/etcd-0").isPresent(), () -> ": " + target.list("events"));
         return target.get("pods/etcd-0");
     }

@@ -9,6 +9,7 @@ import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -77,7 +78,7 @@ final class AbandonedRequestIT {
     void requestOfAStreamIsChargedAfterItsClientHasDisconnected() throws IOException {
         try (Socket socket = sendWaitingRequest("/v3/election/observe", "name")) {
             // A stream that is cancelled earlier never reaches the handler.
-            Cluster.await(() -> threadDump().contains("\"observe\""), member::diagnostics);
+            Wait.until(() -> threadDump().contains("\"observe\""), member::diagnostics);
             disconnect(socket);
         }
         assertChargedUntilTheNextEntry();
@@ -131,7 +132,7 @@ final class AbandonedRequestIT {
                 }
             }
         }
-        Cluster.await(() -> usedBytes() < KEY_BYTES, member::diagnostics);
+        Wait.until(() -> usedBytes() < KEY_BYTES, member::diagnostics);
     }
 
     /** Returns the connection preface and a request head. Only a GET request ends its stream. */
@@ -194,7 +195,7 @@ final class AbandonedRequestIT {
                         body);
         var socket = new Socket(InetAddress.getLoopbackAddress(), member.clientPort());
         socket.getOutputStream().write(request.getBytes(US_ASCII));
-        Cluster.await(() -> usedBytes() >= KEY_BYTES, member::diagnostics);
+        Wait.until(() -> usedBytes() >= KEY_BYTES, member::diagnostics);
         return socket;
     }
 
@@ -202,7 +203,7 @@ final class AbandonedRequestIT {
         double chargedBytes = usedBytes();
         root.put("next", "entry");
         assertTrue(chargedBytes >= KEY_BYTES, () -> "only " + chargedBytes + " bytes are charged");
-        Cluster.await(() -> usedBytes() < KEY_BYTES, member::diagnostics);
+        Wait.until(() -> usedBytes() < KEY_BYTES, member::diagnostics);
     }
 
     private static double usedBytes() {

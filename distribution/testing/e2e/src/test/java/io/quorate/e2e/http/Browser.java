@@ -1,8 +1,8 @@
 package io.quorate.e2e.http;
 
 import io.quorate.e2e.framework.Binaries;
-import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Member;
+import io.quorate.testing.Wait;
 
 import org.openqa.selenium.By;
 import org.openqa.selenium.ElementNotInteractableException;
@@ -147,8 +147,9 @@ final class Browser implements AutoCloseable {
     }
 
     Browser awaitCondition(String description, BooleanSupplier condition) {
-        Cluster.await(
-                condition, () -> ": " + description + "\n" + text("body") + "\n" + consoleErrors());
+        Wait.until(
+                condition::getAsBoolean,
+                () -> ": " + description + "\n" + text("body") + "\n" + consoleErrors());
         return this;
     }
 

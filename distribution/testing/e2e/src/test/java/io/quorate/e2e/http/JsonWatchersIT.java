@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.Certificates;
-import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -267,7 +267,7 @@ final class JsonWatchersIT {
                                 : rawPostRequest("/v3/kv/range", "{\"key\":\"dy8x\"}").repeat(50);
                 socket.getOutputStream().write(requests.getBytes(StandardCharsets.US_ASCII));
             }
-            Cluster.await(() -> watcherCount(member) == STALLED_CLIENTS / 2, member::diagnostics);
+            Wait.until(() -> watcherCount(member) == STALLED_CLIENTS / 2, member::diagnostics);
             for (int i = 0; i < 20; i++) {
                 assertEquals(200, postForStatus(client, member, "/v3/kv/put", largePutJson));
                 assertEquals(
@@ -282,7 +282,7 @@ final class JsonWatchersIT {
                 socket.setSoLinger(true, 0);
                 socket.close();
             }
-            Cluster.await(() -> watcherCount(member) == 0, member::diagnostics);
+            Wait.until(() -> watcherCount(member) == 0, member::diagnostics);
             assertEquals(200, postForStatus(client, member, "/v3/kv/range", "{\"key\":\"dy8x\"}"));
         }
     }

@@ -9,12 +9,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.api.proto.MaintenanceGrpc;
 import io.quorate.api.proto.StatusRequest;
 import io.quorate.e2e.framework.Binaries;
-import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.EtcdClient;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.http.PrometheusText.Family;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -242,7 +242,7 @@ final class MetricsIT {
         assertEquals("404 page not found\n", get(metricsAddress, "/version"));
         try (EtcdClient client = new EtcdClient(member)) {
             // Polls, because the database may grow between the two reads.
-            Cluster.await(
+            Wait.until(
                     () -> sizeFromStatus(client) == sizeFromMetrics(metricsAddress),
                     member::diagnostics);
             assertTrue(sizeFromStatus(client) > 0);

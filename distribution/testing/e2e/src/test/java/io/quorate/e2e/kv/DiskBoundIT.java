@@ -13,10 +13,10 @@ import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RangeResponse;
 import io.quorate.api.proto.mvcc.KeyValue;
 import io.quorate.e2e.framework.Binaries;
-import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.EtcdClient;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -100,7 +100,7 @@ final class DiskBoundIT {
      * Polls, because obsolete files are deleted in the background and may lag on a slow machine.
      */
     private static void awaitWithinBound(Member member, Supplier<String> sizeSummary) {
-        Cluster.await(
+        Wait.until(
                 () -> directorySize(member.dataDir()) <= MAX_BYTES,
                 () -> sizeSummary.get() + member.diagnostics());
     }

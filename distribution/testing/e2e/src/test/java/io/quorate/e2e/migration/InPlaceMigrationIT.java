@@ -13,10 +13,10 @@ import io.quorate.api.client.connection.ClientTlsConfig;
 import io.quorate.api.proto.StatusResponse;
 import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.Certificates;
-import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.ServiceHost;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -80,7 +80,7 @@ final class InPlaceMigrationIT {
     void clusterMovesToQuorateAndBackWithoutLosingWritesOrEvents() throws Exception {
         startEtcdCluster();
         // A new etcd member reports 3.5.0 until it has migrated its storage in the background.
-        Cluster.await(
+        Wait.until(
                 () -> identities().stream().allMatch(Identity::hasMigratedStorage),
                 () -> identities().toString());
         List<Identity> originalIdentities = identities();

@@ -14,11 +14,11 @@ import io.quorate.api.proto.AlarmRequest;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.Certificates;
-import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.EtcdctlRunner;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -168,9 +168,8 @@ final class LiveMigrationIT {
                                         .setKey(Keys.of(key))
                                         .setLease(client.leases().grant(1).getID())
                                         .build()));
-        Cluster.await(
-                () -> retry(() -> client.kv().get(key)).isEmpty(), () -> ": the lease expires");
-        Cluster.await(
+        Wait.until(() -> retry(() -> client.kv().get(key)).isEmpty(), () -> ": the lease expires");
+        Wait.until(
                 () -> cluster.leader().log().contains(allPeersChecked),
                 () -> ": " + allPeersChecked);
     }

@@ -15,8 +15,8 @@ import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.WatchCreateRequest;
 import io.quorate.api.proto.mvcc.KeyValue;
-import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Member;
+import io.quorate.testing.Wait;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -203,7 +203,7 @@ final class MigrationLoad implements AutoCloseable {
     }
 
     private void await(BooleanSupplier condition) {
-        Cluster.await(
+        Wait.until(
                 () -> !failures.isEmpty() || condition.getAsBoolean(),
                 () -> ": the load makes no progress");
         if (!failures.isEmpty()) throw new AssertionError(failures.peek());

@@ -6,9 +6,9 @@ import io.quorate.api.client.Client;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.proto.StatusResponse;
 import io.quorate.e2e.framework.Binaries;
-import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
+import io.quorate.testing.Wait;
 
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -100,8 +100,7 @@ final class MixedCluster implements AutoCloseable {
             }
             return learner;
         });
-        Cluster.await(
-                () -> !status(learner).getIsLearner(), () -> ": promotion of " + learner.name());
+        Wait.until(() -> !status(learner).getIsLearner(), () -> ": promotion of " + learner.name());
     }
 
     /** Transfers leadership to a member. */
@@ -144,7 +143,7 @@ final class MixedCluster implements AutoCloseable {
     static <T> T retry(Supplier<T> call) {
         var response = new AtomicReference<T>();
         var failure = new AtomicReference<StatusRuntimeException>();
-        Cluster.await(
+        Wait.until(
                 () -> {
                     try {
                         response.set(call.get());

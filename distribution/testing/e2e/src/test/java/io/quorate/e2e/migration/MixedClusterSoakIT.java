@@ -8,11 +8,11 @@ import io.quorate.api.client.Client;
 import io.quorate.api.proto.AlarmRequest;
 import io.quorate.api.proto.HashKVResponse;
 import io.quorate.e2e.framework.Binaries;
-import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.FaultInjectingCluster;
 import io.quorate.e2e.framework.FaultInjectingCluster.Node;
 import io.quorate.e2e.framework.Members;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -194,7 +194,7 @@ final class MixedClusterSoakIT {
         // There is no overall timeout, so a slow machine passes as long as responses keep arriving.
         while (responseCount.get() < target) {
             long before = responseCount.get();
-            Cluster.await(
+            Wait.until(
                     () -> responseCount.get() > before, () -> ": no progress in round " + rounds);
         }
     }
@@ -204,7 +204,7 @@ final class MixedClusterSoakIT {
      */
     private void assertConverged(String fault) {
         Map<String, String> states = new TreeMap<>();
-        Cluster.await(
+        Wait.until(
                 () ->
                         checkIgnoringRpcErrors(() -> {
                             states.clear();
@@ -287,7 +287,7 @@ final class MixedClusterSoakIT {
     }
 
     private void eventually(BooleanSupplier condition) {
-        Cluster.await(
+        Wait.until(
                 () -> checkIgnoringRpcErrors(condition),
                 () -> ": seed " + SEED + ", round " + rounds);
     }

@@ -29,8 +29,8 @@ import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.auth.Permission;
 import io.quorate.e2e.framework.ApiOperation;
 import io.quorate.e2e.framework.CanonicalResponse;
-import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.OperationGenerator;
+import io.quorate.testing.Wait;
 
 import java.time.Duration;
 import java.util.List;
@@ -96,7 +96,7 @@ final class MixedLoad implements AutoCloseable {
     /** Retries until there is a response. A rejection means that an earlier attempt was applied. */
     private static <ReqT> void ensureApplied(
             Client client, MethodDescriptor<ReqT, ?> method, ReqT request) {
-        Cluster.await(
+        Wait.until(
                 () -> {
                     try {
                         client.call(method, request, RetryPolicy.NON_IDEMPOTENT);

@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.sun.net.httpserver.HttpServer;
 
 import io.quorate.e2e.framework.Binaries;
-import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -117,6 +117,6 @@ final class ProtocolVersionIT {
     }
 
     private static void awaitVersion(Member member, int version) {
-        Cluster.await(() -> version(member) == version, member::diagnostics);
+        Wait.until(() -> version(member) == version, member::diagnostics);
     }
 }

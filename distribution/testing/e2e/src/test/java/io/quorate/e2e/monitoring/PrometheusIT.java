@@ -6,13 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.Certificates;
-import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.Runbook;
 import io.quorate.e2e.framework.ServiceHost;
 import io.quorate.e2e.monitoring.MonitoringFiles.Alert;
 import io.quorate.e2e.monitoring.PrometheusServer.Sample;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -208,7 +208,7 @@ final class PrometheusIT {
     void healthyClusterRaisesNoAlert() {
         // Polls, because a scrape can time out on a busy machine.
         List<String> active = new ArrayList<>();
-        Cluster.await(
+        Wait.until(
                 () -> {
                     active.clear();
                     for (Alert alert : MonitoringFiles.alerts()) {
@@ -239,7 +239,7 @@ final class PrometheusIT {
                         .filter(query -> !query.contains("quorate_membership_activity"))
                         .filter(query -> !query.contains("quorate_replica_lag_seconds"))
                         .toList());
-        Cluster.await(() -> !isActive("QuorateAlarmActive"), () -> ": the alarm was not cleared");
+        Wait.until(() -> !isActive("QuorateAlarmActive"), () -> ": the alarm was not cleared");
     }
 
     @Test
@@ -296,7 +296,7 @@ final class PrometheusIT {
         assertFalse(queries.isEmpty());
         List<String> withoutData = new ArrayList<>(queries);
         awaitResult("sum(up) == 3");
-        Cluster.await(
+        Wait.until(
                 () -> {
                     HOSTS.forEach(host -> host.run(FUNCTIONS + "ctl put key value; ctl get key"));
                     withoutData.removeIf(PrometheusIT::hasData);
@@ -326,10 +326,10 @@ final class PrometheusIT {
     }
 
     private static void awaitAlert(String alert) {
-        Cluster.await(() -> isActive(alert), () -> ": " + alert);
+        Wait.until(() -> isActive(alert), () -> ": " + alert);
     }
 
     private static void awaitResult(String query) {
-        Cluster.await(() -> !prometheus.query(query).isEmpty(), () -> ": " + query);
+        Wait.until(() -> !prometheus.query(query).isEmpty(), () -> ": " + query);
     }
 }

@@ -8,9 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.e2e.framework.Binaries;
-import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Processes;
+import io.quorate.testing.Wait;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -50,7 +50,7 @@ final class PrometheusServer implements AutoCloseable {
     }
 
     void awaitReady() {
-        Cluster.await(() -> log().contains("Server is ready to receive web requests"), this::log);
+        Wait.until(() -> log().contains("Server is ready to receive web requests"), this::log);
     }
 
     /** Evaluates an expression at the current time. */

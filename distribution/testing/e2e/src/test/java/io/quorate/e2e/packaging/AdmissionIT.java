@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.e2e.framework.Binaries;
-import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -144,7 +144,7 @@ class AdmissionIT {
     }
 
     private static void awaitAuditRecord(String... parts) {
-        Cluster.await(
+        Wait.until(
                 () -> {
                     try (Stream<String> lines = Files.lines(auditLog)) {
                         return lines.anyMatch(line -> Stream.of(parts).allMatch(line::contains));

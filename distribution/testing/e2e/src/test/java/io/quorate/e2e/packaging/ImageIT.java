@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.common.JsonReader;
 import io.quorate.e2e.framework.Binaries;
-import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.ReleaseArtifacts;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
@@ -247,7 +247,7 @@ class ImageIT {
             assertEquals(0, running.getLast().stop());
             containers.removeVolume("etcd-2");
             var replacement = runService(containers, composeFile, "etcd-2").awaitReady();
-            Cluster.await(() -> countVoters(running.getFirst()) == 3, () -> ": three voters");
+            Wait.until(() -> countVoters(running.getFirst()) == 3, () -> ": three voters");
             assertEquals(
                     "foo\nbar\n", replacement.exec("etcdctl", "get", "--consistency=s", "foo"));
         }

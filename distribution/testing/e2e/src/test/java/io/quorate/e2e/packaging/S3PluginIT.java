@@ -2,7 +2,6 @@ package io.quorate.e2e.packaging;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -13,6 +12,7 @@ import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.plugin.s3.SeaweedFs;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -23,11 +23,9 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.locks.LockSupport;
 
 /** Runs the installed plugin {@code s3}, whose class loader the plugin's own tests do not cover. */
 @Tag("ci")
@@ -124,11 +122,9 @@ class S3PluginIT {
     }
 
     private static void awaitBackupOfRevision(Member member, long revision) {
-        long deadline = System.nanoTime() + Duration.ofMinutes(1).toNanos();
-        while (member.metric("quorate_backup_last_revision") < revision) {
-            assertTrue(System.nanoTime() - deadline < 0, member::diagnostics);
-            LockSupport.parkNanos(Duration.ofMillis(100).toNanos());
-        }
+        Wait.until(
+                () -> member.metric("quorate_backup_last_revision") >= revision,
+                member::diagnostics);
     }
 
     private static void run(Path program, List<String> arguments) {

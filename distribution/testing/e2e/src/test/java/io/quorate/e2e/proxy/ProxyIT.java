@@ -9,7 +9,6 @@ import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Client;
 import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.Certificates;
-import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.FaultInjectingCluster;
 import io.quorate.e2e.framework.Member;
@@ -22,6 +21,7 @@ import io.quorate.engine.checker.Operation;
 import io.quorate.engine.checker.RegisterModel;
 import io.quorate.engine.checker.RegisterModel.Input;
 import io.quorate.engine.checker.RegisterModel.Output;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -151,7 +151,7 @@ final class ProxyIT {
             try (ProxyProcess tlsProxy =
                     new ProxyProcess(Binaries.quorate(), member.endpoint(), flags)) {
                 String[] memberListArgs = {"member", "list"};
-                Cluster.await(
+                Wait.until(
                         () ->
                                 etcdctl(plaintextProxy.endpoint(), memberListArgs).lines().count()
                                         == 2,
@@ -238,7 +238,7 @@ final class ProxyIT {
                 watches.put(watch, Thread.ofVirtual().start(watch));
             }
             // The check needs completed operations, however slowly the members restart.
-            Cluster.await(() -> operationCount.get() >= 200, () -> "; seed " + SEED);
+            Wait.until(() -> operationCount.get() >= 200, () -> "; seed " + SEED);
             killMembers(cluster);
             stopSignal.countDown();
             for (Thread worker : workers) {
@@ -286,7 +286,7 @@ final class ProxyIT {
             victim.kill();
             sleepUnlessStopped(random.nextInt(1000));
             victim.start();
-            Cluster.await(() -> victim.status().isPresent(), () -> " after a kill; seed " + SEED);
+            Wait.until(() -> victim.status().isPresent(), () -> " after a kill; seed " + SEED);
         }
     }
 

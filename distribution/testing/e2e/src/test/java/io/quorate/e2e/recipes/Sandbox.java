@@ -9,6 +9,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.Exec;
+import io.quorate.testing.Wait;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -17,7 +18,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.locks.LockSupport;
 
 /**
  * A disposable machine made of Linux namespaces, on which a page's host names, ports and paths work
@@ -91,11 +91,9 @@ final class Sandbox implements AutoCloseable {
 
     /** Repeats a script until it succeeds. */
     void await(String script) {
-        long deadline = System.nanoTime() + AWAIT_TIMEOUT.toNanos();
-        while (tryRun(script).exitCode() != 0) {
-            assertTrue(System.nanoTime() - deadline < 0, () -> "timed out: " + script + logs());
-            LockSupport.parkNanos(Duration.ofMillis(250).toNanos());
-        }
+        assertTrue(
+                Wait.holdsWithin(AWAIT_TIMEOUT, () -> tryRun(script).exitCode() == 0),
+                () -> "timed out: " + script + logs());
     }
 
     /** Writes a self-signed {@code cert.pem} and {@code key.pem} to the home directory. */

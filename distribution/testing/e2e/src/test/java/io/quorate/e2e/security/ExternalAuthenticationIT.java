@@ -14,6 +14,7 @@ import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.ProxyProcess;
 import io.quorate.plugin.ldap.Slapd;
 import io.quorate.plugin.oidc.TestIssuer;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -105,8 +106,7 @@ final class ExternalAuthenticationIT {
         restarted.stop();
         restarted.addFlags("--transport=rafthttp").start();
         Member other = cluster.anyMemberExcept(restarted);
-        Cluster.await(
-                () -> other.metric("quorate_cluster_protocol_version") == 0, other::diagnostics);
+        Wait.until(() -> other.metric("quorate_cluster_protocol_version") == 0, other::diagnostics);
         assertContains("need cluster protocol version 3", authenticate(other, "/v3").body());
     }
 
@@ -125,7 +125,7 @@ final class ExternalAuthenticationIT {
                 member::diagnostics);
 
         member.removeFlags("--authentication-").start();
-        Cluster.await(
+        Wait.until(
                 () -> member.metric("quorate_cluster_protocol_version") == 0, member::diagnostics);
         assertContains(
                 "need cluster protocol version 3", post(member, "/v3/kv/put", token, PUT).body());
@@ -309,7 +309,7 @@ final class ExternalAuthenticationIT {
     }
 
     private static void enableAuth(Member member) {
-        Cluster.await(
+        Wait.until(
                 () -> member.metric("quorate_cluster_protocol_version") == 3, member::diagnostics);
         for (String command :
                 List.of(

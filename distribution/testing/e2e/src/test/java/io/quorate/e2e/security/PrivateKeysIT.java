@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.e2e.framework.Binaries;
-import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.ReleaseArtifacts;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -210,7 +210,8 @@ class PrivateKeysIT {
                                 () -> connect(member.clientPort(), ""), clients));
             }
             try {
-                Cluster.await(condition, () -> "hanging signatures: " + count("hanging"));
+                Wait.until(
+                        condition::getAsBoolean, () -> "hanging signatures: " + count("hanging"));
             } finally {
                 sh("rm hang");
             }
@@ -300,7 +301,7 @@ class PrivateKeysIT {
     /** Connects to both ports until the library records another call in a file. */
     private void awaitWhileConnectionsFail(Member member, String file) {
         long before = count(file);
-        Cluster.await(
+        Wait.until(
                 () -> {
                     assertEquals("", connect(member.clientPort(), ""));
                     assertEquals("", connect(member.peerPort(), ""));
@@ -310,7 +311,7 @@ class PrivateKeysIT {
     }
 
     private void awaitHandshake(Member member, int port, String commonName) {
-        Cluster.await(() -> connect(port, "").equals(commonName), member::log);
+        Wait.until(() -> connect(port, "").equals(commonName), member::log);
     }
 
     /** Returns the number of calls that the library has recorded in a file. */

@@ -11,7 +11,7 @@ import io.opentelemetry.proto.common.v1.KeyValue;
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.ScopeSpans;
 import io.opentelemetry.proto.trace.v1.Span;
-import io.quorate.e2e.framework.Cluster;
+import io.quorate.testing.Wait;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -99,7 +99,7 @@ final class OtlpCollector extends TraceServiceGrpc.TraceServiceImplBase implemen
 
     /** Waits until there are at least {@code count} matching spans, and returns all of them. */
     List<Received> await(int count, Predicate<Received> filter) {
-        Cluster.await(
+        Wait.until(
                 () -> find(filter).size() >= count,
                 () -> ": expected " + count + " spans, but got " + find(filter));
         return find(filter);

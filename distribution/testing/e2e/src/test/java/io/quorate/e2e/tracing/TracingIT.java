@@ -33,6 +33,7 @@ import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.tracing.OtlpCollector.Received;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -489,7 +490,7 @@ class TracingIT {
         try (var client = new TracedClient(member, true, tracestate)) {
             client.kv.put(put("collector is down"));
             member.awaitLog("cannot connect to --distributed-tracing-address");
-            Cluster.await(
+            Wait.until(
                     () -> member.metric("quorate_tracing_spans_dropped_total") > 0,
                     member::diagnostics);
             try (var lateCollector = new OtlpCollector(port)) {

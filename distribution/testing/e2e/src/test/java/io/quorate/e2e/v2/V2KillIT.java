@@ -3,10 +3,10 @@ package io.quorate.e2e.v2;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.FaultInjectingCluster;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.RawHttpConnection;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -139,14 +139,14 @@ final class V2KillIT {
             awaitMoreWrites();
             nodes.getFirst().start();
             awaitMoreWrites();
-            Cluster.await(
+            Wait.until(
                     () -> cluster.tryReplace(nodes.get(1)), () -> ": replacing the second member");
             awaitMoreWrites();
             stopped = true;
             // Rethrows the exception of a writer that has died.
             for (FutureTask<Writer> task : tasks) task.get();
 
-            Cluster.await(
+            Wait.until(
                     () -> dumpStores(nodes).distinct().count() == 1,
                     () -> ": " + formatDumps(nodes));
             try (RawHttpConnection connection = new RawHttpConnection(nodes.get(1).clientPort())) {
@@ -157,7 +157,7 @@ final class V2KillIT {
 
     private void awaitMoreWrites() {
         int targetCount = acknowledgedCount.get() + WRITES_PER_PHASE;
-        Cluster.await(() -> acknowledgedCount.get() >= targetCount, () -> ": " + acknowledgedCount);
+        Wait.until(() -> acknowledgedCount.get() >= targetCount, () -> ": " + acknowledgedCount);
     }
 
     private static List<String> readValues(RawHttpConnection connection, String path)

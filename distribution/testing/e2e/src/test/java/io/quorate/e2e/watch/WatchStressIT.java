@@ -20,7 +20,6 @@ import io.quorate.api.proto.WatchCreateRequest;
 import io.quorate.api.proto.WatchResponse;
 import io.quorate.api.proto.mvcc.Event;
 import io.quorate.e2e.framework.Binaries;
-import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.EtcdClient;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
@@ -28,6 +27,7 @@ import io.quorate.e2e.watch.ResumingWatcher.Gate;
 import io.quorate.e2e.watch.ResumingWatcher.Spec;
 import io.quorate.engine.checker.WatchValidator;
 import io.quorate.engine.checker.WatchValidator.Change;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -239,7 +239,7 @@ final class WatchStressIT {
     }
 
     private static void awaitRevision(ResumingWatcher watcher, long revision, Member member) {
-        Cluster.await(
+        Wait.until(
                 () -> watcher.nextRevision() > revision,
                 () -> watcher.name() + " is at " + watcher.nextRevision() + member.diagnostics());
     }
@@ -352,7 +352,7 @@ final class WatchStressIT {
                     stream.createWatch(request);
                 }
             }
-            Cluster.await(
+            Wait.until(
                     () -> member.metric("etcd_debugging_mvcc_watcher_total") == WATCHERS,
                     member::diagnostics);
             int rounds = 5;
@@ -366,13 +366,13 @@ final class WatchStressIT {
                     "put with %d watchers: %.1f ms%n", WATCHERS, totalPutNanos / 1e6 / rounds);
             client.kvBlocking.put(putRequest("own/3/1", "mine"));
             long expectedEvents = (long) rounds * WATCHERS / 2 + 1;
-            Cluster.await(
+            Wait.until(
                     () ->
                             streams.stream().mapToLong(stream -> stream.events().size()).sum()
                                     == expectedEvents,
                     member::diagnostics);
             streams.forEach(WatchStream::close);
-            Cluster.await(
+            Wait.until(
                     () -> member.metric("etcd_debugging_mvcc_watcher_total") == 0,
                     member::diagnostics);
         }
@@ -392,9 +392,8 @@ final class WatchStressIT {
         for (int round = 0; round < 5; round++) abandonStreams(member, 100);
         awaitNoWatchStreams(member);
         // Polls, because sockets and threads are released shortly after their streams.
-        Cluster.await(
-                () -> countProcEntries(member, "fd") <= initialFdCount + 5, member::diagnostics);
-        Cluster.await(
+        Wait.until(() -> countProcEntries(member, "fd") <= initialFdCount + 5, member::diagnostics);
+        Wait.until(
                 () -> countProcEntries(member, "task") <= initialThreadCount + 10,
                 member::diagnostics);
         assertFalse(member.log().contains("\"level\":\"error\""), member::diagnostics);
@@ -421,7 +420,7 @@ final class WatchStressIT {
                                                 true,
                                                 false),
                                         new Gate()));
-        Cluster.await(
+        Wait.until(
                 () -> member.metric("etcd_debugging_mvcc_watch_stream_total") >= streamCount,
                 member::diagnostics);
         client.channel.shutdownNow();
@@ -430,7 +429,7 @@ final class WatchStressIT {
     }
 
     private static void awaitNoWatchStreams(Member member) {
-        Cluster.await(
+        Wait.until(
                 () -> member.metric("etcd_debugging_mvcc_watch_stream_total") == 0,
                 member::diagnostics);
     }

@@ -10,6 +10,7 @@ import static java.time.Duration.ofSeconds;
 import io.quorate.engine.backup.catalog.Generation;
 import io.quorate.engine.backup.catalog.History;
 import io.quorate.engine.backup.catalog.SegmentName;
+import io.quorate.testing.CapturedLog;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -317,7 +318,7 @@ class UploaderTest {
         load(ofSeconds(5));
         Generation generation = settle().generations.getFirst();
         assertTrue(simulation.store.objects.keySet().removeIf(name -> name.contains(namePart)));
-        try (var log = new CapturedLog()) {
+        try (var log = new CapturedLog("io.quorate.engine.backup")) {
             load(ofSeconds(12));
             assertEquals(List.of(generation.path() + reportedName), log.values("missing"));
         }
@@ -340,7 +341,7 @@ class UploaderTest {
                 "log entries %d to %d, after %s"
                         .formatted(
                                 lost.getFirst().firstIndex(), lost.getLast().lastIndex(), previous);
-        try (var log = new CapturedLog()) {
+        try (var log = new CapturedLog("io.quorate.engine.backup")) {
             simulation.run(ofSeconds(65));
             assertEquals(List.of(expected), log.values("missing"));
         }

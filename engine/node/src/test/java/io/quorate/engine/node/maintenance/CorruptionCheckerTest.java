@@ -3,7 +3,6 @@ package io.quorate.engine.node.maintenance;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.quorate.engine.node.CapturedLog;
 import io.quorate.engine.node.maintenance.PeerHashes.Available;
 import io.quorate.engine.node.maintenance.PeerHashes.PeerHash;
 import io.quorate.engine.node.maintenance.PeerHashes.Unavailable;
@@ -13,6 +12,7 @@ import io.quorate.engine.v2store.V2RecordSink;
 import io.quorate.engine.v2store.V2Store;
 import io.quorate.engine.v2store.V2StoreHash;
 import io.quorate.spi.storage.StorageException;
+import io.quorate.testing.CapturedLog;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -121,7 +121,7 @@ class CorruptionCheckerTest {
         localHashes.add(HASH);
         localHashes.add(new KvHash(9, 3, 11, 11));
         setPeerResponses(10, new Available(2, new KvHash(8, 3, 10, 10)));
-        try (CapturedLog log = new CapturedLog()) {
+        try (CapturedLog log = new CapturedLog("io.quorate.engine.node")) {
             checker.periodicCheck();
             assertEquals(
                     7L, log.field("same compact revision then hashes must match", "leader-hash"));

@@ -12,11 +12,11 @@ import com.google.protobuf.ByteString;
 
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.proto.Compare;
-import io.quorate.engine.node.CapturedLog;
 import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.spi.storage.StorageEnv;
+import io.quorate.testing.CapturedLog;
 
 import org.junit.jupiter.api.Test;
 
@@ -42,7 +42,7 @@ class SlowOperationLogTest {
     @Test
     void fsyncOfMoreThanOneSecondIsLogged() {
         var metrics = new StorageMetrics(new MetricRegistry());
-        try (var log = new CapturedLog()) {
+        try (var log = new CapturedLog("io.quorate.engine.node")) {
             metrics.observe(StorageEnv.Timing.LOG_FSYNC, 1_000_000_000);
             assertNull(log.field("slow fdatasync", "took"));
             metrics.observe(StorageEnv.Timing.LOG_FSYNC, 1_001_000_000);
@@ -52,7 +52,7 @@ class SlowOperationLogTest {
 
     @Test
     void slowReadNamesItsRange() {
-        try (var log = new CapturedLog()) {
+        try (var log = new CapturedLog("io.quorate.engine.node")) {
             new SlowApplyLog(Configuration.DEFAULT, new MetricRegistry())
                     .reportRead(RANGE, "", null, 1);
             assertEquals("read-only range ", log.field(SLOW_APPLY, "prefix"));
@@ -88,7 +88,7 @@ class SlowOperationLogTest {
     }
 
     private static String logged(Command command, String decorator) {
-        try (var log = new CapturedLog()) {
+        try (var log = new CapturedLog("io.quorate.engine.node")) {
             new SlowApplyLog(
                             Configuration.DEFAULT.with(STORAGE_DECORATOR, decorator),
                             new MetricRegistry())

@@ -1,7 +1,5 @@
 package io.quorate.engine.node.storage;
 
-import static io.quorate.engine.node.TestCluster.until;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -13,6 +11,7 @@ import io.quorate.engine.raft.protocol.ConfState;
 import io.quorate.engine.raft.protocol.Entry;
 import io.quorate.engine.raft.protocol.EntryType;
 import io.quorate.engine.raft.protocol.HardState;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Test;
 
@@ -45,7 +44,7 @@ class LogWriteQueueTest {
 
     private void awaitWrites(int count) {
         for (int i = 0; i < count; i++) {
-            until(() -> writeQueue.pollCompleted() != null);
+            Wait.until(() -> writeQueue.pollCompleted() != null);
         }
     }
 
@@ -58,15 +57,15 @@ class LogWriteQueueTest {
     @Test
     void retriedWritePrecedesLaterTruncation() {
         enqueueEntries(1, 9, 5);
-        until(() -> log.durableIndex() == 9);
+        Wait.until(() -> log.durableIndex() == 9);
         log.fillDisk();
         enqueueEntries(10, 20, 5);
-        until(() -> log.lastIndex() == 9);
+        Wait.until(() -> log.lastIndex() == 9);
         log.freeSpace();
         // Space is available again, but the queue has not seen the failure yet.
         enqueueEntries(8, 9, 6);
         awaitWrites(1);
-        until(() -> writeQueue.pollCompleted() == null && writeQueue.isDiskFull());
+        Wait.until(() -> writeQueue.pollCompleted() == null && writeQueue.isDiskFull());
         assertEquals(5, log.term(9), "the truncation must wait for the failed write");
 
         tickUntilRetry();

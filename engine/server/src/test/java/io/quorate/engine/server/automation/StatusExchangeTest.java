@@ -18,7 +18,7 @@ import io.quorate.engine.node.automation.PeerStatus;
 import io.quorate.engine.node.automation.StatusRequest;
 import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.raft.protocol.EntryId;
-import io.quorate.engine.server.ClusterTestBase;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -117,8 +117,7 @@ class StatusExchangeTest {
     /** Retries, because a request can time out on a loaded machine. */
     private void assertAccepted(StatusExchange exchange, String... urls) throws Exception {
         var expected = Map.of(peerUrl, statusFor(REQUEST));
-        ClusterTestBase.await(
-                () -> expected.equals(exchange.ask(List.of(urls), List.of(), REQUEST)));
+        Wait.until(() -> expected.equals(exchange.ask(List.of(urls), List.of(), REQUEST)));
     }
 
     private static void assertIgnored(StatusExchange exchange, String url) {

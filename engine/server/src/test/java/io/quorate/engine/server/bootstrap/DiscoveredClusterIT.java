@@ -19,6 +19,7 @@ import io.quorate.engine.server.ClusterTestBase;
 import io.quorate.engine.server.EtcdServer;
 import io.quorate.engine.server.TestConfigs;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -148,7 +149,7 @@ final class DiscoveredClusterIT extends ClusterTestBase {
         }
         assertEquals(1, clusterIds.size());
         put(servers.getFirst(), "key", "value");
-        await(() -> memberNames(servers.getLast()).equals(MEMBER_NAMES));
+        Wait.until(() -> memberNames(servers.getLast()).equals(MEMBER_NAMES));
         assertEquals("value", get(servers.getLast(), "key"));
     }
 

@@ -7,6 +7,7 @@ import io.quorate.api.http.client.Request;
 import io.quorate.api.http.client.TlsLayer;
 import io.quorate.engine.server.ClusterTestBase;
 import io.quorate.engine.server.EtcdServer;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -43,7 +44,7 @@ final class TransportChangeIT extends ClusterTestBase {
             }
         }
 
-        for (EtcdServer server : servers.values()) await(() -> fallbackPeers(server) == 0);
+        for (EtcdServer server : servers.values()) Wait.until(() -> fallbackPeers(server) == 0);
         assertEquals(503, requestStream("c", servers.get("a").node().cluster().memberId()));
         put(servers.get("a"), "key", "done");
         assertEquals("done", get(servers.get("c"), "key"));
@@ -54,18 +55,18 @@ final class TransportChangeIT extends ClusterTestBase {
         startCluster("tcp", "tcp", "http2");
         EtcdServer a = servers.get("a");
         EtcdServer c = servers.get("c");
-        await(() -> fallbackPeers(a) == 1 && fallbackPeers(c) == 2);
+        Wait.until(() -> fallbackPeers(a) == 1 && fallbackPeers(c) == 2);
 
-        await(() -> requestStream("a", servers.get("b").node().cluster().memberId()) == 503);
-        await(() -> requestStream("a", UNKNOWN_MEMBER_ID) == 503);
-        await(() ->
+        Wait.until(() -> requestStream("a", servers.get("b").node().cluster().memberId()) == 503);
+        Wait.until(() -> requestStream("a", UNKNOWN_MEMBER_ID) == 503);
+        Wait.until(() ->
                 requestStream("a", c.node().cluster().memberId(), peerUrlsByName.get("c").text())
                         == 200);
 
         long removedId = c.node().cluster().memberId();
         servers.remove("c").close();
         retryChange(() -> removeMember(a, removedId));
-        await(() -> fallbackPeers(a) == 0);
+        Wait.until(() -> fallbackPeers(a) == 0);
         assertEquals(410, requestStream("a", removedId));
     }
 

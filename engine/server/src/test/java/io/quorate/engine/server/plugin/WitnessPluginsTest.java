@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.common.ConfigException;
-import io.quorate.engine.server.CapturedLog;
 import io.quorate.spi.witness.WitnessStore;
+import io.quorate.testing.CapturedLog;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,7 +34,7 @@ class WitnessPluginsTest {
 
     @Test
     void warnsThatTheWitnessIsExperimental(@TempDir Path directory) throws IOException {
-        try (var log = new CapturedLog()) {
+        try (var log = new CapturedLog("io.quorate.engine")) {
             WitnessPlugins.openStore(registry, "file://" + directory, Map.of(), List.of()).close();
             assertTrue(log.contains("using an experimental feature"));
             assertTrue(log.contains("feature=witness"));

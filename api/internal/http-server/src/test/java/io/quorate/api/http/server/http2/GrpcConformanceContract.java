@@ -21,6 +21,7 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
+import io.quorate.testing.TcpProxy;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -62,7 +63,7 @@ abstract class GrpcConformanceContract {
     final ConformanceService service = new ConformanceService();
     private final List<ManagedChannel> channels = new ArrayList<>();
     Server server;
-    CountingTcpProxy proxy;
+    TcpProxy proxy;
     ManagedChannel channel;
 
     abstract Server start(ConformanceService service, GrpcServerSettings settings) throws Exception;
@@ -70,7 +71,7 @@ abstract class GrpcConformanceContract {
     @BeforeEach
     void startServer() throws Exception {
         server = start(service, GrpcServerSettings.DEFAULTS.withMaxMessageBytes(MAX_MESSAGE_BYTES));
-        proxy = new CountingTcpProxy(server.port());
+        proxy = new TcpProxy(server.port());
         channel = newChannel();
     }
 

@@ -6,7 +6,6 @@ import static io.quorate.engine.service.v3.TestRequests.get;
 import static io.quorate.engine.service.v3.TestRequests.getAll;
 import static io.quorate.engine.service.v3.TestRequests.put;
 import static io.quorate.engine.service.v3.concurrency.LockServiceTest.assertStopped;
-import static io.quorate.engine.service.v3.concurrency.LockServiceTest.awaitCondition;
 import static io.quorate.engine.service.v3.concurrency.LockServiceTest.getResult;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -33,6 +32,7 @@ import io.quorate.api.proto.election.ResignRequest;
 import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.pipeline.ShutdownPhase;
 import io.quorate.engine.service.v3.TestServer;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -215,7 +215,7 @@ class ElectionServiceTest {
         Context.CancellableContext callContext = Context.current().withCancellation();
         callContext.run(() ->
                 ElectionGrpc.newStub(server.channel).observe(leaderRequest("e"), leaderRecorder));
-        awaitCondition(() -> server.node.state().watches().watcherCount() == 1);
+        Wait.until(() -> server.node.state().watches().watcherCount() == 1);
         LeaderKey firstLeader = getResult(campaign("e", 1, "one")).getLeader();
         assertEquals("e/1=one@2", leaderRecorder.take());
         getResult(proclaim(firstLeader, "uno"));
@@ -225,12 +225,12 @@ class ElectionServiceTest {
         resign(firstLeader);
         assertEquals("e/2=two@4", leaderRecorder.take());
         resign(getResult(nextCampaign).getLeader());
-        awaitCondition(() -> server.node.state().watches().watcherCount() == 1);
+        Wait.until(() -> server.node.state().watches().watcherCount() == 1);
         grantLease(3);
         getResult(campaign("e", 3, "three"));
         assertEquals("e/3=three@7", leaderRecorder.take());
         callContext.cancel(null);
-        awaitCondition(() -> server.node.state().watches().watcherCount() == 0);
+        Wait.until(() -> server.node.state().watches().watcherCount() == 0);
     }
 
     @Test
@@ -244,7 +244,7 @@ class ElectionServiceTest {
     }
 
     private void awaitKeyCount(int count) {
-        awaitCondition(() ->
+        Wait.until(() ->
                 server.kv.range(getAll().toBuilder().setCountOnly(true).build()).getCount()
                         == count);
     }

@@ -32,6 +32,7 @@ import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.pipeline.ShutdownPhase;
 import io.quorate.engine.service.v3.TestRequests;
 import io.quorate.engine.service.v3.TestServer;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -258,7 +259,7 @@ class LockServiceTest {
     /** Each waiter watches its own key and that of its predecessor. */
     static void awaitWaiters(TestServer server, int count) {
         String sample = "etcd_debugging_mvcc_watcher_total " + 2 * count;
-        awaitCondition(() -> server.metricsText().lines().anyMatch(sample::equals));
+        Wait.until(() -> server.metricsText().lines().anyMatch(sample::equals));
     }
 
     private ListenableFuture<LockResponse> waitForHeldLock() {
@@ -328,7 +329,7 @@ class LockServiceTest {
         pendingLock.cancel(true);
         awaitKeyCount(1);
         assertEquals("n/1", server.kv.range(getAll()).getKvs(0).getKey().toStringUtf8());
-        awaitCondition(() -> server.node.state().watches().watcherCount() == 0);
+        Wait.until(() -> server.node.state().watches().watcherCount() == 0);
     }
 
     @Test
@@ -369,7 +370,7 @@ class LockServiceTest {
     }
 
     private void awaitKeyCount(int count) {
-        awaitCondition(() -> countLockKeys(server) == count);
+        Wait.until(() -> countLockKeys(server) == count);
     }
 
     private static long countLockKeys(TestServer server) {
@@ -381,14 +382,6 @@ class LockServiceTest {
                                 .setCountOnly(true)
                                 .build())
                 .getCount();
-    }
-
-    static void awaitCondition(java.util.function.BooleanSupplier condition) {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-        while (!condition.getAsBoolean()) {
-            assertTrue(System.nanoTime() - deadline < 0, "timed out waiting for condition");
-            Thread.onSpinWait();
-        }
     }
 
     private static TxnRequest fencedTxn(

@@ -41,6 +41,7 @@ import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.model.RangeResult;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -49,7 +50,6 @@ import org.junit.jupiter.api.Test;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 
 /** Tests responses that are too large to be built in memory. */
 class StreamedResponseTest {
@@ -83,12 +83,9 @@ class StreamedResponseTest {
     void checkThatNothingIsRetained() {
         try (server) {
             assertEquals(0, smallShare.usedBytes());
-            long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-            while (state.kv().pins().count() > 0
-                    || server.node.api().memory().responses().usedBytes() > 0) {
-                assertTrue(System.nanoTime() < deadline, "a pin or a buffer was not released");
-                Thread.onSpinWait();
-            }
+            Wait.until(() ->
+                    state.kv().pins().count() == 0
+                            && server.node.api().memory().responses().usedBytes() == 0);
         }
     }
 

@@ -27,6 +27,7 @@ import io.quorate.api.proto.LeaseTimeToLiveResponse;
 import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.TestRequests;
 import io.quorate.engine.service.v3.TestServer;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -168,9 +169,7 @@ class LeaseServiceTest {
         StreamObserver<LeaseKeepAliveRequest> requests =
                 LeaseGrpc.newStub(server.channel).leaseKeepAlive(responses);
         server.advanceClock(Duration.ofSeconds(60));
-        while (server.kv.range(get("k")).getCount() > 0) {
-            Thread.onSpinWait();
-        }
+        Wait.until(() -> server.kv.range(get("k")).getCount() == 0);
         requests.onNext(keepAliveRequest(7));
         assertResponse(7, 0, responses.take());
         grant(7, 60);
@@ -195,11 +194,7 @@ class LeaseServiceTest {
         String bothReceived =
                 "grpc_server_msg_received_total{grpc_method=\"LeaseKeepAlive\","
                         + "grpc_service=\"etcdserverpb.Lease\",grpc_type=\"bidi_stream\"} 2\n";
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-        while (!server.metricsText().contains(bothReceived)) {
-            assertTrue(System.nanoTime() - deadline < 0, "the requests were not received");
-            Thread.yield();
-        }
+        Wait.until(() -> server.metricsText().contains(bothReceived));
         server.releaseLog();
 
         LeaseKeepAliveResponse response = responses.take();

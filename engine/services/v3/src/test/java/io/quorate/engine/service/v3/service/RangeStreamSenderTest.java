@@ -23,6 +23,7 @@ import io.quorate.api.proto.RangeStreamResponse;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.TestServer;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -31,7 +32,6 @@ import org.junit.jupiter.api.Test;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 
 /** Tests {@code RangeStream} through a gRPC client. */
@@ -153,11 +153,7 @@ class RangeStreamSenderTest {
         String cancelledSample =
                 "grpc_server_handled_total{grpc_code=\"Canceled\",grpc_method=\"RangeStream\","
                         + "grpc_service=\"etcdserverpb.KV\",grpc_type=\"server_stream\"} 1\n";
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-        while (!server.metricsText().contains(cancelledSample)) {
-            assertTrue(System.nanoTime() < deadline, "the call was not cancelled");
-            Thread.onSpinWait();
-        }
+        Wait.until(() -> server.metricsText().contains(cancelledSample));
         assertEquals(3000, server.kv.range(getAll()).getCount());
     }
 

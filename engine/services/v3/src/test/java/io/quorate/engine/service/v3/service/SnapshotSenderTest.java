@@ -21,6 +21,7 @@ import io.quorate.engine.formats.bbolt.BoltCursor;
 import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.TestServer;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -38,7 +39,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 
 /** Tests snapshot streaming through a gRPC client. */
@@ -164,11 +164,7 @@ class SnapshotSenderTest {
         String cancelledSample =
                 "grpc_server_handled_total{grpc_code=\"Canceled\",grpc_method=\"Snapshot\",grpc_service=\"etcdserverpb.Maintenance\",grpc_type=\"server_stream\"}"
                         + " 1\n";
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-        while (!server.metricsText().contains(cancelledSample)) {
-            assertTrue(System.nanoTime() < deadline, "the call was not cancelled");
-            Thread.onSpinWait();
-        }
+        Wait.until(() -> server.metricsText().contains(cancelledSample));
     }
 
     @Test

@@ -32,6 +32,7 @@ import io.quorate.engine.service.v3.TestRequests;
 import io.quorate.engine.service.v3.TestServer;
 import io.quorate.engine.service.v3.WatchClient;
 import io.quorate.engine.state.watch.Watches;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -39,7 +40,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -412,11 +412,7 @@ class WatchServiceTest {
 
     /** Waits for the stream count, because the server observes cancellation asynchronously. */
     private void awaitStreamCount(int expected) {
-        long deadline = System.nanoTime() + Duration.ofSeconds(30).toNanos();
-        while (watches.openStreamCount() != expected && System.nanoTime() < deadline) {
-            Thread.onSpinWait();
-        }
-        assertEquals(expected, watches.openStreamCount());
+        Wait.until(() -> watches.openStreamCount() == expected);
     }
 
     @Test

@@ -1,0 +1,57 @@
+package io.quorate.testing;
+
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionTimeoutException;
+
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+
+/**
+ * Polls a condition on the calling thread. An exception of the condition ends the wait, and is
+ * thrown unchanged. Thread-safe.
+ */
+public final class Wait {
+    /** Only ends a test that has failed. A passing test needs far less, even on a busy machine. */
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+    private Wait() {}
+
+    /** Waits for a condition, and fails the test after two minutes. */
+    public static void until(Callable<Boolean> condition) {
+        until(condition, () -> "");
+    }
+
+    /**
+     * Waits for a condition, and fails the test after two minutes.
+     *
+     * @param details appended to the message of the failure, and evaluated only then
+     */
+    public static void until(Callable<Boolean> condition, Supplier<String> details) {
+        if (holdsWithin(TIMEOUT, condition)) return;
+        throw new AssertionError("timed out waiting for a condition" + details.get());
+    }
+
+    /** Returns whether a condition becomes true in time. It is evaluated at least once. */
+    public static boolean holdsWithin(Duration timeout, Callable<Boolean> condition) {
+        // Awaitility can discard the result of an evaluation that ends after the timeout.
+        var held = new AtomicBoolean();
+        try {
+            Awaitility.await()
+                    .pollInSameThread()
+                    .dontCatchUncaughtExceptions()
+                    .pollDelay(Duration.ZERO)
+                    // Grows from 1 to 20 ms, so that a long wait takes little CPU time.
+                    .pollInterval((polls, _) -> Duration.ofMillis(Math.clamp(polls / 20, 1, 20)))
+                    .atMost(Duration.ofMillis(Math.max(1, timeout.toMillis())))
+                    .until(() -> {
+                        held.set(condition.call());
+                        return held.get();
+                    });
+            return true;
+        } catch (ConditionTimeoutException e) {
+            return held.get();
+        }
+    }
+}
