@@ -59,7 +59,9 @@ import java.util.concurrent.CompletableFuture;
  *   <li>A key has from 0 bytes to 32 KiB. Keys are ordered by all their bytes.
  *   <li>A value has from 0 to {@link StorageProvider.Capabilities#maxValueBytes()} bytes.
  *   <li>A batch has up to {@link StorageProvider.Capabilities#maxBatchBytes()} bytes, and any
- *       number of operations. It is atomic whatever its size.
+ *       number of operations. It is atomic whatever its size. The deletion of a huge v2 directory,
+ *       or of a role that very many users have, can exceed that limit. A store must therefore not
+ *       reject a batch only because of its size.
  *   <li>Any number of lazy commits can precede a sync.
  *   <li>A snapshot, a keyspace that is cleared and the range of a cursor can be larger than the
  *       heap. All 256 keyspaces can be in use.
