@@ -52,6 +52,7 @@ final class SegmentPreallocator {
     private long nextSegmentBytes; // minimum size of the next segment; at most segmentBytes
     private @Nullable WalSegment nextSegment;
     private boolean preparing;
+    private boolean closed;
     private @Nullable StorageException failure; // why the next segment could not be prepared
     private long idleBytes; // total size of the spares and the next segment
 
@@ -141,16 +142,27 @@ final class SegmentPreallocator {
                 Math.min(segmentBytes, Math.max(nextSegmentBytes, bytes * GROWTH_FACTOR));
     }
 
-    /** Asynchronously recycles or deletes a segment whose content is no longer needed. */
+    /**
+     * Asynchronously recycles or deletes a segment whose content is no longer needed. A reader can
+     * call this after {@link #close}. The file is then only closed, as if the process had crashed.
+     */
     void release(WalSegment segment) {
-        thread.execute(() -> {
-            try {
-                segment.close();
-                recycleOrDelete(segment.path, segment.bytes);
-            } catch (IOException e) {
-                failureHandler.accept(StorageException.of("cannot release " + segment.path, e));
+        synchronized (this) {
+            if (!closed) {
+                thread.execute(() -> release(segment, true));
+                return;
             }
-        });
+        }
+        release(segment, false);
+    }
+
+    private void release(WalSegment segment, boolean ownsDirectory) {
+        try {
+            segment.close();
+            if (ownsDirectory) recycleOrDelete(segment.path, segment.bytes);
+        } catch (IOException e) {
+            failureHandler.accept(StorageException.of("cannot release " + segment.path, e));
+        }
     }
 
     /** Returns the total size of the prepared and spare files. */
@@ -159,6 +171,9 @@ final class SegmentPreallocator {
     }
 
     void close() throws IOException {
+        synchronized (this) {
+            closed = true;
+        }
         thread.shutdown();
         synchronized (this) {
             if (nextSegment != null) nextSegment.close();

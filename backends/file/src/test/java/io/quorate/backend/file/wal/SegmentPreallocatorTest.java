@@ -52,6 +52,18 @@ class SegmentPreallocatorTest {
         assertEquals(List.of(1L << 20, 4L << 20), segmentSizes());
     }
 
+    /** The last reader of a compacted segment releases it, and can outlast the log. */
+    @Test
+    void segmentThatIsReleasedAfterTheCloseIsLeftForTheNextOpen() throws IOException {
+        var preallocator =
+                new SegmentPreallocator(new NioFileIo(), directory, 64 << 10, 0, 1, _ -> {});
+        WalSegment segment = preallocator.take(0);
+        preallocator.close();
+        preallocator.release(segment);
+        assertTrue(Files.exists(segment.path));
+        assertThrows(IOException.class, segment::sync);
+    }
+
     @Test
     void segmentsAreZeroFilledOnlyWhileGroupsAreSmall() {
         List<String> allocations = new CopyOnWriteArrayList<>();
