@@ -741,6 +741,30 @@ enum StorageBug {
             "a defragmentation",
             "StateStore.defragment",
             c -> rewrite(c.store(), c.store().view(), put -> put.value().length <= Limit.BYTES)),
+    DEFRAGMENT_FORGETS_LARGE_COMMIT(
+            "State.largeWritesMatchModel.1",
+            "during a defragmentation",
+            "StateStore.commit",
+            c ->
+                    c.overlaps("StateStore.defragment")
+                                    && ((WriteBatch) c.arguments[0]).bytes() > Limit.BYTES
+                            ? losePutsOnClose(c, _ -> true)
+                            : c.proceed()),
+    REJECTS_BATCH_ABOVE_ITS_LIMIT(
+            "State.largeWritesMatchModel.1",
+            "planted",
+            "StateStore.commit",
+            c -> ((WriteBatch) c.arguments[0]).bytes() > 64 << 20 ? fatal() : c.proceed()),
+    COMMIT_DURING_DEFRAGMENT_NOT_SYNCED(
+            "BlackBox.durableStateSurvivesPowerLoss.7",
+            "after DEFRAGMENT_DURING_COMMITS",
+            "StateStore.commit",
+            c -> c.withoutFsyncIf(c.overlaps("StateStore.defragment"))),
+    SPLITS_BATCH_AT_A_SYNC(
+            "Fault.hugeBatchIsAtomicAtEachSync.1",
+            "matches no commit",
+            "StateStore.commit",
+            c -> c.ops().size() > Limit.COUNT ? commitInHalves(c) : c.proceed()),
     INSTALL_TRUNCATES_LARGE_VALUE(
             "State.largeWritesMatchModel.0",
             "an install",

@@ -2,8 +2,8 @@ package io.quorate.spi.storage.tck;
 
 import static io.quorate.spi.storage.tck.RaftLogContract.await;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -15,6 +15,7 @@ import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.storage.StorageProvider.Part;
 import io.quorate.spi.storage.WriteBatch;
 import io.quorate.spi.storage.tck.SimulatedDisk.Operation;
 
@@ -32,8 +33,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 
 /**
  * Fault-injection tests: power loss, torn writes, I/O errors, bit flips and short reads. They
@@ -276,7 +279,66 @@ public abstract class FaultContract extends SimulatedDiskContract {
         }
     }
 
+    @Test
+    void commitsDuringDefragmentationSurvivePowerLoss() {
+        Seeds.forEachSeed(
+                6,
+                seed -> {
+                    SimulatedDisk disk = new SimulatedDisk();
+                    StateStore store = openState(disk);
+                    await(PowerCuts.WORKLOAD.commit(store, 1, Durability.SYNC));
+                    long durable = PowerCuts.commitDuringDefragmentation(store);
+                    disk.powerOffAfter(0);
+                    closeIgnoringFailure(store);
+                    try (StateStore reopened = openState(disk.crash(new Random(seed)))) {
+                        PowerCuts.WORKLOAD.assertRecovered(reopened, durable);
+                    }
+                });
+    }
+
     // ---- torn writes ----
+
+    /** A store that splits a batch has written only a part of it at one of its first syncs. */
+    @ParameterizedTest
+    @EnumSource
+    @FullRunOnly
+    void hugeBatchIsAtomicAtEachSync(Part part) {
+        Workload workload = Workload.HUGE_BATCHES;
+        SimulatedDisk disk = new SimulatedDisk();
+        if (part == Part.LOG) {
+            try (RaftLog log = openLog(defaultEnv(disk))) {
+                log.initialize(Workload.IDENTITY);
+                await(workload.append(log, 1));
+                for (SimulatedDisk image : imagesAtSyncs(disk, () -> workload.append(log, 2))) {
+                    try (RaftLog reopened = openLog(defaultEnv(image))) {
+                        workload.assertRecovered(reopened, 1);
+                    }
+                }
+            }
+            return;
+        }
+        try (StateStore store = openState(defaultEnv(disk))) {
+            await(workload.commit(store, 1, Durability.SYNC));
+            for (SimulatedDisk image :
+                    imagesAtSyncs(disk, () -> workload.commit(store, 2, Durability.SYNC))) {
+                try (StateStore reopened = openState(defaultEnv(image))) {
+                    workload.assertRecovered(reopened, 1);
+                }
+            }
+        }
+    }
+
+    /** Returns what a killed process would leave at each of the first three syncs of a write. */
+    private static List<SimulatedDisk> imagesAtSyncs(
+            SimulatedDisk disk, Supplier<CompletableFuture<Void>> write) {
+        List<SimulatedDisk> images = new CopyOnWriteArrayList<>();
+        disk.injectFaults((operation, path) -> {
+            if (operation.isSync() && images.size() < 3) images.add(disk.copy());
+        });
+        await(write.get());
+        disk.injectFaults((operation, path) -> {});
+        return images;
+    }
 
     @Test
     @Tag("T22")
@@ -444,7 +506,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
             awaitCompletion(view.orTimeout(20, TimeUnit.SECONDS));
             releaseSync.complete(null);
             await(defragment);
-            assertFalse(view.isCompletedExceptionally(), "opening a view failed or was blocked");
+            assertDoesNotThrow(view::join, "a view failed, or timed out because it was blocked");
         }
     }
 

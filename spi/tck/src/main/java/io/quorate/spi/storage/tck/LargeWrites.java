@@ -7,6 +7,7 @@ import static io.quorate.spi.storage.tck.WriterProcess.key;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.StorageProvider.Capabilities;
 import io.quorate.spi.storage.WriteBatch;
@@ -77,6 +78,20 @@ final class LargeWrites {
                 }
             }
         }
+    }
+
+    /** Returns a batch that deletes all records, and puts each into another keyspace. */
+    static WriteBatch moveToOtherKeyspaces(StateModel model) {
+        WriteBatch batch = new WriteBatch();
+        model.keyspaces()
+                .forEach((keyspace, records) ->
+                        records.keySet().forEach(key -> batch.delete(keyspace, key)));
+        model.keyspaces()
+                .forEach((keyspace, records) -> {
+                    Keyspace target = StateModel.keyspace((keyspace.id() + 128) % 256);
+                    records.forEach((key, value) -> batch.put(target, key, value));
+                });
+        return batch;
     }
 
     /** Returns the entries of one append, in term 1 and from index 1 onward. */

@@ -39,6 +39,7 @@ final class LogRace {
     private static final int APPENDS = 60;
     private static final int MAX_PENDING_APPENDS = 8;
     private static final int MAX_READ_ENTRIES = 200;
+    private static final int LONG_READ_ENTRIES = 1000;
 
     private final RaftLog log;
     private final Random random;
@@ -64,6 +65,9 @@ final class LogRace {
 
     /** Runs the race, and closes the log. */
     void run(Overlap overlap) {
+        if (overlap == Overlap.COMPACT || overlap == Overlap.RESET) {
+            for (int i = 0; i < 3; i++) discardDuringLongRead(overlap);
+        }
         Races.readWhile(
                 List.of(
                         untilClosed(this::readEntries),
@@ -123,6 +127,33 @@ final class LogRace {
         if (pendingAppends.size() > MAX_PENDING_APPENDS) await(pendingAppends.remove());
     }
 
+    /** The readers check little, so that they spend nearly all their time in the log. */
+    private void discardDuringLongRead(Overlap overlap) {
+        long from = committed + 1;
+        long to = from + LONG_READ_ENTRIES;
+        List<LogEntry> entries = committedEntries(from, to);
+        HardState state = new HardState(term(to) + 2, 7, to - 1);
+        model = model.append(entries, state);
+        await(log.append(entries, state));
+        committed = to - 1;
+        Runnable read =
+                () ->
+                        assertEquals(
+                                entries.size(),
+                                log.read(from, to, Long.MAX_VALUE).size(),
+                                "the entries of a read that overlaps with " + overlap);
+        Runnable term =
+                () ->
+                        assertEquals(
+                                term(from), log.term(from), "a term that overlaps with " + overlap);
+        Races.readWhile(
+                List.of(() -> unlessDiscarded(from, read), () -> unlessDiscarded(from, term)),
+                () -> {
+                    if (overlap == Overlap.RESET) reset(committed);
+                    else compact(committed);
+                });
+    }
+
     private void compact(long limit) {
         long index = Math.min(limit, log.durableIndex());
         discarded = Math.max(discarded, index);
@@ -151,10 +182,19 @@ final class LogRace {
     }
 
     private void read(long from, long to) {
+        unlessDiscarded(
+                from,
+                () -> {
+                    assertEquals(term(from), log.term(from), "concurrent read");
+                    assertEntriesEqual(
+                            committedEntries(from, to), log.read(from, to, Long.MAX_VALUE));
+                    assertEquals(term(to - 1), log.term(to - 1), "concurrent read");
+                });
+    }
+
+    private void unlessDiscarded(long from, Runnable read) {
         try {
-            assertEquals(term(from), log.term(from), "concurrent read");
-            assertEntriesEqual(committedEntries(from, to), log.read(from, to, Long.MAX_VALUE));
-            assertEquals(term(to - 1), log.term(to - 1), "concurrent read");
+            read.run();
         } catch (IllegalArgumentException e) {
             if (from > discarded) throw e;
         }

@@ -68,7 +68,8 @@ final class PowerCuts {
         INSTALL,
         DEFRAGMENT,
         REOPEN,
-        SYNC_AT_SAME_POSITION
+        SYNC_AT_SAME_POSITION,
+        DEFRAGMENT_DURING_COMMITS
     }
 
     private static List<LogEntry> newEntries() {
@@ -202,6 +203,8 @@ final class PowerCuts {
             }
             case DURABLE_APPLIED -> {}
             case DEFRAGMENT -> store.defragment();
+            case DEFRAGMENT_DURING_COMMITS ->
+                    WriterProcess.report(commitDuringDefragmentation(store));
             case REOPEN -> {
                 store.close();
                 store = provider.openState(env);
@@ -209,6 +212,28 @@ final class PowerCuts {
         }
         if (last.isDone()) WriterProcess.report(store.durableApplied().index());
         await(last.thenRun(powerOff));
+    }
+
+    /**
+     * Syncs a few batches of {@link #WORKLOAD} during a defragmentation, waits for its end, and
+     * returns the number of the last batch.
+     */
+    static long commitDuringDefragmentation(StateStore store) {
+        // These records make the defragmentation last. The workload does not use their keyspace.
+        WriteBatch ballast = new WriteBatch();
+        for (int i = 0; i < 128; i++) {
+            byte[] value = RaftLogContract.entry(i, 1, 64 << 10).data();
+            ballast.put(StateModel.keyspace(100), WriterProcess.key(i), value);
+        }
+        await(store.commit(ballast, store.applied(), Durability.SYNC));
+        long n = store.applied().index();
+        CompletableFuture<Void> defragmentation = Races.enter(store::defragment);
+        // The fsync of a commit after the end could hide a missing one.
+        for (int i = 0; i == 0 || (i < 8 && !defragmentation.isDone()); i++) {
+            await(WORKLOAD.commit(store, ++n, Durability.SYNC));
+        }
+        await(defragmentation);
+        return n;
     }
 
     static void commitWithLazyTail(StateStore store) {

@@ -74,6 +74,13 @@ final class Races {
         return result;
     }
 
+    /** Like {@link #start(Runnable)}, but also gives a long task the time to get into its work. */
+    static CompletableFuture<Void> enter(Runnable task) {
+        CompletableFuture<Void> result = start(task);
+        LockSupport.parkNanos(2_000_000);
+        return result;
+    }
+
     /** Computes a value on a new virtual thread, as a request handler does, and waits for it. */
     static <T> T onOtherThread(Supplier<T> task) {
         CompletableFuture<T> result =

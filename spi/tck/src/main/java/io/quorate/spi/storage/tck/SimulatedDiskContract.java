@@ -38,12 +38,16 @@ abstract class SimulatedDiskContract {
         return Map.of();
     }
 
+    static TestStorageEnv defaultEnv(SimulatedDisk disk) {
+        return TestStorageEnv.forDirectory(DIRECTORY).withFileIo(disk);
+    }
+
     final TestStorageEnv logEnv(SimulatedDisk disk) {
-        return TestStorageEnv.forDirectory(DIRECTORY).withFileIo(disk).with(smallLogSettings());
+        return defaultEnv(disk).with(smallLogSettings());
     }
 
     final TestStorageEnv stateEnv(SimulatedDisk disk) {
-        return TestStorageEnv.forDirectory(DIRECTORY).withFileIo(disk).with(smallStateSettings());
+        return defaultEnv(disk).with(smallStateSettings());
     }
 
     final RaftLog openLog(SimulatedDisk disk) {

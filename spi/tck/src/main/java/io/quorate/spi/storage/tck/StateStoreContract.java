@@ -243,6 +243,15 @@ public abstract class StateStoreContract {
         store.defragment();
         assertSurvivesReopen(model, "a synced commit, a defragmentation");
 
+        // The batch is larger than the first, which may have had the declared maximum size.
+        WriteBatch move = LargeWrites.moveToOtherKeyspaces(model);
+        CompletableFuture<Void> defragmentation = Races.enter(store::defragment);
+        await(store.commit(move, model.applied(), Durability.SYNC));
+        await(defragmentation);
+        assertSurvivesReopen(
+                model.with(move, model.applied()),
+                "a large commit at an unchanged position during a defragmentation");
+
         StateModel snapshot = new StateModel(new LogPosition(2, 1), model.keyspaces());
         snapshot.installIn(store);
         assertSurvivesReopen(snapshot, "an install");

@@ -52,6 +52,11 @@ enum Workload {
         this.valueBytes = valueBytes;
     }
 
+    private static String lost(long recovered, long acknowledged) {
+        return "recovered %d of %d batches that were reported as durable"
+                .formatted(recovered, acknowledged);
+    }
+
     // ---- Raft log: batch n has term n ----
 
     /** Every third batch has a long uncommitted suffix, which the next one replaces. */
@@ -96,7 +101,7 @@ enum Workload {
     /** Asserts that a log holds whole batches of {@link #writeForever(RaftLog)}. */
     void assertRecovered(RaftLog log, long acknowledged) {
         long n = log.hardState().term();
-        assertTrue(n >= acknowledged, "recovered " + n + " of " + acknowledged + " batches");
+        assertTrue(n >= acknowledged, lost(n, acknowledged));
         long maxBase = this == SNAPSHOTS ? (n - 1) * width : compactIndex(n);
         LogModel expected = logAfter(n, Math.min(log.baseIndex(), maxBase));
         if (this == SNAPSHOTS && log.baseIndex() > maxBase) expected = expected.reset(n * width, n);
@@ -162,7 +167,7 @@ enum Workload {
     /** Asserts that a store holds whole batches, and the position of the last one. */
     void assertRecovered(StateStore store, long acknowledged) {
         long n = store.applied().index();
-        assertTrue(n >= acknowledged, "recovered " + n + " of " + acknowledged + " batches");
+        assertTrue(n >= acknowledged, lost(n, acknowledged));
         assertEquals("", stateAfter(n).difference(store), "the recovered state matches no commit");
         store.verify();
     }
