@@ -761,7 +761,7 @@ enum StorageBug {
             "StateStore.commit",
             c -> c.withoutFsyncIf(c.overlaps("StateStore.defragment"))),
     SPLITS_BATCH_AT_A_SYNC(
-            "Fault.hugeBatchIsAtomicAtEachSync.1",
+            "Fault.hugeBatchIsAtomicAtItsSyncs.1",
             "matches no commit",
             "StateStore.commit",
             c -> c.ops().size() > Limit.COUNT ? commitInHalves(c) : c.proceed()),

@@ -298,11 +298,11 @@ public abstract class FaultContract extends SimulatedDiskContract {
 
     // ---- torn writes ----
 
-    /** A store that splits a batch has written only a part of it at one of its first syncs. */
+    /** A store that splits a batch has written only a part of it at one of its last syncs. */
     @ParameterizedTest
     @EnumSource
     @FullRunOnly
-    void hugeBatchIsAtomicAtEachSync(Part part) {
+    void hugeBatchIsAtomicAtItsSyncs(Part part) {
         Workload workload = Workload.HUGE_BATCHES;
         SimulatedDisk disk = new SimulatedDisk();
         if (part == Part.LOG) {
@@ -328,16 +328,18 @@ public abstract class FaultContract extends SimulatedDiskContract {
         }
     }
 
-    /** Returns what a killed process would leave at each of the first three syncs of a write. */
+    /** Returns what a killed process would leave at each of the last six syncs of a write. */
     private static List<SimulatedDisk> imagesAtSyncs(
             SimulatedDisk disk, Supplier<CompletableFuture<Void>> write) {
         List<SimulatedDisk> images = new CopyOnWriteArrayList<>();
         disk.injectFaults((operation, path) -> {
-            if (operation.isSync() && images.size() < 3) images.add(disk.copy());
+            if (!operation.isSync()) return;
+            images.add(disk.copy());
+            if (images.size() > 6) images.removeFirst();
         });
         await(write.get());
         disk.injectFaults((operation, path) -> {});
-        return images;
+        return List.copyOf(images);
     }
 
     @Test
