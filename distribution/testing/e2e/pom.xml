@@ -15,7 +15,7 @@
   <properties>
     <quorate.home>${maven.multiModuleProjectDirectory}/distribution/packaging/tarball/target/quorate</quorate.home>
     <!-- Test classes run in this many JVMs, because they often wait for the processes that they start. At most 8 (ports). -->
-    <forkCount>3</forkCount>
+    <forkCount>4</forkCount>
     <test.timeout>10m</test.timeout>
     <test.jvm.timeout>3600</test.jvm.timeout>
     <!-- The example plugins are built with the same Maven and the same local repository. -->
@@ -317,23 +317,21 @@
           <execution>
             <id>default</id>
             <configuration>
-              <excludes>
-                <exclude>**/OverloadIT.java</exclude>
-                <exclude>**/*$*</exclude>
-              </excludes>
+              <excludedGroups>timing,${excludedGroups}</excludedGroups>
+              <!-- The same order on every machine. The last packages have short tests, so the JVMs finish together. -->
+              <runOrder>alphabetical</runOrder>
             </configuration>
           </execution>
           <execution>
-            <!-- This test saturates the machine, so it runs after the others. -->
-            <id>overload</id>
+            <!-- The result of these tests depends on real time, so they run last and one at a time. -->
+            <id>timing</id>
             <goals>
               <goal>integration-test</goal>
               <goal>verify</goal>
             </goals>
             <configuration>
-              <includes>
-                <include>**/OverloadIT.java</include>
-              </includes>
+              <groups>timing</groups>
+              <forkCount>1</forkCount>
             </configuration>
           </execution>
         </executions>

@@ -98,10 +98,12 @@ final class WatchTest {
         Random byteLimits = new Random(seed + 1);
         TcpProxy firstProxy =
                 closeLater(
-                        new TcpProxy(firstMember.port(), () -> 400 + byteLimits.nextInt(20_000)));
+                        new TcpProxy(firstMember.port())
+                                .resetAfter(() -> 400 + byteLimits.nextInt(20_000)));
         TcpProxy secondProxy =
                 closeLater(
-                        new TcpProxy(secondMember.port(), () -> 400 + byteLimits.nextInt(20_000)));
+                        new TcpProxy(secondMember.port())
+                                .resetAfter(() -> 400 + byteLimits.nextInt(20_000)));
         Client client = newClient(firstProxy.endpoint(), secondProxy.endpoint());
         var request =
                 WatchCreateRequest.newBuilder()

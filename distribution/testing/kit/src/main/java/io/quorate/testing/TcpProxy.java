@@ -1,40 +1,66 @@
 package io.quorate.testing;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.net.SocketTimeoutException;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.function.IntSupplier;
 
-/** A TCP proxy in front of a loopback port, which can reset its connections. Thread-safe. */
+/**
+ * A TCP proxy in front of a loopback port. It can refuse and reset connections, and its {@link
+ * Link}s can delay, hold back and drop their data. Thread-safe.
+ */
 public final class TcpProxy implements AutoCloseable {
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
+    private static final int BUFFER_BYTES = 1 << 16;
 
-    private final ServerSocket listener;
-    private final int targetPort;
-    private final IntSupplier responseLimit;
+    /** The delayed data per connection and direction. At 30 ms, it allows over 250 MiB/s. */
+    private static final int MAX_BYTES_IN_FLIGHT = 8 << 20;
+
+    /** The links of a connection: from the client to the server, and back. */
+    public record Route(Link requests, Link responses) {}
+
+    private record Chunk(byte[] data, long dueNanos) {}
+
+    private final Route defaultRoute = new Route(new Link(), new Link());
     private final AtomicInteger acceptedConnections = new AtomicInteger();
-    private final List<Socket> sockets = new CopyOnWriteArrayList<>();
+    private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
+    private final Set<Thread> threads = ConcurrentHashMap.newKeySet();
+    private final int targetPort;
+    private final Function<Socket, Optional<Route>> router;
+    private volatile IntSupplier responseLimit = () -> Integer.MAX_VALUE;
+    private volatile ServerSocket listener;
 
-    /** Starts a proxy on a free port. */
-    public TcpProxy(int targetPort) throws IOException {
-        this(targetPort, () -> Integer.MAX_VALUE);
+    /**
+     * Starts a proxy on a free port. All its connections use {@link #requests} and {@link
+     * #responses}.
+     */
+    public TcpProxy(int targetPort) {
+        this.targetPort = targetPort;
+        this.router = _ -> Optional.of(defaultRoute);
+        listen(0);
     }
 
     /**
-     * Starts a proxy that resets each connection in the middle of its responses.
+     * Starts a proxy whose connections use different links.
      *
-     * @param responseLimit supplies, for each connection, the number of bytes to forward to the
-     *     client before the reset
+     * @param router returns the route for an accepted socket, or empty to reset the connection
      */
-    public TcpProxy(int targetPort, IntSupplier responseLimit) throws IOException {
+    public TcpProxy(int port, int targetPort, Function<Socket, Optional<Route>> router) {
         this.targetPort = targetPort;
-        this.responseLimit = responseLimit;
-        this.listener = new ServerSocket(0, 50, LOOPBACK);
-        Thread.ofPlatform().daemon().name("relay").start(this::acceptConnections);
+        this.router = router;
+        listen(port);
     }
 
     public int port() {
@@ -46,59 +72,154 @@ public final class TcpProxy implements AutoCloseable {
         return "http://127.0.0.1:" + port();
     }
 
+    /** Returns the link from the clients to the server. */
+    public Link requests() {
+        return defaultRoute.requests;
+    }
+
+    /** Returns the link from the server to the clients. */
+    public Link responses() {
+        return defaultRoute.responses;
+    }
+
     /** Returns the number of connections that clients have opened so far. */
     public int acceptedConnections() {
         return acceptedConnections.get();
     }
 
-    /** Resets all connections with TCP RST, without GOAWAY, RST_STREAM or FIN. */
-    public void resetConnections() {
-        for (Socket socket : sockets) reset(socket);
+    /**
+     * Resets each later connection in the middle of its responses.
+     *
+     * @param bytes supplies, for each connection, the number of bytes that reach the client
+     */
+    public TcpProxy resetAfter(IntSupplier bytes) {
+        responseLimit = bytes;
+        return this;
     }
 
-    private void acceptConnections() {
+    /** Resets all connections with TCP RST, without GOAWAY, RST_STREAM or FIN. */
+    public void resetConnections() {
+        sockets.forEach(this::reset);
+    }
+
+    /** Refuses new connections, as a host does once the server has exited. */
+    public void refuse() {
         try {
-            while (true) {
-                Socket client = listener.accept();
-                acceptedConnections.incrementAndGet();
-                connect(client);
-            }
-        } catch (IOException closed) {
-            resetConnections();
+            listener.close();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
-    private void connect(Socket client) {
-        sockets.add(client);
+    /** Accepts connections again after {@link #refuse}. */
+    public void listen() {
+        listen(port());
+    }
+
+    private void listen(int port) {
         try {
+            ServerSocket server = new ServerSocket(port, 50, LOOPBACK);
+            listener = server;
+            start(() -> acceptConnections(server));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private void acceptConnections(ServerSocket server) {
+        try {
+            while (true) {
+                Socket client = server.accept();
+                sockets.add(client);
+                acceptedConnections.incrementAndGet();
+                int limit = responseLimit.getAsInt();
+                if (server.isClosed()) reset(client);
+                else start(() -> connect(client, limit));
+            }
+        } catch (IOException closed) {
+            // The proxy refuses connections from now on.
+        }
+    }
+
+    private void connect(Socket client, int limit) {
+        try {
+            Route route = router.apply(client).orElseThrow(() -> new IOException("no route"));
             Socket server = new Socket(LOOPBACK, targetPort);
             sockets.add(server);
-            client.setTcpNoDelay(true);
-            server.setTcpNoDelay(true);
-            int limit = responseLimit.getAsInt();
-            Thread.ofPlatform().daemon().start(() -> forward(client, server, Long.MAX_VALUE));
-            Thread.ofPlatform().daemon().start(() -> forward(server, client, limit));
-        } catch (IOException e) {
-            // The server is no longer listening.
+            start(() -> forward(client, server, route.requests, Integer.MAX_VALUE));
+            forward(server, client, route.responses, limit);
+        } catch (IOException unreachable) {
             reset(client);
         }
     }
 
-    private void forward(Socket from, Socket to, long limit) {
+    /**
+     * Copies one direction of a connection. It keeps reading while earlier data is delayed.
+     *
+     * @param limit the bytes after which the connection is reset; the maximum means never
+     */
+    private void forward(Socket from, Socket to, Link link, int limit) {
+        byte[] buffer = new byte[BUFFER_BYTES];
+        Queue<Chunk> inFlight = new ArrayDeque<>();
+        int bytesInFlight = 0;
+        long remaining = limit == Integer.MAX_VALUE ? Long.MAX_VALUE : limit;
+        boolean open = true;
+        boolean lostData = false;
         try (from;
                 to) {
-            byte[] buffer = new byte[65_536];
-            for (long remaining = limit; remaining > 0; ) {
-                int count = from.getInputStream().read(buffer);
-                if (count < 0) return;
-                to.getOutputStream().write(buffer, 0, (int) Math.min(count, remaining));
-                remaining -= count;
+            // Otherwise a one-way stream waits for each ACK.
+            to.setTcpNoDelay(true);
+            while (open || !inFlight.isEmpty()) {
+                Chunk next = inFlight.peek();
+                long waitNanos = next == null ? 0 : next.dueNanos - System.nanoTime();
+                if (next != null
+                        && (waitNanos <= 0 || !open || bytesInFlight >= MAX_BYTES_IN_FLIGHT)) {
+                    bytesInFlight -= inFlight.remove().data.length;
+                    TimeUnit.NANOSECONDS.sleep(waitNanos);
+                    lostData = lostData || !link.admit(next.data.length);
+                    if (!lostData) to.getOutputStream().write(next.data);
+                    continue;
+                }
+                int length = (int) Math.min(read(from, buffer, waitNanos), remaining);
+                if (length > 0) {
+                    long dueNanos = System.nanoTime() + link.delay().toNanos();
+                    inFlight.add(new Chunk(Arrays.copyOf(buffer, length), dueNanos));
+                    bytesInFlight += length;
+                    remaining -= length;
+                }
+                open = length >= 0 && remaining > 0;
             }
-            reset(from);
-            reset(to);
-        } catch (IOException e) {
-            // One side has disconnected; try-with-resources closes the other.
+            if (remaining == 0) {
+                reset(to);
+                reset(from);
+            }
+        } catch (IOException | InterruptedException closed) {
+            // One side has disconnected, or the proxy is closed.
+        } finally {
+            sockets.remove(from);
+            sockets.remove(to);
         }
+    }
+
+    /** Returns 0 after the timeout, which is infinite if zero, and -1 at the end of the stream. */
+    private static int read(Socket from, byte[] buffer, long timeoutNanos) throws IOException {
+        from.setSoTimeout((int) Math.ceilDiv(timeoutNanos, 1_000_000));
+        try {
+            return from.getInputStream().read(buffer);
+        } catch (SocketTimeoutException e) {
+            return 0;
+        }
+    }
+
+    private void start(Runnable task) {
+        Runnable tracked =
+                () -> {
+                    task.run();
+                    threads.remove(Thread.currentThread());
+                };
+        Thread thread = Thread.ofPlatform().daemon().name("tcp-proxy").unstarted(tracked);
+        threads.add(thread);
+        thread.start();
     }
 
     private void reset(Socket socket) {
@@ -111,8 +232,9 @@ public final class TcpProxy implements AutoCloseable {
     }
 
     @Override
-    public void close() throws IOException {
-        listener.close();
+    public void close() {
+        refuse();
         resetConnections();
+        threads.forEach(Thread::interrupt);
     }
 }

@@ -4,8 +4,10 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
 /**
@@ -31,6 +33,37 @@ public final class Wait {
     public static void until(Callable<Boolean> condition, Supplier<String> details) {
         if (holdsWithin(TIMEOUT, condition)) return;
         throw new AssertionError("timed out waiting for a condition" + details.get());
+    }
+
+    /** Waits until a query has a result, and returns it. Fails the test after two minutes. */
+    public static <T> T value(Callable<Optional<T>> query, Supplier<String> details) {
+        var result = new AtomicReference<Optional<T>>();
+        until(
+                () -> {
+                    result.set(query.call());
+                    return result.get().isPresent();
+                },
+                details);
+        return result.get().orElseThrow();
+    }
+
+    /**
+     * Repeats a call while it throws this type of exception, and returns its result. Fails the test
+     * after two minutes, with the last exception.
+     */
+    public static <T> T retry(Class<? extends Exception> retryable, Callable<T> call) {
+        var failure = new AtomicReference<Exception>();
+        return value(
+                () -> {
+                    try {
+                        return Optional.of(call.call());
+                    } catch (Exception e) {
+                        if (!retryable.isInstance(e)) throw e;
+                        failure.set(e);
+                        return Optional.empty();
+                    }
+                },
+                () -> ": " + failure.get());
     }
 
     /** Returns whether a condition becomes true in time. It is evaluated at least once. */

@@ -2,8 +2,6 @@ package io.quorate.e2e.backup;
 
 import static io.quorate.e2e.framework.ReleaseArtifacts.sh;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
-
 import io.quorate.api.client.Client;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.connection.ClientTlsConfig;
@@ -62,8 +60,7 @@ final class BackedUpCluster {
                         "user add root:" + ROOT_PASSWORD,
                         "user grant-role root root",
                         "auth enable")) {
-            Exec.Result result = cluster.etcdctl(command.split(" "));
-            assertEquals(0, result.exitCode(), result::stderr);
+            cluster.etcdctl(command.split(" ")).output();
         }
     }
 
@@ -95,9 +92,7 @@ final class BackedUpCluster {
 
     /** Starts all members with their previous command lines, and waits until they are ready. */
     void restart() {
-        var ready = members.stream().map(Member::whenReady).toList();
-        members.forEach(Member::launch);
-        for (int i = 0; i < members.size(); i++) members.get(i).await(ready.get(i));
+        Member.startAll(members);
     }
 
     /** Kills all members at once, and deletes their data directories. */

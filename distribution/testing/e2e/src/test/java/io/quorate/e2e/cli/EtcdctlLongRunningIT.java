@@ -51,7 +51,7 @@ final class EtcdctlLongRunningIT {
     private static List<String> command(Path etcdctlBinary, Member member, String... args) {
         List<String> command = new ArrayList<>();
         command.addAll(List.of(etcdctlBinary.toString(), "--endpoints=" + member.endpoint()));
-        command.addAll(List.of("--command-timeout=60s", "--dial-timeout=30s"));
+        command.addAll(List.of("--command-timeout=60s", "--dial-timeout=60s"));
         command.addAll(List.of(args));
         return command;
     }
@@ -325,13 +325,11 @@ final class EtcdctlLongRunningIT {
     void membershipCommandsTakeHexIds() {
         List<String> outputs = new ArrayList<>();
         for (Path etcdctlBinary : etcdctlBinaries()) {
-            // Prevents unrequested leader changes on a slow machine.
-            String longElectionTimeout = "--election-timeout=3000";
             Cluster cluster =
                     new Cluster(members, Binaries.quorate())
-                            .withMember("a", longElectionTimeout)
-                            .withMember("b", longElectionTimeout)
-                            .withMember("c", longElectionTimeout)
+                            .withMember("a")
+                            .withMember("b")
+                            .withMember("c")
                             .start();
             Member leader = cluster.awaitLeader();
             Member follower = cluster.anyMemberExcept(leader);

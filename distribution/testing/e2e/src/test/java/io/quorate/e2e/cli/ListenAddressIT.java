@@ -157,9 +157,7 @@ final class ListenAddressIT {
                             "role grant-permission writer write allowed",
                             "user grant-role alice writer",
                             "auth enable")) {
-                Exec.Result setup =
-                        runEtcdctl(Binaries.quorateEtcdctl(), aliceFlags, commandLine.split(" "));
-                assertEquals(0, setup.exitCode(), setup::stderr);
+                runEtcdctl(Binaries.quorateEtcdctl(), aliceFlags, commandLine.split(" ")).output();
             }
             for (Path etcdctlBinary : List.of(Binaries.etcdctl37(), Binaries.quorateEtcdctl())) {
                 for (List<String> identityFlags : List.of(aliceFlags, rootFlags)) {

@@ -15,6 +15,7 @@ import io.etcd.jetcd.support.CloseableClient;
 import io.etcd.jetcd.support.Observers;
 import io.etcd.jetcd.watch.WatchEvent;
 import io.etcd.jetcd.watch.WatchEvent.EventType;
+import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 
 import org.junit.jupiter.api.Tag;
@@ -61,7 +62,9 @@ public final class JetcdLeaseIT {
                 revoke again failed: NOT_FOUND: etcdserver: requested lease not found
                 revoke unknown failed: NOT_FOUND: etcdserver: requested lease not found
                 """,
-                JetcdLeaseIT::runGrantAndRevokeScenario);
+                JetcdLeaseIT::runGrantAndRevokeScenario,
+                // The minimum TTL follows from the election timeout.
+                Member.SHORT_TIMEOUT_FLAG);
     }
 
     public static void runGrantAndRevokeScenario(JetcdScenario scenario) {

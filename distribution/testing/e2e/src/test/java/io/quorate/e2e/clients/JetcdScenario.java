@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
@@ -48,14 +49,20 @@ public final class JetcdScenario {
     }
 
     /**
-     * Runs the steps against a new Quorate member and a new etcd member, both started with the
-     * flags, and asserts both transcripts.
+     * Runs the steps against a new Quorate member and a new etcd member, at the same time. Starts
+     * both with the flags, and asserts both transcripts.
      */
     static void assertTranscript(Members members, String expected, Steps steps, String... flags)
             throws Exception {
-        assertEquals(
-                expected, run(members, "quorate", Binaries.quorate(), steps, flags), "quorate");
-        assertEquals(expected, run(members, "etcd", Binaries.etcd37(), steps, flags), "etcd");
+        var reference =
+                new FutureTask<>(() -> run(members, "etcd", Binaries.etcd37(), steps, flags));
+        Thread.ofPlatform().daemon().start(reference);
+        try {
+            assertEquals(
+                    expected, run(members, "quorate", Binaries.quorate(), steps, flags), "quorate");
+        } finally {
+            assertEquals(expected, reference.get(), "etcd");
+        }
     }
 
     private static String run(

@@ -49,8 +49,6 @@ final class KubernetesStorageIT {
 
     private static String runSession(Path testProgram, String endpoint, String keyPrefix) {
         List<String> command = List.of(testProgram.toString(), "http://" + endpoint, keyPrefix);
-        Exec.Result result = Exec.run(command, Map.of(), "");
-        assertEquals(0, result.exitCode(), result::stderr);
-        return result.stdout();
+        return Exec.run(command, Map.of(), "").output();
     }
 }

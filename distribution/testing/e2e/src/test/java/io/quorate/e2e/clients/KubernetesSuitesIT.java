@@ -26,6 +26,7 @@ import java.util.regex.Pattern;
  * -Dkubernetes.tests=REGEX} selects tests.
  */
 @Tag("nightly")
+@Tag("timing")
 final class KubernetesSuitesIT {
     private static final String GO_MOD =
             """

@@ -30,11 +30,9 @@ import java.util.TreeMap;
 import java.util.concurrent.Callable;
 
 /**
- * Restarts each of three members with SIGTERM under the load of etcd's Go client, jetcd with both
- * load-balancing policies, and etcd3gw. No client may see more failures with Quorate than it does
- * with etcd. {@link RestartClient} describes the load.
+ * Restarts members with SIGTERM under the load of etcd's Go client, jetcd with both load-balancing
+ * policies, and etcd3gw. {@link RestartClient} describes the load.
  */
-@Tag("nightly")
 final class RollingRestartIT {
     private static final Path PYTHON_CLIENT =
             Path.of(
@@ -52,10 +50,22 @@ final class RollingRestartIT {
     private final List<RestartClient> clients = new ArrayList<>();
 
     @Test
+    @Tag("ci")
+    void restartOfTheLeaderLosesNoEventLeaseOrLockWait() throws Exception {
+        Map<String, Integer> losses = countFailures("quorate", Binaries.quorate(), 1);
+        // A request that is in flight may fail, also with etcd.
+        losses.entrySet()
+                .removeIf(loss -> loss.getValue() == 0 || loss.getKey().contains("failed"));
+        assertEquals(Map.of(), losses);
+    }
+
+    @Test
+    @Tag("nightly")
+    @Tag("timing")
     @Tag("EX-14")
     void clientsSeeNoMoreFailuresThanWithEtcd() throws Exception {
-        Map<String, Integer> etcd = countFailures("etcd", Binaries.etcd37());
-        Map<String, Integer> quorate = countFailures("quorate", Binaries.quorate());
+        Map<String, Integer> etcd = countFailures("etcd", Binaries.etcd37(), 3);
+        Map<String, Integer> quorate = countFailures("quorate", Binaries.quorate(), 3);
 
         List<String> regressions =
                 quorate.keySet().stream()
@@ -65,20 +75,24 @@ final class RollingRestartIT {
         assertEquals(List.of(), regressions);
     }
 
-    /** Returns the number of failures by client and kind. */
-    private Map<String, Integer> countFailures(String server, Path executable) throws Exception {
+    /**
+     * Restarts the first members of three, and returns the number of failures by client and kind.
+     */
+    private Map<String, Integer> countFailures(String server, Path executable, int restarts)
+            throws Exception {
         List<String> names = List.of(server + "-a", server + "-b", server + "-c");
         Cluster cluster = new Cluster(members, executable);
         names.forEach(cluster::withMember);
         cluster.start();
         List<Member> all = names.stream().map(cluster::member).toList();
         try {
+            cluster.etcdctl("move-leader", cluster.memberId(all.getFirst())).output();
             cluster.put("gate/holder", "");
             startClients(all.stream().map(Member::endpoint).toList());
             Wait.until(() -> countKeys(cluster, "gate/") > clients.size(), clients::toString);
             awaitLoad();
             // In the order of the endpoints, so that the clients that use one at a time meet each.
-            for (Member member : all) {
+            for (Member member : all.subList(0, restarts)) {
                 member.stop();
                 member.start();
                 awaitLoad();

@@ -71,9 +71,7 @@ final class AdministrationIT {
         List<String> command = new ArrayList<>(List.of(args));
         command.addFirst(Binaries.quorateEtcdctl().toString());
         command.add("--endpoints=" + member.endpoint());
-        Exec.Result result = Exec.runEtcdctl(command, Map.of(), "");
-        assertEquals(0, result.exitCode(), result::stderr);
-        return result.stdout().strip();
+        return Exec.runEtcdctl(command, Map.of(), "").output().strip();
     }
 
     @Test

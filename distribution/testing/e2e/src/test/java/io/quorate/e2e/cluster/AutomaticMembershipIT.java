@@ -302,7 +302,6 @@ final class AutomaticMembershipIT {
     }
 
     @Test
-    @Tag("nightly")
     void rolledBackVoterDoesNotHelpToLoseAnAcknowledgedWrite() {
         Member a = automate(create(0), pattern());
         Member b = automate(create(1), pattern());
@@ -441,7 +440,7 @@ final class AutomaticMembershipIT {
         Member a = automate(create(0), pattern());
         Member b = automate(create(1), pattern());
         String witness = "--witness-url=" + members.newDirectory("witness").toUri();
-        all.forEach(member -> member.addFlags(witness, "--election-timeout=3000").launch());
+        all.forEach(member -> member.addFlags(witness).launch());
         for (Member lost : List.of(a, b)) {
             awaitProtected(a, b);
             String oldId = memberId(lost);

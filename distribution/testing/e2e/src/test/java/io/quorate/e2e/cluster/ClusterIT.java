@@ -156,15 +156,17 @@ final class ClusterIT {
         String transportFlag = "--transport=" + transport;
         Cluster cluster =
                 new Cluster(members, Binaries.quorate())
-                        .withMember("a", transportFlag)
+                        .withMember("a", transportFlag, Member.SHORT_TIMEOUT_FLAG)
                         .withMember(
                                 "b",
                                 transportFlag,
+                                Member.SHORT_TIMEOUT_FLAG,
                                 logStorageFlag("xodus"),
                                 stateStorageFlag("xodus"))
                         .withMember(
                                 "c",
                                 transportFlag,
+                                Member.SHORT_TIMEOUT_FLAG,
                                 logStorageFlag("memory"),
                                 stateStorageFlag("memory"))
                         .start();

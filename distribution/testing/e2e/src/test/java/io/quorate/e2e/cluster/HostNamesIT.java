@@ -146,9 +146,7 @@ final class HostNamesIT {
                         "--resolve",
                         authority + ":127.0.0.1"));
         curlCommand.add("https://" + authority + path);
-        Exec.Result response = Exec.run(curlCommand, Map.of(), "");
-        assertEquals(0, response.exitCode(), response::stderr);
-        return response.stdout();
+        return Exec.run(curlCommand, Map.of(), "").output();
     }
 
     /**

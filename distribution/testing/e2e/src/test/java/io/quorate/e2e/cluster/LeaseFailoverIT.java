@@ -15,6 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * changes.
  */
 @Tag("nightly")
+@Tag("timing")
 final class LeaseFailoverIT {
     private static final int LEASES = Integer.getInteger("production.leases", 10_000);
 
@@ -28,6 +29,7 @@ final class LeaseFailoverIT {
         Certificates certificates =
                 ProductionCluster.issueCertificates(members.newDirectory("tls"));
         String[] flags = {
+            Member.SHORT_TIMEOUT_FLAG,
             "--storage-log=" + storage,
             "--storage-state=" + storage,
             ProductionCluster.tokenFlag(tokenType, certificates)

@@ -43,9 +43,6 @@ final class ProductionClusterIT {
     /** {@code -Dquorate.write.transcript=true} records it again. */
     private static final Path ETCD_TRANSCRIPT = Path.of("src/test/resources/jetcd-transcript.txt");
 
-    /** Keeps a stall of a busy machine from causing an election, which fails pending requests. */
-    private static final String ELECTION_TIMEOUT = "--election-timeout=5000";
-
     private static Certificates certificates;
     private static Path server;
 
@@ -64,7 +61,6 @@ final class ProductionClusterIT {
     void followerRespondsLikeEtcdAndSurvivesTheLeader(String storage, String tokenType)
             throws Exception {
         String[] flags = {
-            ELECTION_TIMEOUT,
             "--storage-log=" + storage,
             "--storage-state=" + storage,
             ProductionCluster.tokenFlag(tokenType, certificates)
@@ -94,9 +90,7 @@ final class ProductionClusterIT {
     @Test
     @Tag("ci")
     void transcriptIsThatOfEtcd() throws Exception {
-        try (var etcd =
-                new ProductionCluster(
-                        members, Binaries.etcd37(), certificates, 1, ELECTION_TIMEOUT)) {
+        try (var etcd = new ProductionCluster(members, Binaries.etcd37(), certificates, 1)) {
             List<String> transcript = runSuites(etcd);
             if (Boolean.getBoolean("quorate.write.transcript")) {
                 Files.write(ETCD_TRANSCRIPT, transcript);

@@ -8,6 +8,7 @@ import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.Processes;
+import io.quorate.e2e.framework.ReleaseArtifacts;
 import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
@@ -18,7 +19,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -42,8 +42,6 @@ final class ReadmeClusterIT {
             "(?m)^.*http://127\\.0\\.0\\.1:(\\d+) .*\\btrue\\b.*\\bfalse\\b.*$";
 
     private static final String STATUS_COMMAND = "etcdctl endpoint status --cluster -w table";
-
-    private static final long TIMEOUT_SECONDS = 90;
 
     @RegisterExtension final Members members = Members.perTest();
 
@@ -153,13 +151,8 @@ final class ReadmeClusterIT {
         return Exec.run(List.of("sh", "-ec", script), Map.of(), "");
     }
 
-    private void await(Callable<Boolean> condition) throws IOException {
-        if (Wait.holdsWithin(Duration.ofSeconds(TIMEOUT_SECONDS), condition)) return;
-        StringBuilder logs = new StringBuilder();
-        for (int i = 0; i < processes.size(); i++) {
-            logs.append(Files.readString(directory.resolve("log" + i)));
-        }
-        throw new AssertionError("timed out waiting for a condition\n" + logs);
+    private void await(Callable<Boolean> condition) {
+        Wait.until(condition, () -> ReleaseArtifacts.sh(directory, "cat log*"));
     }
 
     private static int countMatches(String pattern, String text) {

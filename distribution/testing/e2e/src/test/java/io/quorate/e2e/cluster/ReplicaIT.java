@@ -62,13 +62,8 @@ final class ReplicaIT {
                     members.create("voter", Binaries.quorate(), "--corrupt-check-time=500ms");
             Member replica =
                     members.create("replica", Binaries.quorate(), "--corrupt-check-time=500ms");
-            for (Member member : List.of(voter, replica)) {
-                member.withAdvertisedPeerPort(
-                        network.addProxy(
-                                member.name(),
-                                member.peerPort(),
-                                () -> member.isAlive() ? member.pid() : -1));
-            }
+            network.add(voter);
+            network.add(replica);
             voter.start();
             register(voter, replica).start();
             assertEquals(200, probe(replica, "/readyz"));
@@ -87,7 +82,7 @@ final class ReplicaIT {
             Wait.until(
                     () -> replica.metric("etcd_debugging_mvcc_watcher_total") == 1,
                     replica::diagnostics);
-            network.partition("voter", "replica");
+            network.partition(voter, replica);
             client.putAt(voter, "key", "second");
             assertEquals("PUT\nkey\nfirst\n", watch.join().stdout());
             assertTrue(watch.join().stderr().contains("no leader"), watch.join()::toString);
@@ -404,9 +399,7 @@ final class ReplicaIT {
     }
 
     private String run(Member member, String... arguments) {
-        Exec.Result result = client.etcdctlAt(member, arguments);
-        assertEquals(0, result.exitCode(), result::toString);
-        return result.stdout();
+        return client.etcdctlAt(member, arguments).output();
     }
 
     private static boolean mount(String... arguments) {

@@ -67,9 +67,9 @@ final class RestoredClusterIT {
         Path etcdutl = isQuorate ? Binaries.quorateEtcdutl() : Binaries.etcdutl37();
         Cluster cluster =
                 new Cluster(members, isQuorate ? Binaries.quorate() : Binaries.etcd37())
-                        .withMember("a")
-                        .withMember("b")
-                        .withMember("c")
+                        .withMember("a", Member.SHORT_TIMEOUT_FLAG)
+                        .withMember("b", Member.SHORT_TIMEOUT_FLAG)
+                        .withMember("c", Member.SHORT_TIMEOUT_FLAG)
                         .start();
         Member a = cluster.member("a");
         Member b = cluster.member("b");
@@ -92,7 +92,7 @@ final class RestoredClusterIT {
         assertRejectedWithoutData(survivor);
 
         restoredMembers.forEach(Member::kill);
-        launchAndAwaitReady(restoredMembers);
+        Member.startAll(restoredMembers);
         for (Member member : restoredMembers) {
             assertEquals(memberIds(cluster, a), memberIds(cluster, member));
             assertEquals("restart", cluster.get(member, "after"));
@@ -127,7 +127,7 @@ final class RestoredClusterIT {
             int expectedReusedIds) {
         Member restoredMember = restoredMembers.getFirst();
         CompletableFuture<String> mismatchLogged = restoredMember.whenLogged(MISMATCH_MESSAGE);
-        launchAndAwaitReady(restoredMembers);
+        Member.startAll(restoredMembers);
         restoredMember.await(mismatchLogged);
         Wait.until(() -> survivor.log().contains(MISMATCH_MESSAGE), survivor::diagnostics);
 
@@ -213,8 +213,7 @@ final class RestoredClusterIT {
                 List.of("--initial-cluster", initialCluster, "--initial-cluster-token", token));
         command.addAll(List.of("--initial-advertise-peer-urls", member.peerUrl()));
         Map<String, String> environment = Map.of("JAVA_HOME", System.getProperty("java.home"));
-        Exec.Result result = Exec.run(command, environment, "");
-        assertEquals(0, result.exitCode(), result::stderr);
+        Exec.run(command, environment, "").output();
     }
 
     private static String initialClusterOf(List<Member> clusterMembers) {
@@ -232,13 +231,6 @@ final class RestoredClusterIT {
                 initialClusterOf(clusterMembers),
                 "--initial-cluster-state",
                 "existing");
-    }
-
-    private static void launchAndAwaitReady(List<Member> restoredMembers) {
-        List<CompletableFuture<String>> ready =
-                restoredMembers.stream().map(Member::whenReady).toList();
-        restoredMembers.forEach(Member::launch);
-        for (int i = 0; i < restoredMembers.size(); i++) restoredMembers.get(i).await(ready.get(i));
     }
 
     /** Returns the member IDs as one member lists them. */

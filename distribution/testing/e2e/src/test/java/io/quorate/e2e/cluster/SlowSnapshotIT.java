@@ -13,25 +13,20 @@ import io.quorate.api.proto.HashKVResponse;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.StatusResponse;
 import io.quorate.e2e.framework.FaultInjectingCluster;
+import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
+import io.quorate.testing.Link;
 import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Random;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -44,6 +39,7 @@ import java.util.concurrent.locks.LockSupport;
  * so that with a large enough data set neither side can buffer the snapshot.
  */
 @Tag("nightly")
+@Tag("timing")
 final class SlowSnapshotIT {
     private static final int MEGABYTES = Integer.getInteger("quorate.snapshot.megabytes", 48);
     private static final String STORAGE = System.getProperty("quorate.snapshot.storage", "file");
@@ -61,7 +57,6 @@ final class SlowSnapshotIT {
 
     @RegisterExtension final Members members = Members.perTest();
 
-    private final HttpClient http = HttpClient.newHttpClient();
     private final AtomicBoolean stopped = new AtomicBoolean();
 
     /** A completed put. */
@@ -72,7 +67,6 @@ final class SlowSnapshotIT {
     @Tag("T24")
     void slowSnapshotTransferDoesNotStallWrites() {
         List<String> storage = List.of(STORAGE, STORAGE, STORAGE);
-        Map<String, String> heapLimitEnv = Map.of("QUORATE_JAVA_OPTS", "-Xmx256m");
         String[] flags = {
             "--quota-backend-bytes=8589934592",
             // Keeps CPU starvation by other processes from causing an election.
@@ -81,10 +75,18 @@ final class SlowSnapshotIT {
             "--snapshot-catchup-entries=10"
         };
         try (FaultInjectingCluster cluster =
-                new FaultInjectingCluster(members, TRANSPORT, storage, heapLimitEnv, flags)) {
-            FaultInjectingCluster.Node initialLeader = awaitLeader(cluster);
-            FaultInjectingCluster.Node follower =
-                    cluster.nodes().stream().filter(node -> node != initialLeader).findAny().get();
+                new FaultInjectingCluster(
+                        members,
+                        TRANSPORT,
+                        storage,
+                        member ->
+                                member.withEnv("QUORATE_JAVA_OPTS", "-Xmx256m").addFlags(flags))) {
+            Member initialLeader = Wait.value(cluster::leader, () -> "");
+            Member follower =
+                    cluster.members().stream()
+                            .filter(member -> member != initialLeader)
+                            .findAny()
+                            .get();
             follower.kill();
             long start = System.nanoTime();
             loadData(initialLeader);
@@ -93,43 +95,44 @@ final class SlowSnapshotIT {
                     MEGABYTES, toSeconds(System.nanoTime() - start));
             // Look up the leader again, because an election may have occurred while the data was
             // loaded.
-            verifyThrottledCatchUp(cluster, awaitLeader(cluster), follower);
+            verifyThrottledCatchUp(cluster, Wait.value(cluster::leader, () -> ""), follower);
         } finally {
             stopped.set(true);
-            http.close();
         }
     }
 
     private void verifyThrottledCatchUp(
-            FaultInjectingCluster cluster,
-            FaultInjectingCluster.Node leader,
-            FaultInjectingCluster.Node follower) {
-        cluster.throttle(follower, BYTES_PER_SECOND);
+            FaultInjectingCluster cluster, Member leader, Member follower) {
+        Link link = cluster.network().link(leader, follower);
+        link.throttle(BYTES_PER_SECOND);
+        long bytesBefore = link.transferredBytes();
         final StatusResponse statusBefore = status(leader);
-        final double leaderChangesBefore = metric(leader, "etcd_server_leader_changes_seen_total");
-        final double snapshotsSentBefore = metric(leader, "etcd_network_snapshot_send_success");
+        final double leaderChangesBefore = leader.metric("etcd_server_leader_changes_seen_total");
+        final double snapshotsSentBefore = leader.metric("etcd_network_snapshot_send_success");
         List<PutTiming> puts = Collections.synchronizedList(new ArrayList<>());
         CompletableFuture<Void> writer =
                 CompletableFuture.runAsync(() -> putUntilStopped(leader, puts), VIRTUAL_THREADS);
-        await(60, () -> puts.size() > 100 || writer.isDone());
+        Wait.until(() -> puts.size() > 100 || writer.isDone());
 
-        follower.start();
-        await(120, () -> metric(leader, "etcd_network_snapshot_send_inflights_total") == 1);
+        follower.launch();
+        Wait.until(() -> leader.metric("etcd_network_snapshot_send_inflights_total") == 1);
         long transferStart = System.nanoTime();
         PeakMemory peakMemory = new PeakMemory();
-        await(
-                60 + 4 * TRANSFER_SECONDS,
-                () -> {
-                    peakMemory.sample(leader, follower);
-                    return writer.isDone()
-                            || metric(leader, "etcd_network_snapshot_send_success")
-                                    > snapshotsSentBefore;
-                });
+        assertTrue(
+                Wait.holdsWithin(
+                        Duration.ofSeconds(60 + 4 * TRANSFER_SECONDS),
+                        () -> {
+                            peakMemory.sample(leader, follower);
+                            return writer.isDone()
+                                    || leader.metric("etcd_network_snapshot_send_success")
+                                            > snapshotsSentBefore;
+                        }),
+                "the transfer did not end");
         long transferEnd = System.nanoTime();
         stopped.set(true);
         writer.join();
         double transferSeconds = toSeconds(transferEnd - transferStart);
-        long bytes = cluster.bytesTransferred(leader, follower);
+        long bytes = link.transferredBytes() - bytesBefore;
         System.out.printf(
                 "slow snapshot: %.1f MiB in %.1f s; peak RSS: leader %d MiB, follower %d MiB%n",
                 bytes / 1048576.0,
@@ -141,8 +144,8 @@ final class SlowSnapshotIT {
 
         assertEquals(statusBefore.getRaftTerm(), status(leader).getRaftTerm());
         assertEquals(statusBefore.getLeader(), status(leader).getLeader());
-        assertEquals(leaderChangesBefore, metric(leader, "etcd_server_leader_changes_seen_total"));
-        assertEquals(0, metric(leader, "etcd_network_snapshot_send_failures"));
+        assertEquals(leaderChangesBefore, leader.metric("etcd_server_leader_changes_seen_total"));
+        assertEquals(0, leader.metric("etcd_network_snapshot_send_failures"));
         assertTrue(
                 bytes >= (long) VALUES * VALUE_BYTES, "less than the whole state was transferred");
         assertTrue(transferSeconds > TRANSFER_SECONDS / 2.0, "the transfer was not throttled");
@@ -158,7 +161,7 @@ final class SlowSnapshotIT {
         assertSameState(leader, follower);
         assertEquals(
                 snapshotsSentBefore + 1,
-                metric(leader, "etcd_network_snapshot_send_success"),
+                leader.metric("etcd_network_snapshot_send_success"),
                 "the log must be retained so that one snapshot suffices");
     }
 
@@ -167,16 +170,15 @@ final class SlowSnapshotIT {
         private long leaderBytes;
         private long followerBytes;
 
-        void sample(
-                FaultInjectingCluster.Node leaderNode, FaultInjectingCluster.Node followerNode) {
-            leaderBytes = Math.max(leaderBytes, leaderNode.residentBytes());
-            followerBytes = Math.max(followerBytes, followerNode.residentBytes());
+        void sample(Member leaderMember, Member followerMember) {
+            leaderBytes = Math.max(leaderBytes, leaderMember.residentBytes());
+            followerBytes = Math.max(followerBytes, followerMember.residentBytes());
         }
     }
 
     // ---- writers
 
-    private static void loadData(FaultInjectingCluster.Node leader) {
+    private static void loadData(Member leader) {
         List<CompletableFuture<Void>> writers = new ArrayList<>();
         try (Client client = clientWithoutTimeout(leader)) {
             for (int i = 0; i < WRITERS; i++) {
@@ -209,7 +211,7 @@ final class SlowSnapshotIT {
     }
 
     /** Puts sequentially until stopped, and throws on the first failure. */
-    private void putUntilStopped(FaultInjectingCluster.Node leader, List<PutTiming> puts) {
+    private void putUntilStopped(Member leader, List<PutTiming> puts) {
         Random random = new Random(WRITERS);
         try (Client client = clientWithoutTimeout(leader)) {
             for (int i = 0; !stopped.get(); i++) {
@@ -256,70 +258,33 @@ final class SlowSnapshotIT {
 
     // ---- member state
 
-    private static void assertSameState(
-            FaultInjectingCluster.Node leader, FaultInjectingCluster.Node follower) {
+    private static void assertSameState(Member leader, Member follower) {
         long revision = status(leader).getHeader().getRevision();
-        await(
-                90,
-                () ->
-                        follower.status()
-                                .filter(status -> status.getHeader().getRevision() >= revision)
-                                .isPresent());
+        Wait.until(() ->
+                FaultInjectingCluster.status(follower)
+                        .filter(status -> status.getHeader().getRevision() >= revision)
+                        .isPresent());
         HashKVResponse expected = hash(leader, revision);
         HashKVResponse actual = hash(follower, revision);
         assertEquals(expected.getHash(), actual.getHash());
         assertEquals(expected.getCompactRevision(), actual.getCompactRevision());
     }
 
-    private static HashKVResponse hash(FaultInjectingCluster.Node node, long revision) {
-        try (Client client = clientWithoutTimeout(node)) {
+    private static HashKVResponse hash(Member member, long revision) {
+        try (Client client = clientWithoutTimeout(member)) {
             return client.maintenance().hashKv(revision);
         }
     }
 
-    private static StatusResponse status(FaultInjectingCluster.Node node) {
-        try (Client client = clientWithoutTimeout(node)) {
+    private static StatusResponse status(Member member) {
+        try (Client client = clientWithoutTimeout(member)) {
             return client.maintenance().status();
         }
     }
 
     /** Returns a client that is limited only by the server's timeouts. */
-    private static Client clientWithoutTimeout(FaultInjectingCluster.Node node) {
-        return Client.connect(ClientConfig.of(node.endpoint()));
-    }
-
-    private static FaultInjectingCluster.Node awaitLeader(FaultInjectingCluster cluster) {
-        List<FaultInjectingCluster.Node> found = new ArrayList<>();
-        await(
-                60,
-                () -> {
-                    cluster.leader().ifPresent(found::add);
-                    return !found.isEmpty();
-                });
-        return found.getFirst();
-    }
-
-    /** Returns a metric summed over all label sets, or 0 if it has no samples yet. */
-    private double metric(FaultInjectingCluster.Node node, String name) {
-        HttpRequest get =
-                HttpRequest.newBuilder(URI.create("http://" + node.endpoint() + "/metrics"))
-                        .timeout(Duration.ofSeconds(60))
-                        .build();
-        try {
-            return http.send(get, HttpResponse.BodyHandlers.ofLines())
-                    .body()
-                    .filter(line -> line.startsWith(name + "{") || line.startsWith(name + " "))
-                    .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
-                    .sum();
-        } catch (IOException | InterruptedException e) {
-            throw new AssertionError(e);
-        }
-    }
-
-    private static void await(long seconds, Callable<Boolean> condition) {
-        assertTrue(
-                Wait.holdsWithin(Duration.ofSeconds(seconds), condition),
-                "the condition was not met within " + seconds + " s");
+    private static Client clientWithoutTimeout(Member member) {
+        return Client.connect(ClientConfig.of(member.endpoint()));
     }
 
     private static double toSeconds(long nanos) {

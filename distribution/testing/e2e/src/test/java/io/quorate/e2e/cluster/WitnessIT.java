@@ -35,9 +35,6 @@ import java.util.stream.Stream;
 /** Runs the procedures of {@code two-hosts.md}. {@code WitnessFaultIT} covers the failovers. */
 @Tag("ci")
 final class WitnessIT {
-    /** Keeps a member of a busy machine from claiming the witness just before it is killed. */
-    private static final String ELECTION_TIMEOUT = "--election-timeout=3000";
-
     @RegisterExtension final Members members = Members.perTest();
 
     private final Cluster cluster = new Cluster(members, Binaries.quorate());
@@ -47,7 +44,7 @@ final class WitnessIT {
 
     @BeforeEach
     void createMembers() {
-        flags = new String[] {newWitnessFlag(), ELECTION_TIMEOUT};
+        flags = new String[] {newWitnessFlag()};
         a = cluster.withMember("a", flags).member("a");
         b = cluster.withMember("b", flags).member("b");
     }

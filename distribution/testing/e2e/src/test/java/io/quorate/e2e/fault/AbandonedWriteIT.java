@@ -32,18 +32,13 @@ final class AbandonedWriteIT {
             List<String> names = List.of("a", "b", "c");
             Cluster cluster = new Cluster(members, Binaries.quorate());
             for (String name : names) {
-                Member member = cluster.withMember(name, "--enable-v2").member(name);
-                member.withAdvertisedPeerPort(
-                        network.addProxy(
-                                name,
-                                member.peerPort(),
-                                () -> member.isAlive() ? member.pid() : -1));
+                network.add(cluster.withMember(name, "--enable-v2").member(name));
             }
             Member first = cluster.start().awaitLeader();
             assertEquals(201, status(first, "PUT /v2/auth/roles/kept", "{\"role\":\"kept\"}"));
 
             Member leader = cluster.awaitLeader();
-            names.forEach(name -> network.partition(leader.name(), name));
+            network.isolate(leader);
             try (var _ = send(leader, "POST /v3/kv/put", "{\"key\":\"a2V5\",\"value\":\"b2xk\"}");
                     var _ = send(leader, "PUT /v2/keys/key?value=old", "");
                     var _ = send(leader, "DELETE /v2/auth/roles/kept", "")) {

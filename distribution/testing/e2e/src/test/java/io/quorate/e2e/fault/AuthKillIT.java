@@ -30,6 +30,7 @@ import io.quorate.api.proto.WatchCreateRequest;
 import io.quorate.api.proto.auth.Permission;
 import io.quorate.api.proto.mvcc.Event;
 import io.quorate.e2e.framework.FaultInjectingCluster;
+import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.testing.Wait;
 
@@ -125,11 +126,11 @@ final class AuthKillIT {
         Random random = new Random(SEED);
         for (int i = 0; i < KILLS; i++) {
             awaitWrites(WRITES_BETWEEN_KILLS);
-            var victim = cluster.nodes().get(random.nextInt(cluster.nodes().size()));
+            var victim = cluster.members().get(random.nextInt(cluster.members().size()));
             victim.kill();
             // The others keep writing, so the victim returns with a random lag.
             awaitWrites(random.nextInt(WRITES_BETWEEN_KILLS));
-            victim.start();
+            victim.launch();
         }
         awaitWrites(WRITES_BETWEEN_KILLS);
     }
@@ -144,13 +145,9 @@ final class AuthKillIT {
     }
 
     private Client connectAs(FaultInjectingCluster cluster, String user) {
-        String[] endpoints =
-                cluster.nodes().stream()
-                        .map(FaultInjectingCluster.Node::endpoint)
-                        .toArray(String[]::new);
         Client client =
                 Client.connect(
-                        ClientConfig.of(endpoints)
+                        ClientConfig.of(cluster.endpoints())
                                 .withTimeouts(REQUEST_TIMEOUT, REQUEST_TIMEOUT)
                                 .withCredentials(user, "password"));
         clients.add(client);
@@ -361,9 +358,9 @@ final class AuthKillIT {
     /** Compares the state of each member after a linearizable read has brought it up to date. */
     private static void assertMembersAgree(FaultInjectingCluster cluster) {
         Set<String> states = new HashSet<>();
-        for (FaultInjectingCluster.Node node : cluster.nodes()) {
+        for (Member member : cluster.members()) {
             Duration timeout = Duration.ofSeconds(60);
-            var config = ClientConfig.of(node.endpoint()).withTimeouts(timeout, timeout);
+            var config = ClientConfig.of(member.endpoint()).withTimeouts(timeout, timeout);
             try (Client client = Client.connect(config)) {
                 awaitCondition(() -> statusOf(() -> client.kv().get(LAST_KEY)).isOk());
                 long revision = client.kv().get(LAST_KEY).orElseThrow().getModRevision();

@@ -38,6 +38,7 @@ import java.util.stream.Stream;
  * <p>{@code -Dfaults=KILL_LEADER,PAUSE_LEADER} selects the faults, and {@code -Dfaults.rounds=5}
  * requires that many good trials of each, which also exposes intermittent defects.
  */
+@Tag("timing")
 final class DifferentialFaultIT {
     private static final long SEED = Long.getLong("seed", System.nanoTime());
     private static final int ROUNDS = Integer.getInteger("faults.rounds", 1);

@@ -17,8 +17,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -73,7 +71,7 @@ final class FaultTarget implements AutoCloseable {
                         server,
                         certificates,
                         size,
-                        member -> configure(member.addFlags(flags), disks));
+                        member -> configure(member, disks).addFlags(flags));
         this.startupTime = Duration.ofNanos(System.nanoTime() - start);
     }
 
@@ -88,17 +86,13 @@ final class FaultTarget implements AutoCloseable {
     }
 
     /** Routes the peer traffic and the sync calls of a member through the fault injectors. */
-    private void configure(Member member, DiskFaults disks) {
-        int proxyPort =
-                network.addProxy(
-                        member.name(),
-                        member.peerPort(),
-                        () -> member.isAlive() ? member.pid() : -1);
+    private Member configure(Member member, DiskFaults disks) {
+        network.add(member);
         disks.intercept(member);
-        member.withAdvertisedPeerPort(proxyPort)
-                // The Go client authenticates again for every stream.
-                .addFlags("--bcrypt-cost=4");
+        // The Go client authenticates again for every stream.
+        member.addFlags(Member.SHORT_TIMEOUT_FLAG, "--bcrypt-cost=4");
         members.add(member);
+        return member;
     }
 
     /** Starts new clients for a fault, and waits until their load is running. */
@@ -158,14 +152,13 @@ final class FaultTarget implements AutoCloseable {
                             new ProcessBuilder("sh", "-c", STUTTER_SCRIPT, "sh", "" + victim.pid())
                                     .start();
             case ABANDON_CALLS -> abandonCalls(victim);
-            case ISOLATE ->
-                    others(victim).forEach(peer -> network.partition(victim.name(), peer.name()));
-            case CUT_LEADER_LINK -> network.partition(victim.name(), leader.name());
+            case ISOLATE -> network.isolate(victim);
+            case CUT_LEADER_LINK -> network.partition(victim, leader);
             case STALL_DISK, SLOW_DISK, FILL_DISK -> {
                 for (Member member : victims) Files.createFile(diskFault(member));
             }
             case FAIL_FSYNC -> {
-                network.refuse(victim.name());
+                network.proxy(victim).refuse();
                 // A member that cannot sync must exit, which ends the wait for a log line.
                 victimReacted = victim.whenReady().exceptionally(exited -> "");
                 Files.createFile(diskFault(victim));
@@ -175,7 +168,7 @@ final class FaultTarget implements AutoCloseable {
                 Members.deleteRecursively(victim.dataDir());
                 // The member must either serve again or exit.
                 victimReacted = victim.whenReady().exceptionally(exited -> "");
-                network.listen(victim.name());
+                network.proxy(victim).listen();
                 victim.addFlags("--initial-cluster-state=existing").launch();
             }
             case DELETE_AND_COMPACT -> send("delete");
@@ -191,7 +184,7 @@ final class FaultTarget implements AutoCloseable {
 
     /** Isolates the leader until its clients have given up and written through its successor. */
     private void abandonCalls(Member victim) throws IOException {
-        others(victim).forEach(peer -> network.partition(victim.name(), peer.name()));
+        network.isolate(victim);
         send("abandon " + victim.endpoint() + " " + nearestFollower().endpoint());
         probed.join();
         probed = new CompletableFuture<>();
@@ -282,13 +275,13 @@ final class FaultTarget implements AutoCloseable {
 
     /** Sends SIGKILL. The peers then get refused connections, as they would without a proxy. */
     private void kill(Member member) {
-        network.refuse(member.name());
+        network.proxy(member).refuse();
         member.kill();
     }
 
     /** Starts a member whose proxy refuses connections, and waits until it is ready. */
     private void restart(Member member) {
-        network.listen(member.name());
+        network.proxy(member).listen();
         member.start();
     }
 
@@ -317,9 +310,7 @@ final class FaultTarget implements AutoCloseable {
 
     /** Returns the follower whose acknowledgements normally complete the leader's quorum. */
     private Member nearestFollower() {
-        return Collections.min(
-                others(leader),
-                Comparator.comparing(peer -> network.delay(leader.name(), peer.name())));
+        return network.peersByDelay(leader).getFirst();
     }
 
     /** Returns all members but one. */

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.e2e.framework.Binaries;
-import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 
@@ -13,9 +12,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
 import java.util.Random;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -198,16 +194,6 @@ final class FirstStartKillIT {
     }
 
     private static String etcdctl(Member member, String... arguments) {
-        List<String> command = new ArrayList<>();
-        command.add(Binaries.etcdctl37().toString());
-        command.addAll(
-                List.of(
-                        "--endpoints=" + member.endpoint(),
-                        "--dial-timeout=60s",
-                        "--command-timeout=60s"));
-        command.addAll(List.of(arguments));
-        Exec.Result result = Exec.run(command, Map.of(), "");
-        assertEquals(0, result.exitCode(), result.stderr());
-        return result.stdout();
+        return member.etcdctl(arguments).output();
     }
 }

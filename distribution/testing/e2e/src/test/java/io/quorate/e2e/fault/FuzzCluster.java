@@ -48,7 +48,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
@@ -300,13 +299,8 @@ final class FuzzCluster implements AutoCloseable {
     void restartKilledMembers() {
         List<Member> stoppedMembers =
                 allMembers.stream().filter(member -> !running.contains(member)).toList();
-        List<CompletableFuture<String>> ready =
-                stoppedMembers.stream().map(Member::whenReady).toList();
-        stoppedMembers.forEach(Member::launch);
-        for (int i = 0; i < stoppedMembers.size(); i++) {
-            stoppedMembers.get(i).await(ready.get(i));
-            connect(stoppedMembers.get(i));
-        }
+        Member.startAll(stoppedMembers);
+        stoppedMembers.forEach(this::connect);
         running.clear();
         running.addAll(allMembers);
     }

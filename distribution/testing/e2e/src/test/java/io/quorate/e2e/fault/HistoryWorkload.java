@@ -8,6 +8,7 @@ import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Client;
 import io.quorate.api.proto.HashKVResponse;
 import io.quorate.e2e.framework.FaultInjectingCluster;
+import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.history.ListClient;
 import io.quorate.e2e.framework.history.RegisterClient;
 import io.quorate.e2e.framework.history.WatchClient;
@@ -95,7 +96,7 @@ final class HistoryWorkload implements AutoCloseable {
             workers.add(Thread.ofVirtual().start(() -> runUntilStopped(client::runOperation)));
         }
         List<Client> pinnedClients =
-                cluster.nodes().stream().map(FaultInjectingCluster.Node::client).toList();
+                cluster.members().stream().map(FaultInjectingCluster::client).toList();
         clients.addAll(pinnedClients);
         for (Client client : pinnedClients) {
             for (Client other : pinnedClients) {
@@ -128,7 +129,8 @@ final class HistoryWorkload implements AutoCloseable {
         Client client =
                 i % 2 == 0
                         ? cluster.client()
-                        : cluster.nodes().get(i / 2 % cluster.nodes().size()).client();
+                        : FaultInjectingCluster.client(
+                                cluster.members().get(i / 2 % cluster.members().size()));
         clients.add(client);
         return client;
     }
@@ -171,16 +173,7 @@ final class HistoryWorkload implements AutoCloseable {
 
     /** Retries a request, which may fail while a member is still recovering. */
     private <T> T retry(Supplier<T> attempt) {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(RECOVERY_SECONDS);
-        while (true) {
-            try {
-                return attempt.get();
-            } catch (StatusRuntimeException e) {
-                if (System.nanoTime() - deadline > 0) {
-                    throw new AssertionError("the cluster did not recover; seed " + seed, e);
-                }
-            }
-        }
+        return Wait.retry(StatusRuntimeException.class, attempt::get);
     }
 
     // ---- verification
@@ -329,8 +322,8 @@ final class HistoryWorkload implements AutoCloseable {
             revision = retry(() -> client.kv().put("z/hash", "")).getHeader().getRevision();
         }
         Set<Integer> hashes = new HashSet<>();
-        for (FaultInjectingCluster.Node node : cluster.nodes()) {
-            try (Client client = node.client()) {
+        for (Member member : cluster.members()) {
+            try (Client client = FaultInjectingCluster.client(member)) {
                 retry(() -> client.kv().get("z/hash"));
                 HashKVResponse hash = retry(() -> client.maintenance().hashKv(revision));
                 assertEquals(revision, hash.getHashRevision());

@@ -3,7 +3,9 @@ package io.quorate.e2e.fault;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Client;
 import io.quorate.e2e.framework.FaultInjectingCluster;
+import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -34,7 +36,6 @@ final class LinearizabilityIT {
     private static final int SECONDS = Integer.getInteger("history.seconds", 20);
     private static final long SEED = Long.getLong("seed", System.nanoTime());
     private static final List<Fault> FAULTS = configuredFaults();
-    private static final long RECOVERY_SECONDS = 90;
 
     /** At most one in-memory member: killing two together would lose a majority's data. */
     private static final List<String> STORAGE_COMBINATIONS =
@@ -109,7 +110,8 @@ final class LinearizabilityIT {
         try (FaultInjectingCluster cluster =
                 new FaultInjectingCluster(members, TRANSPORT, storage, disks::intercept)) {
             if (delay) {
-                System.out.println("history test: one-way delays " + cluster.delayLinks(SEED));
+                System.out.println(
+                        "history test: one-way delays " + cluster.network().delayLinks(SEED));
             }
             try (var workload = new HistoryWorkload(cluster, SEED)) {
                 workload.start();
@@ -136,19 +138,19 @@ final class LinearizabilityIT {
     }
 
     private void inject(FaultInjectingCluster cluster, Fault fault) throws IOException {
-        List<FaultInjectingCluster.Node> nodes = cluster.nodes();
-        FaultInjectingCluster.Node randomNode = nodes.get(random.nextInt(nodes.size()));
-        FaultInjectingCluster.Node leader = cluster.leader().orElse(randomNode);
+        List<Member> all = cluster.members();
+        Member randomMember = all.get(random.nextInt(all.size()));
+        Member leader = cluster.leader().orElse(randomMember);
         switch (fault) {
-            case KILL -> kill(cluster, List.of(randomNode));
+            case KILL -> kill(cluster, List.of(randomMember));
             case KILL_LEADER -> kill(cluster, List.of(leader));
-            case KILL_TWO -> kill(cluster, pickTwoRestartable(nodes, randomNode));
-            case PAUSE -> pause(randomNode);
+            case KILL_TWO -> kill(cluster, pickTwoRestartable(cluster, randomMember));
+            case PAUSE -> pause(randomMember);
             case PAUSE_LEADER -> pause(leader);
-            case ISOLATE -> isolate(cluster, randomNode);
+            case ISOLATE -> isolate(cluster, randomMember);
             case ISOLATE_LEADER -> isolate(cluster, leader);
             case WITHHOLD_ACKS -> withholdAcks(cluster, leader);
-            case REPLACE -> replace(cluster, randomNode);
+            case REPLACE -> replace(cluster, randomMember);
         }
     }
 
@@ -157,10 +159,10 @@ final class LinearizabilityIT {
      * Otherwise a long run would continue with only two members.
      */
     private void replaceMissingMembers(FaultInjectingCluster cluster) {
-        for (FaultInjectingCluster.Node node : cluster.nodes()) {
-            boolean lostData = !node.isAlive() && node.needsReplacement();
-            if (lostData || !isMember(cluster, node).orElse(true)) {
-                cluster.tryReplace(node);
+        for (Member member : cluster.members()) {
+            boolean lostData = !member.isAlive() && cluster.needsReplacement(member);
+            if (lostData || !isMember(cluster, member).orElse(true)) {
+                cluster.tryReplace(member);
             }
         }
     }
@@ -169,14 +171,12 @@ final class LinearizabilityIT {
      * Returns two members that keep their data. Losing one member's data while another is down
      * would leave no majority.
      */
-    private static List<FaultInjectingCluster.Node> pickTwoRestartable(
-            List<FaultInjectingCluster.Node> nodes, FaultInjectingCluster.Node randomNode) {
-        FaultInjectingCluster.Node sparedNode =
-                nodes.stream()
-                        .filter(FaultInjectingCluster.Node::needsReplacement)
-                        .findFirst()
-                        .orElse(randomNode);
-        return nodes.stream().filter(node -> node != sparedNode).toList();
+    private static List<Member> pickTwoRestartable(
+            FaultInjectingCluster cluster, Member randomMember) {
+        List<Member> all = cluster.members();
+        Member sparedMember =
+                all.stream().filter(cluster::needsReplacement).findFirst().orElse(randomMember);
+        return all.stream().filter(member -> member != sparedMember).toList();
     }
 
     /**
@@ -184,14 +184,15 @@ final class LinearizabilityIT {
      * entries that it acknowledged, so it may be killed only while all members are up; otherwise a
      * majority could lose committed entries.
      */
-    private boolean isSafeToKill(FaultInjectingCluster cluster, FaultInjectingCluster.Node victim) {
-        return !victim.needsReplacement() || cluster.nodes().stream().allMatch(this::acceptsWrites);
+    private boolean isSafeToKill(FaultInjectingCluster cluster, Member victim) {
+        return !cluster.needsReplacement(victim)
+                || cluster.members().stream().allMatch(this::acceptsWrites);
     }
 
-    private void kill(FaultInjectingCluster cluster, List<FaultInjectingCluster.Node> candidates) {
-        List<FaultInjectingCluster.Node> victims =
+    private void kill(FaultInjectingCluster cluster, List<Member> candidates) {
+        List<Member> victims =
                 candidates.stream().filter(victim -> isSafeToKill(cluster, victim)).toList();
-        victims.forEach(FaultInjectingCluster.Node::kill);
+        victims.forEach(Member::kill);
         sleep(random.nextInt(1500));
         victims.forEach(victim -> restartOrReplace(cluster, victim));
         // Long enough for most members to recover before the next fault, and short enough that some
@@ -200,21 +201,21 @@ final class LinearizabilityIT {
     }
 
     /** Restarts a member on its data or, as an operator would, replaces it if it has none. */
-    private void restartOrReplace(FaultInjectingCluster cluster, FaultInjectingCluster.Node node) {
-        if (!node.needsReplacement()) node.start();
-        else cluster.tryReplace(node);
+    private void restartOrReplace(FaultInjectingCluster cluster, Member member) {
+        if (!cluster.needsReplacement(member)) member.launch();
+        else cluster.tryReplace(member);
     }
 
-    private void pause(FaultInjectingCluster.Node victim) {
+    private void pause(Member victim) {
         victim.pause();
         sleep(500 + random.nextInt(3500));
         victim.resume();
     }
 
-    private void isolate(FaultInjectingCluster cluster, FaultInjectingCluster.Node victim) {
-        cluster.isolate(victim);
+    private void isolate(FaultInjectingCluster cluster, Member victim) {
+        cluster.network().isolate(victim);
         sleep(500 + random.nextInt(4000));
-        cluster.heal();
+        cluster.network().heal();
     }
 
     /**
@@ -222,20 +223,19 @@ final class LinearizabilityIT {
      * One follower answers heartbeats, but its disk stalls. The other stores entries, but its
      * messages to the leader are repeatedly held back.
      */
-    private void withholdAcks(FaultInjectingCluster cluster, FaultInjectingCluster.Node leader)
-            throws IOException {
-        List<FaultInjectingCluster.Node> followers = cluster.peersByDelay(leader);
-        Path stall = Files.createFile(followers.getFirst().process().directory().resolve("stall"));
+    private void withholdAcks(FaultInjectingCluster cluster, Member leader) throws IOException {
+        List<Member> followers = cluster.network().peersByDelay(leader);
+        Path stall = Files.createFile(followers.getFirst().directory().resolve("stall"));
         for (int i = 0; i < 6; i++) {
             sleep(100 + random.nextInt(200));
-            cluster.block(followers.getLast(), leader);
+            cluster.network().link(followers.getLast(), leader).block();
             sleep(400);
-            cluster.heal();
+            cluster.network().heal();
         }
         Files.delete(stall);
     }
 
-    private void replace(FaultInjectingCluster cluster, FaultInjectingCluster.Node victim) {
+    private void replace(FaultInjectingCluster cluster, Member victim) {
         // The cluster correctly rejects the change while another member is down.
         if (isSafeToKill(cluster, victim) && cluster.tryReplace(victim)) {
             sleep(3000);
@@ -245,14 +245,8 @@ final class LinearizabilityIT {
     // ---- recovery
 
     private void recover(FaultInjectingCluster cluster) {
-        cluster.heal();
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(RECOVERY_SECONDS);
-        while (!restoreMembers(cluster)) {
-            if (System.nanoTime() - deadline > 0) {
-                throw new AssertionError("the cluster did not recover; seed " + SEED);
-            }
-            sleep(500);
-        }
+        cluster.network().heal();
+        Wait.until(() -> restoreMembers(cluster), () -> ": recovery; seed " + SEED);
     }
 
     private static void sleep(long millis) {
@@ -269,34 +263,33 @@ final class LinearizabilityIT {
      */
     private boolean restoreMembers(FaultInjectingCluster cluster) {
         boolean allRunning = true;
-        for (FaultInjectingCluster.Node node : cluster.nodes()) {
-            if (!node.isAlive()) {
+        for (Member member : cluster.members()) {
+            if (!member.isAlive()) {
                 allRunning = false;
-                if (node.needsReplacement() || !isMember(cluster, node).orElse(true)) {
-                    cluster.tryReplace(node);
+                if (cluster.needsReplacement(member) || !isMember(cluster, member).orElse(true)) {
+                    cluster.tryReplace(member);
                 } else {
-                    node.start();
+                    member.launch();
                     sleep(1500);
                 }
             }
         }
-        return allRunning && cluster.nodes().stream().allMatch(this::acceptsWrites);
+        return allRunning && cluster.members().stream().allMatch(this::acceptsWrites);
     }
 
-    private static Optional<Boolean> isMember(
-            FaultInjectingCluster cluster, FaultInjectingCluster.Node node) {
+    private static Optional<Boolean> isMember(FaultInjectingCluster cluster, Member member) {
         try (Client client = cluster.client()) {
             return Optional.of(
                     client.cluster().list(true).getMembersList().stream()
-                            .anyMatch(m -> m.getPeerURLsList().contains(node.peerUrl())));
+                            .anyMatch(m -> m.getPeerURLsList().contains(member.peerUrl())));
         } catch (StatusRuntimeException e) {
             return Optional.empty();
         }
     }
 
-    private boolean acceptsWrites(FaultInjectingCluster.Node node) {
-        try (Client client = node.client()) {
-            client.kv().put("z/alive", node.name);
+    private boolean acceptsWrites(Member member) {
+        try (Client client = FaultInjectingCluster.client(member)) {
+            client.kv().put("z/alive", member.name());
             return true;
         } catch (StatusRuntimeException e) {
             return false;

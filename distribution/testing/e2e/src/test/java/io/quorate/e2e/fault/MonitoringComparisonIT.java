@@ -52,6 +52,7 @@ import java.util.stream.Stream;
  * etcd's counters, the count of a histogram, its count above one second, or a warning in the log.
  */
 @Tag("nightly")
+@Tag("timing")
 final class MonitoringComparisonIT {
     private static final String SLOW_APPLY = "apply request took too long";
     private static final List<String> WARNINGS =

@@ -26,6 +26,7 @@ import java.util.Map;
  */
 @Timeout(900)
 @Tag("nightly")
+@Tag("timing")
 final class OverloadIT {
 
     private static final int LIMIT_MIB = 512;

@@ -30,6 +30,7 @@ import java.util.Properties;
  * names the {@code bin/etcd} of another release.
  */
 @Tag("nightly")
+@Tag("timing")
 final class UpgradeIT {
     private static final long SEED = Long.getLong("seed", System.nanoTime());
 

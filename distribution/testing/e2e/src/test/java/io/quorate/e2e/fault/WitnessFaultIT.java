@@ -10,7 +10,7 @@ import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Client;
 import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.FaultInjectingCluster;
-import io.quorate.e2e.framework.FaultInjectingCluster.Node;
+import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.ReleaseArtifacts;
 import io.quorate.e2e.framework.WitnessState;
@@ -31,6 +31,7 @@ import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -48,10 +49,14 @@ import java.util.stream.IntStream;
  * the faults. The test prints how long writes took to resume, but asserts nothing about that.
  */
 @Tag("ci")
+@Tag("timing")
 final class WitnessFaultIT {
     private static final int REPETITIONS = Integer.getInteger("witness.repetitions", 1);
     private static final long SEED = Long.getLong("seed", System.nanoTime());
+
+    /** As in {@link Member#SHORT_TIMEOUT_FLAG}. */
     private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
+
     private static final long LEASE_TTL_SECONDS = 15;
 
     /** Limits the length of a history, and of a test. */
@@ -141,20 +146,16 @@ final class WitnessFaultIT {
                                 members,
                                 "tcp",
                                 List.of("file", "xodus"),
-                                member ->
-                                        member.addFlags(
-                                                "--election-timeout="
-                                                        + ELECTION_TIMEOUT.toMillis()),
                                 witness.flags().toArray(String[]::new));
                 var workload = new HistoryWorkload(started, SEED + firstRepetition);
                 var renewers = Executors.newScheduledThreadPool(2)) {
             cluster = started;
             long renewedLease = grantLease();
             long idleLease = grantLease();
-            for (Node node : cluster.nodes()) {
+            for (Member member : cluster.members()) {
                 var _ =
                         renewers.scheduleWithFixedDelay(
-                                () -> renew(node, renewedLease), 0, 500, TimeUnit.MILLISECONDS);
+                                () -> renew(member, renewedLease), 0, 500, TimeUnit.MILLISECONDS);
             }
             workload.start();
             for (int i = 0; i < count; i++) {
@@ -186,58 +187,55 @@ final class WitnessFaultIT {
     }
 
     /** Injects a fault and ends it. Returns whether the cluster has continued meanwhile. */
-    private boolean inject(Fault fault, Node leader) throws IOException {
-        Node follower = cluster.nodes().get(1 - cluster.nodes().indexOf(leader));
+    private boolean inject(Fault fault, Member leader) throws IOException {
+        Member follower = cluster.members().get(1 - cluster.members().indexOf(leader));
         switch (fault) {
             case KILL_LEADER, KILL_FOLLOWER -> {
-                Node victim = fault == Fault.KILL_LEADER ? leader : follower;
+                Member victim = fault == Fault.KILL_LEADER ? leader : follower;
                 boolean continued =
                         failOver(fault, victim::kill, victim == leader ? follower : leader);
-                victim.start();
+                victim.launch();
                 return continued;
             }
             case PAUSE_LEADER, PAUSE_FOLLOWER -> {
-                Node victim = fault == Fault.PAUSE_LEADER ? leader : follower;
+                Member victim = fault == Fault.PAUSE_LEADER ? leader : follower;
                 boolean continued =
-                        failOver(
-                                fault,
-                                victim.process()::pause,
-                                victim == leader ? follower : leader);
+                        failOver(fault, victim::pause, victim == leader ? follower : leader);
                 victim.resume();
                 return continued;
             }
             case CUT_LINK -> {
-                cluster.isolate(leader);
+                cluster.network().isolate(leader);
                 awaitOneAlone();
-                cluster.heal();
+                cluster.network().heal();
             }
             case CUT_WITNESS -> {
                 cutWitness();
-                cluster.nodes().forEach(this::awaitWrite);
+                cluster.members().forEach(this::awaitWrite);
                 witness.restore().run();
             }
             case CUT_LINK_AND_WITNESS -> {
                 cutWitness();
-                cluster.isolate(leader);
+                cluster.network().isolate(leader);
                 await("no member continues", () -> count(WAITING) == 2 || count(ALONE) > 0);
                 boolean wasProtected = count(ALONE) == 0;
                 witness.restore().run();
                 awaitOneAlone();
-                cluster.heal();
+                cluster.network().heal();
                 return wasProtected;
             }
             case RESTART_BOTH -> {
-                cluster.nodes().parallelStream().forEach(Node::kill);
-                cluster.nodes().forEach(Node::start);
-                cluster.nodes().forEach(this::awaitWrite);
+                cluster.members().parallelStream().forEach(Member::kill);
+                cluster.members().forEach(Member::launch);
+                cluster.members().forEach(this::awaitWrite);
             }
         }
         return true;
     }
 
     /** Returns false if the survivor waits because the victim holds the witness. */
-    private boolean failOver(Fault fault, Runnable stopVictim, Node survivor) {
-        try (Client client = survivor.client()) {
+    private boolean failOver(Fault fault, Runnable stopVictim, Member survivor) {
+        try (Client client = FaultInjectingCluster.client(survivor)) {
             await("a write before " + fault, () -> tryWrite(client));
             long start = System.nanoTime();
             stopVictim.run();
@@ -257,50 +255,47 @@ final class WitnessFaultIT {
         }
     }
 
-    private static boolean mayLackWrites(Node node) {
-        String log = node.process().log();
+    private static boolean mayLackWrites(Member member) {
+        String log = member.log();
         return log.indexOf("may have writes", log.lastIndexOf("witness state changed")) >= 0;
     }
 
     private void cutWitness() throws IOException {
         witness.cut().run();
-        for (Node node : cluster.nodes()) {
-            await("the witness is down", () -> node.metric("quorate_witness_up") == 0);
+        for (Member member : cluster.members()) {
+            await("the witness is down", () -> member.metric("quorate_witness_up") == 0);
         }
     }
 
     private void awaitOneAlone() {
         await("one member is alone", () -> count(ALONE) == 1 && count(WAITING) == 1);
-        cluster.nodes().stream()
-                .filter(node -> ALONE.isReportedBy(node.endpoint()))
+        cluster.members().stream()
+                .filter(member -> ALONE.isReportedBy(member.endpoint()))
                 .forEach(this::awaitWrite);
     }
 
     /** Waits until both members serve writes and are protected, and returns the leader. */
-    private Node awaitProtected() {
-        cluster.nodes().forEach(this::awaitWrite);
-        List<Node> leader = new ArrayList<>();
-        await(
-                "both members are protected",
-                () -> {
-                    if (count(PROTECTED) == 2) cluster.leader().ifPresent(leader::add);
-                    return !leader.isEmpty();
-                });
-        return leader.getFirst();
+    private Member awaitProtected() {
+        cluster.members().forEach(this::awaitWrite);
+        return Wait.value(
+                () -> count(PROTECTED) == 2 ? cluster.leader() : Optional.empty(),
+                () -> ": both members are protected; seed " + SEED);
     }
 
     private long count(WitnessState state) {
-        return cluster.nodes().stream().filter(node -> state.isReportedBy(node.endpoint())).count();
+        return cluster.members().stream()
+                .filter(member -> state.isReportedBy(member.endpoint()))
+                .count();
     }
 
     /** Uses a new connection for each attempt, which avoids the client's reconnection backoff. */
-    private void awaitWrite(Node node) {
+    private void awaitWrite(Member member) {
         await(
-                "a write on " + node.name,
+                "a write on " + member.name(),
                 () -> {
-                    assertTrue(node.isAlive(), node.name + " has exited");
-                    if (node.status().isEmpty()) return false;
-                    try (Client client = node.client()) {
+                    assertTrue(member.isAlive(), member.name() + " has exited");
+                    if (FaultInjectingCluster.status(member).isEmpty()) return false;
+                    try (Client client = FaultInjectingCluster.client(member)) {
                         return tryWrite(client);
                     }
                 });
@@ -325,21 +320,17 @@ final class WitnessFaultIT {
     }
 
     private long retry(ToLongFunction<Client> request) {
-        List<Long> results = new ArrayList<>();
-        await(
-                "a lease request succeeds",
+        return Wait.retry(
+                StatusRuntimeException.class,
                 () -> {
                     try (Client client = cluster.client()) {
-                        return results.add(request.applyAsLong(client));
-                    } catch (StatusRuntimeException unavailable) {
-                        return false;
+                        return request.applyAsLong(client);
                     }
                 });
-        return results.getFirst();
     }
 
-    private static void renew(Node node, long lease) {
-        try (Client client = node.client()) {
+    private static void renew(Member member, long lease) {
+        try (Client client = FaultInjectingCluster.client(member)) {
             client.leases().keepAliveOnce(lease);
         } catch (StatusRuntimeException unavailable) {
             // The other member may renew it.

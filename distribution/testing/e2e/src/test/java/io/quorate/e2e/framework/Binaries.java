@@ -70,6 +70,14 @@ public final class Binaries {
         return installed("upgrade.from", "quorate-previous/bin/etcd");
     }
 
+    /**
+     * Returns whether a program is one of the upstream servers that were installed for the tests.
+     */
+    static boolean isEtcd(Path program) {
+        return program.startsWith(CACHE_DIRECTORY)
+                && program.getParent().getFileName().toString().startsWith("etcd-");
+    }
+
     /** Returns the reference server, etcd 3.7. */
     public static Path etcd37() {
         return installed("reference.etcd", "etcd-3.7.5/etcd");

@@ -9,9 +9,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
@@ -23,7 +22,6 @@ import java.util.stream.Collectors;
  * etcdctl.
  */
 public final class Cluster {
-    private static final long TIMEOUT_SECONDS = 90;
     private static final Pattern MEMBER_ID = Pattern.compile("\"member_id\":(\\d+)");
     private static final Pattern LEADER = Pattern.compile("\"leader\":(\\d+)");
     private static final Pattern HASH = Pattern.compile("\"hash\":(\\d+)");
@@ -79,13 +77,7 @@ public final class Cluster {
     /** Bootstraps the cluster and waits until all members are ready. */
     public Cluster start() {
         configureInitialCluster();
-        List<CompletableFuture<String>> readyFutures = new ArrayList<>();
-        for (Member member : members.values()) {
-            readyFutures.add(member.whenReady());
-            member.launch();
-        }
-        int i = 0;
-        for (Member member : members.values()) member.await(readyFutures.get(i++));
+        Member.startAll(members.values());
         return this;
     }
 
@@ -151,26 +143,23 @@ public final class Cluster {
     }
 
     private Exec.Result runEtcdctl(String endpoints, String... args) {
-        List<String> command = new ArrayList<>();
-        command.add(Binaries.etcdctl37().toString());
-        command.add("--endpoints=" + endpoints);
-        // Longer than the default timeouts. The caller's arguments come later and can override
-        // them.
-        command.addAll(List.of("--command-timeout=30s", "--dial-timeout=30s"));
+        List<String> command =
+                new ArrayList<>(
+                        List.of(Binaries.etcdctl37().toString(), "--endpoints=" + endpoints));
         command.addAll(etcdctlFlags);
         command.addAll(List.of(args));
-        return Exec.run(command, Map.of(), "");
+        return Exec.runEtcdctl(command, Map.of(), "");
     }
 
     /** Like {@link #etcdctl}, but retries while the command fails with the given error. */
     public Exec.Result etcdctlWithRetry(String transientError, String... args) {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
-        while (true) {
-            Exec.Result result = etcdctl(args);
-            boolean isTransient =
-                    result.exitCode() != 0 && result.stderr().contains(transientError);
-            if (!isTransient || System.nanoTime() - deadline > 0) return result;
-        }
+        return Wait.value(
+                () ->
+                        Optional.of(etcdctl(args))
+                                .filter(result ->
+                                        result.exitCode() == 0
+                                                || !result.stderr().contains(transientError)),
+                this::diagnostics);
     }
 
     /** Puts a key. A failure includes the logs of all members. */
@@ -198,8 +187,7 @@ public final class Cluster {
 
     /** Reads a key linearizably from one member. */
     public String get(Member member, String key) {
-        Exec.Result result =
-                etcdctlAt(member, "get", key, "--print-value-only", "--command-timeout=30s");
+        Exec.Result result = etcdctlAt(member, "get", key, "--print-value-only");
         assertEquals(0, result.exitCode(), () -> result.stderr() + diagnostics());
         return result.stdout().strip();
     }
@@ -256,8 +244,7 @@ public final class Cluster {
     /** Waits until all running members have the same KV hash. */
     public void awaitSameHash() {
         await(() -> {
-            Exec.Result hashKvResult =
-                    etcdctl("endpoint", "hashkv", "-w", "json", "--command-timeout=30s");
+            Exec.Result hashKvResult = etcdctl("endpoint", "hashkv", "-w", "json");
             List<String> hashValues = new ArrayList<>();
             Matcher hash = HASH.matcher(hashKvResult.stdout());
             while (hash.find()) hashValues.add(hash.group(1));

@@ -1,5 +1,8 @@
 package io.quorate.e2e.framework;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -10,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /** Runs a command and waits for it to exit. */
 public final class Exec {
@@ -19,7 +23,23 @@ public final class Exec {
     private Exec() {}
 
     /** The result of a command. Output is decoded as ISO-8859-1, which preserves every byte. */
-    public record Result(int exitCode, String stdout, String stderr) {}
+    public record Result(int exitCode, String stdout, String stderr) {
+        /** Asserts that the command has succeeded, and returns its standard output. */
+        public String output() {
+            assertEquals(0, exitCode, this::toString);
+            return stdout;
+        }
+
+        /** Asserts that the command has failed, and that its standard error contains this text. */
+        public void assertFails(String error) {
+            assertTrue(exitCode != 0 && stderr.contains(error), () -> error + ": " + this);
+        }
+    }
+
+    /** Runs a command without input. Each element is converted with {@code toString}. */
+    public static Result run(Object... command) {
+        return run(Stream.of(command).map(Object::toString).toList(), Map.of(), "");
+    }
 
     /**
      * Runs {@code command} with {@code stdin} as its entire input.

@@ -17,7 +17,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -32,17 +34,30 @@ import java.util.concurrent.TimeUnit;
  * and restarted on the same data. It forms a single-member cluster unless {@link #asClusterMember}
  * is called.
  *
+ * <p>A member gets an election timeout of 5 seconds, because on a busy machine a process can go
+ * without CPU time for longer than etcd's default of one second. The request timeout is then 15
+ * seconds, and the minimum lease TTL is 8 seconds. A single etcd member keeps its default, because
+ * it waits for part of an election timeout at every start.
+ *
  * <p>Not thread-safe, except for {@link #kill()}.
  */
 public final class Member {
     /** The message that both servers log when they are ready for clients. */
     private static final String READY_MESSAGE = "ready to serve client requests";
 
+    private static final String DEFAULT_TIMEOUT_FLAG = "--election-timeout=5000";
+
     /**
-     * Raises the request timeout from 7 to 65 seconds, for full-speed writes on a slow disk. A
-     * single member does not wait for an election, so start-up is unaffected.
+     * Raises the request timeout to 65 seconds, for full-speed writes on a slow disk. A single
+     * member does not wait for an election, so start-up is unaffected.
      */
     public static final String LONG_TIMEOUT_FLAG = "--election-timeout=30000";
+
+    /**
+     * Selects etcd's default, for a test that waits for elections or timeouts. The test must
+     * tolerate an election at any time, or have the tag {@code timing}.
+     */
+    public static final String SHORT_TIMEOUT_FLAG = "--election-timeout=1000";
 
     private static final Set<Integer> ALLOCATED_PORTS = ConcurrentHashMap.newKeySet();
 
@@ -160,6 +175,14 @@ public final class Member {
         await(readyFuture);
     }
 
+    /** Starts the processes of a cluster together, and waits until all are ready. */
+    public static void startAll(Collection<Member> members) {
+        Map<Member, CompletableFuture<String>> ready = new LinkedHashMap<>();
+        members.forEach(member -> ready.put(member, member.whenReady()));
+        members.forEach(Member::launch);
+        ready.forEach(Member::await);
+    }
+
     /** Returns a future that completes when the current or next process logs that it is ready. */
     public CompletableFuture<String> whenReady() {
         return whenLogged(READY_MESSAGE);
@@ -223,6 +246,7 @@ public final class Member {
         if (executable.equals(Binaries.quorate())) {
             command.addAll(Binaries.cryptoFlags(Binaries.CRYPTO_PLUGIN));
         }
+        if (!singleMember || !Binaries.isEtcd(executable)) command.add(DEFAULT_TIMEOUT_FLAG);
         command.addAll(flags);
         return command;
     }
@@ -391,6 +415,15 @@ public final class Member {
         String log = log();
         String tail = log.substring(Math.max(0, log.length() - LOG_TAIL_CHARS));
         return "\n--- " + name + ": " + String.join(" ", command()) + "\n" + tail + "\n---\n";
+    }
+
+    /** Runs etcd's etcdctl against this member, with timeouts that only guard against hangs. */
+    public Exec.Result etcdctl(String... arguments) {
+        List<String> command =
+                new ArrayList<>(
+                        List.of(Binaries.etcdctl37().toString(), "--endpoints=" + endpoint()));
+        command.addAll(List.of(arguments));
+        return Exec.runEtcdctl(command, Map.of(), "");
     }
 
     /** Returns the value of a metric, summed over all label sets. */

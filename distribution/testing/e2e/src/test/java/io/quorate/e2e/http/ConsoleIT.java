@@ -47,7 +47,6 @@ final class ConsoleIT {
 
     private static final String SEARCH_INPUT = "input[type=search]";
     private static final String SECRET = "not-for-support";
-    private static final String LONG_ELECTION_TIMEOUT = "--election-timeout=5000";
 
     private static Member member;
     private static JsonClient jsonClient;
@@ -62,7 +61,6 @@ final class ConsoleIT {
                 MEMBERS.start(
                         "console",
                         Binaries.quorate(),
-                        LONG_ELECTION_TIMEOUT,
                         "--bcrypt-cost=4",
                         "--audit-log=" + auditLog,
                         "--initial-cluster-token=" + SECRET,
@@ -97,21 +95,12 @@ final class ConsoleIT {
     }
 
     private static Exec.Result etcdctl(String commandLine) {
-        List<String> command =
-                new ArrayList<>(
-                        List.of(
-                                Binaries.etcdctl37().toString(),
-                                "--command-timeout=60s",
-                                "--dial-timeout=60s",
-                                "--endpoints=" + member.endpoint()));
-        command.addAll(List.of(commandLine.split(" ")));
-        return Exec.run(command, Map.of(), "");
+        return member.etcdctl(commandLine.split(" "));
     }
 
     private static void runEtcdctlCommands(String... commands) {
         for (String commandLine : commands) {
-            Exec.Result result = etcdctl(commandLine);
-            assertEquals(0, result.exitCode(), result::stderr);
+            etcdctl(commandLine).output();
         }
     }
 
@@ -448,8 +437,7 @@ final class ConsoleIT {
                 .click("Download")
                 .awaitText("The snapshot is complete")
                 .click("Close");
-        Exec.Result restoreResult =
-                Exec.run(
+        Exec.run(
                         List.of(
                                 Binaries.etcdutl37().toString(),
                                 "snapshot",
@@ -457,17 +445,15 @@ final class ConsoleIT {
                                 browser.awaitDownload(".db").toString(),
                                 "--data-dir=" + MEMBERS.newDirectory("restored")),
                         Map.of(),
-                        "");
-        assertEquals(0, restoreResult.exitCode(), restoreResult::stderr);
+                        "")
+                .output();
     }
 
     /** Runs last, because it leaves the cluster without a quorum. */
     @Test
     @Order(Integer.MAX_VALUE)
     void displayedCommandsAddAndPromoteMember() throws IOException {
-        Member secondMember =
-                MEMBERS.create("second", Binaries.quorate(), LONG_ELECTION_TIMEOUT)
-                        .asClusterMember();
+        Member secondMember = MEMBERS.create("second", Binaries.quorate()).asClusterMember();
         openWithCleanState("maintenance")
                 .click("Add a member…")
                 .type("[name=member]", "m2")

@@ -79,12 +79,12 @@ class GrpcHeadersIT {
     }
 
     private static List<String> responses(Member member) {
-        Exec.Result result =
-                Exec.run(
+        return Exec.run(
                         List.of("node", "-e", CLIENT, "http://127.0.0.1:" + member.clientPort()),
                         Map.of(),
-                        "");
-        assertEquals(0, result.exitCode(), result::toString);
-        return result.stdout().lines().toList();
+                        "")
+                .output()
+                .lines()
+                .toList();
     }
 }

@@ -38,6 +38,7 @@ import java.util.regex.Pattern;
  * abruptly.
  */
 @Tag("nightly")
+@Tag("timing")
 final class JsonWatchersIT {
     /** With {@code -Djson.seconds=60} or more, put latency is also asserted. */
     private static final int DURATION_SECONDS = Integer.getInteger("json.seconds", 4);

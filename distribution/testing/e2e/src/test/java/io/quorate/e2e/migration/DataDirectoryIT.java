@@ -134,17 +134,12 @@ final class DataDirectoryIT {
     }
 
     private static String etcdctl(Member member, String... arguments) {
-        List<String> command = new ArrayList<>(List.of(arguments));
-        command.add("--endpoints=" + member.endpoint());
-        command.addAll(List.of("--dial-timeout=60s", "--command-timeout=60s"));
-        return run(Binaries.etcdctl37(), command.toArray(String[]::new));
+        return member.etcdctl(arguments).output().strip();
     }
 
     private static String run(Path executable, String... arguments) {
         List<String> command = new ArrayList<>(List.of(arguments));
         command.addFirst(executable.toString());
-        Exec.Result result = Exec.run(command, Map.of(), "");
-        assertEquals(0, result.exitCode(), result::stderr);
-        return result.stdout().strip();
+        return Exec.run(command, Map.of(), "").output().strip();
     }
 }

@@ -319,10 +319,7 @@ final class EncryptionIT {
     }
 
     private static String etcdctl(Member member, String... arguments) {
-        List<String> command = command(Binaries.etcdctl37(), arguments);
-        command.add("--endpoints=" + member.endpoint());
-        command.addAll(List.of("--dial-timeout=60s", "--command-timeout=60s"));
-        return run(command, Map.of());
+        return member.etcdctl(arguments).output().strip();
     }
 
     private static String etcdctlV2(Member member, String... arguments) {
@@ -343,8 +340,6 @@ final class EncryptionIT {
     }
 
     private static String run(List<String> command, Map<String, String> environment) {
-        Exec.Result result = Exec.run(command, environment, "");
-        assertEquals(0, result.exitCode(), result::stderr);
-        return result.stdout().strip();
+        return Exec.run(command, environment, "").output().strip();
     }
 }

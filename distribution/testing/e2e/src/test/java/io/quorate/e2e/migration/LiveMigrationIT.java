@@ -14,7 +14,6 @@ import io.quorate.api.proto.AlarmRequest;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.Certificates;
-import io.quorate.e2e.framework.EtcdctlRunner;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
@@ -222,10 +221,7 @@ final class LiveMigrationIT {
     }
 
     private void etcdctl(String... args) {
-        Exec.Result result =
-                new EtcdctlRunner("3.7", Binaries.etcdctl37())
-                        .run(cluster.leader(), "simple", List.of(args), "");
-        assertEquals(0, result.exitCode(), result::stderr);
+        cluster.leader().etcdctl(args).output();
     }
 
     /** Retries a request until it succeeds or fails with the given error. */

@@ -10,7 +10,7 @@ import io.quorate.api.proto.HashKVResponse;
 import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.FaultInjectingCluster;
-import io.quorate.e2e.framework.FaultInjectingCluster.Node;
+import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.testing.Wait;
 
@@ -57,7 +57,7 @@ final class MixedClusterSoakIT {
     @RegisterExtension final Members members = Members.perTest();
 
     private final Random random = new Random(SEED);
-    private final Map<Node, MixedLoad> loads = new LinkedHashMap<>();
+    private final Map<Member, MixedLoad> loads = new LinkedHashMap<>();
     private FaultInjectingCluster cluster;
     private int rounds;
 
@@ -72,20 +72,20 @@ final class MixedClusterSoakIT {
         System.out.println("mixed cluster soak: -Dseed=" + SEED);
         bootstrap();
         long start = System.nanoTime();
-        Node etcdNode = cluster.nodes().get(0);
-        Node quorateNode = cluster.nodes().get(1);
+        Member etcdMember = cluster.members().get(0);
+        Member quorateMember = cluster.members().get(1);
 
-        assertCatchesUpBySnapshot(quorateNode, etcdNode);
-        assertCatchesUpBySnapshot(etcdNode, quorateNode);
-        runRound(Fault.PARTITION, quorateNode);
-        runRound(Fault.PAUSE, etcdNode);
+        assertCatchesUpBySnapshot(quorateMember, etcdMember);
+        assertCatchesUpBySnapshot(etcdMember, quorateMember);
+        runRound(Fault.PARTITION, quorateMember);
+        runRound(Fault.PAUSE, etcdMember);
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(DURATION_SECONDS);
         while (System.nanoTime() - deadline < 0) {
-            transferLeadership(pickRandom(cluster.nodes()));
-            runRound(pickRandom(List.of(Fault.values())), pickRandom(cluster.nodes()));
+            transferLeadership(pickRandom(cluster.members()));
+            runRound(pickRandom(List.of(Fault.values())), pickRandom(cluster.members()));
         }
 
-        assertMigrationCheckReportsOnlyAlarm(etcdNode);
+        assertMigrationCheckReportsOnlyAlarm(etcdMember);
         long succeeded = loads.values().stream().mapToLong(MixedLoad::succeededCount).sum();
         long rejected = loads.values().stream().mapToLong(MixedLoad::rejectedCount).sum();
         System.out.printf(
@@ -115,8 +115,8 @@ final class MixedClusterSoakIT {
         try (Client client = cluster.client()) {
             MixedLoad.enableAuth(client);
         }
-        for (Node node : cluster.nodes()) {
-            loads.put(node, new MixedLoad(node.endpoint(), random.nextLong()));
+        for (Member member : cluster.members()) {
+            loads.put(member, new MixedLoad(member.endpoint(), random.nextLong()));
         }
         eventually(() ->
                 loads.values().stream()
@@ -127,19 +127,19 @@ final class MixedClusterSoakIT {
      * Asserts that a killed member catches up from the leader's snapshot. Retries, because
      * leadership may change during a round.
      */
-    private void assertCatchesUpBySnapshot(Node victim, Node leader) {
+    private void assertCatchesUpBySnapshot(Member victim, Member leader) {
         String leaderId = Long.toHexString(memberId(leader));
         Pattern snapshotReceivedPattern =
                 Pattern.compile("received (and saved )?database snapshot.*" + leaderId);
         for (int attempt = 0; attempt < 10; attempt++) {
             transferLeadership(leader);
             runRound(Fault.KILL, victim);
-            if (snapshotReceivedPattern.matcher(victim.process().log()).find()) return;
+            if (snapshotReceivedPattern.matcher(victim.log()).find()) return;
         }
-        throw new AssertionError(victim.name + " got no snapshot from " + leader.name);
+        throw new AssertionError(victim.name() + " got no snapshot from " + leader.name());
     }
 
-    private void runRound(Fault fault, Node victim) {
+    private void runRound(Fault fault, Member victim) {
         rounds++;
         var responseCount = new AtomicLong();
         var stopped = new AtomicBoolean();
@@ -168,23 +168,23 @@ final class MixedClusterSoakIT {
             }
             loadTasks.forEach(CompletableFuture::join);
         }
-        assertConverged(fault + " of " + victim.name);
+        assertConverged(fault + " of " + victim.name());
     }
 
     /** Injects a fault and returns the action that heals it. */
-    private Runnable injectFault(Fault fault, Node victim) {
+    private Runnable injectFault(Fault fault, Member victim) {
         return switch (fault) {
             case KILL -> {
                 victim.kill();
-                yield victim::start;
+                yield victim::launch;
             }
             case PAUSE -> {
                 victim.pause();
                 yield victim::resume;
             }
             case PARTITION -> {
-                cluster.isolate(victim);
-                yield cluster::heal;
+                cluster.network().isolate(victim);
+                yield cluster.network()::heal;
             }
         };
     }
@@ -208,7 +208,8 @@ final class MixedClusterSoakIT {
                 () ->
                         checkIgnoringRpcErrors(() -> {
                             states.clear();
-                            loads.forEach((node, load) -> states.put(node.name, stateOf(load)));
+                            loads.forEach(
+                                    (member, load) -> states.put(member.name(), stateOf(load)));
                             return Set.copyOf(states.values()).size() == 1;
                         }),
                 () -> ": seed %d, round %d, after %s: %s".formatted(SEED, rounds, fault, states));
@@ -234,30 +235,30 @@ final class MixedClusterSoakIT {
                         load.rootClient.cluster().list(false).getMembersList());
     }
 
-    private void assertMigrationCheckReportsOnlyAlarm(Node node) {
+    private void assertMigrationCheckReportsOnlyAlarm(Member member) {
         eventually(() -> {
-            loads.get(node).alarm(AlarmRequest.AlarmAction.DEACTIVATE);
-            Exec.Result resultWithoutAlarm = checkMigration(node);
+            loads.get(member).alarm(AlarmRequest.AlarmAction.DEACTIVATE);
+            Exec.Result resultWithoutAlarm = checkMigration(member);
             // Older patch releases pass only without authentication. The load avoids the
             // difference.
             if (resultWithoutAlarm.stdout().contains("authorizes some transactions differently")) {
-                loads.get(node).disableAuth();
+                loads.get(member).disableAuth();
             }
             return resultWithoutAlarm.exitCode() == 0
                     && resultWithoutAlarm.stdout().contains("all members have the same keys");
         });
-        eventually(() -> !loads.get(node).alarm(AlarmRequest.AlarmAction.ACTIVATE).isEmpty());
-        Exec.Result resultWithAlarm = checkMigration(node);
+        eventually(() -> !loads.get(member).alarm(AlarmRequest.AlarmAction.ACTIVATE).isEmpty());
+        Exec.Result resultWithAlarm = checkMigration(member);
         assertEquals(1, resultWithAlarm.exitCode(), resultWithAlarm::toString);
         assertTrue(
                 resultWithAlarm.stdout().contains("NOSPACE is active"), resultWithAlarm::toString);
     }
 
-    private static Exec.Result checkMigration(Node node) {
+    private static Exec.Result checkMigration(Member member) {
         return Exec.run(
                 List.of(
                         Binaries.quorateEtcdctl().toString(),
-                        "--endpoints=" + node.endpoint(),
+                        "--endpoints=" + member.endpoint(),
                         "--user=root:root",
                         "--command-timeout=30s",
                         "--dial-timeout=30s",
@@ -267,7 +268,7 @@ final class MixedClusterSoakIT {
                 "");
     }
 
-    private void transferLeadership(Node transferee) {
+    private void transferLeadership(Member transferee) {
         long id = memberId(transferee);
         // Only the leader accepts this request.
         eventually(() ->
@@ -277,10 +278,10 @@ final class MixedClusterSoakIT {
                                         load.rootClient.maintenance().moveLeader(id) != null)));
     }
 
-    private long memberId(Node node) {
+    private long memberId(Member member) {
         var id = new AtomicLong();
         eventually(() -> {
-            id.set(loads.get(node).rootClient.maintenance().status().getHeader().getMemberId());
+            id.set(loads.get(member).rootClient.maintenance().status().getHeader().getMemberId());
             return true;
         });
         return id.get();
@@ -293,8 +294,8 @@ final class MixedClusterSoakIT {
     }
 
     private boolean checkIgnoringRpcErrors(BooleanSupplier condition) {
-        for (Node node : cluster.nodes()) {
-            assertTrue(node.isAlive(), () -> node.name + " exited" + node.process().diagnostics());
+        for (Member member : cluster.members()) {
+            assertTrue(member.isAlive(), () -> member.name() + " exited" + member.diagnostics());
         }
         try {
             return condition.getAsBoolean();

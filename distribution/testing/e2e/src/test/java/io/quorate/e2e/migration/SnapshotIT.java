@@ -463,8 +463,7 @@ class SnapshotIT {
     }
 
     private static void restore(Path executable, Path file, Member member, String... extraFlags) {
-        Exec.Result result = tryRestore(executable, file, member, extraFlags);
-        assertEquals(0, result.exitCode(), result::stderr);
+        tryRestore(executable, file, member, extraFlags).output();
     }
 
     private static Exec.Result tryRestore(

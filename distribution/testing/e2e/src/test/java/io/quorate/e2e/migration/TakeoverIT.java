@@ -267,19 +267,12 @@ final class TakeoverIT {
     }
 
     private static void assertFails(Member member, String arguments, String message) {
-        Exec.Result result = runEtcdctl(member, arguments);
+        Exec.Result result = member.etcdctl(arguments.split(" "));
         assertTrue(result.stderr().contains(message), result::toString);
     }
 
     private static String etcdctl(Member member, String arguments) {
-        Exec.Result result = runEtcdctl(member, arguments);
-        assertEquals(0, result.exitCode(), result::stderr);
-        return result.stdout();
-    }
-
-    private static Exec.Result runEtcdctl(Member member, String arguments) {
-        String flags = "--dial-timeout=60s --command-timeout=60s --endpoints=" + member.endpoint();
-        return run(Binaries.etcdctl37(), flags + " " + arguments);
+        return member.etcdctl(arguments.split(" ")).output();
     }
 
     private static Exec.Result run(Path program, String arguments) {

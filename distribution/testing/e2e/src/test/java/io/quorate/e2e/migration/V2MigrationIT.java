@@ -62,9 +62,7 @@ final class V2MigrationIT {
             Map<String, String> environment, String endpoint, String... args) {
         List<String> command = new ArrayList<>(List.of(args));
         command.addAll(0, List.of(Binaries.quorateEtcdctl().toString(), "--endpoints", endpoint));
-        Exec.Result result = Exec.run(command, environment, "");
-        assertEquals(0, result.exitCode(), result::stderr);
-        return result.stdout().strip();
+        return Exec.run(command, environment, "").output().strip();
     }
 
     /** Runs a shell command with Quorate's tools on the {@code PATH}. */

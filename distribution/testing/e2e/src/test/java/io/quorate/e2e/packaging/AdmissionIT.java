@@ -28,7 +28,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -62,8 +61,7 @@ class AdmissionIT {
                         guide.split("```json\n")[1].split("```")[0]);
         String pluginsDir = "--plugins-dir=" + directory.resolve("plugins");
         String plugin = BASE.resolve("distribution/plugins/schema/target/plugin/schema").toString();
-        assertSucceeds(
-                Exec.run(
+        Exec.run(
                         List.of(
                                 Binaries.quorate().toString(),
                                 "plugins",
@@ -71,7 +69,8 @@ class AdmissionIT {
                                 "install",
                                 plugin),
                         Map.of(),
-                        ""));
+                        "")
+                .output();
         auditLog = directory.resolve("audit.log");
         flags =
                 List.of(
@@ -92,22 +91,7 @@ class AdmissionIT {
     }
 
     private static Exec.Result etcdctl(String commandLine) {
-        List<String> command = new ArrayList<>(List.of(Binaries.etcdctl37().toString()));
-        command.addAll(
-                List.of(
-                        "--command-timeout=60s",
-                        "--dial-timeout=60s",
-                        "--endpoints=" + member.endpoint()));
-        command.addAll(List.of(commandLine.split(" ")));
-        return Exec.run(command, Map.of(), "");
-    }
-
-    private static void assertSucceeds(Exec.Result result) {
-        assertEquals(0, result.exitCode(), result::toString);
-    }
-
-    private static void assertFails(String expected, Exec.Result result) {
-        assertTrue(result.exitCode() != 0 && result.stderr().contains(expected), result::toString);
+        return member.etcdctl(commandLine.split(" "));
     }
 
     private static HttpRequest request(String method, String path, String body) {
@@ -165,12 +149,12 @@ class AdmissionIT {
                         .filter(line -> line.startsWith("Error: "))
                         .findFirst()
                         .orElseThrow();
-        assertFails(error, result);
+        result.assertFails(error);
         assertEquals(1, member.metric("quorate_admission_reviews_total", "rejected"));
         awaitAuditRecord("KV/Put", "INVALID_ARGUMENT", "minimum value of 1");
         assertEquals("", etcdctl("get /config/web").stdout());
-        assertSucceeds(etcdctl("put /config/web " + VALID));
-        assertSucceeds(etcdctl("put /config/web --ignore-value"));
+        etcdctl("put /config/web " + VALID).output();
+        etcdctl("put /config/web --ignore-value").output();
     }
 
     @Test
@@ -229,7 +213,7 @@ class AdmissionIT {
 
     @Test
     void noSpaceRunbookWorks() {
-        assertSucceeds(etcdctl("put /config/old " + VALID));
+        etcdctl("put /config/old " + VALID).output();
         String status = send(200, "POST", "/v3/maintenance/status", "{}");
         String id = status.split("\"member_id\":")[1].split(",")[0];
         send(
@@ -237,7 +221,7 @@ class AdmissionIT {
                 "POST",
                 "/v3/maintenance/alarm",
                 "{\"action\":\"ACTIVATE\",\"alarm\":\"NOSPACE\",\"memberID\":" + id + "}");
-        assertFails("database space exceeded", etcdctl("put /config/new " + VALID));
+        etcdctl("put /config/new " + VALID).assertFails("database space exceeded");
         for (String step :
                 List.of(
                         "del /config/old",
@@ -245,7 +229,7 @@ class AdmissionIT {
                         "defrag",
                         "alarm disarm",
                         "put /config/new " + VALID)) {
-            assertSucceeds(etcdctl(step));
+            etcdctl(step).output();
         }
     }
 
@@ -273,13 +257,13 @@ class AdmissionIT {
                         "user grant-role root root",
                         "user add alice:pw",
                         "auth enable")) {
-            assertSucceeds(etcdctl(step));
+            etcdctl(step).output();
         }
         double reviews = member.metric("quorate_admission_reviews_total");
-        assertFails("permission denied", etcdctl("--user=alice:pw put /config/a " + INVALID));
-        assertFails("permission denied", etcdctl("--user=alice:pw put /config/a " + VALID));
+        etcdctl("--user=alice:pw put /config/a " + INVALID).assertFails("permission denied");
+        etcdctl("--user=alice:pw put /config/a " + VALID).assertFails("permission denied");
         assertEquals(reviews, member.metric("quorate_admission_reviews_total"));
-        assertFails(DENIED, etcdctl("--user=root:pw put /config/a " + INVALID));
+        etcdctl("--user=root:pw put /config/a " + INVALID).assertFails(DENIED);
         awaitAuditRecord("\"user\":\"root\"", DENIED);
     }
 }

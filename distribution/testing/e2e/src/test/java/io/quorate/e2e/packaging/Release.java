@@ -8,8 +8,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -27,7 +27,7 @@ record Release(Path directory, String version) {
             sources=$1 version=$2
             ln -s "$3" .
             tar -czf "quorate-$version-examples.tar.gz" --transform "s,^,quorate-$version-examples/," \
-              -C "$sources/distribution/examples" plugin-templates postgres-witness rocksdb-backend
+              --exclude=service-registry -C "$sources/distribution/examples" $(ls "$sources/distribution/examples")
             for module in backends/encryption distribution/plugins/ldap distribution/plugins/schema \
                 distribution/examples/service-registry; do
               plugin=$sources/$module/target/plugin
@@ -35,22 +35,7 @@ record Release(Path directory, String version) {
             done
             """;
 
-    private static final List<String> STAND_IN_MODULES =
-            List.of(
-                    "api/internal/common",
-                    "api/internal/net",
-                    "spi/loader",
-                    "spi/plugin",
-                    "spi/storage",
-                    "spi/toolkit",
-                    "spi/transport",
-                    "spi/discovery",
-                    "spi/extension",
-                    "spi/service",
-                    "spi/tck",
-                    "backends/file",
-                    "transports/common",
-                    "distribution/embedded");
+    private static final Pattern MODULE = Pattern.compile("<module>(.*?)</module>");
 
     /** Returns the release in the directory {@code -Dquorate.release}. */
     static Release staged() {
@@ -80,12 +65,20 @@ record Release(Path directory, String version) {
                 "quorate-distribution-bom",
                 "pom",
                 SOURCES.resolve("distribution/bom/target/pom.xml"));
-        for (String module : STAND_IN_MODULES) {
-            // Artifact IDs are quorate-TOP-LEAF; grouping directories are left out.
-            String artifact = "quorate-" + module.replaceAll("/(.*/)?", "-");
-            String jar = "target/" + artifact + "-" + release.version + ".jar";
-            release.deploy(artifact, "pom", SOURCES.resolve(module).resolve("pom.xml"));
-            release.deploy(artifact, "jar", SOURCES.resolve(module).resolve(jar));
+        String suffix = "-" + release.version + ".jar";
+        for (MatchResult match :
+                MODULE.matcher(Files.readString(SOURCES.resolve("pom.xml"))).results().toList()) {
+            Path module = SOURCES.resolve(match.group(1));
+            // A build of selected modules has skipped the others.
+            if (!Files.isDirectory(module.resolve("target"))) continue;
+            try (var jars =
+                    Files.newDirectoryStream(module.resolve("target"), "quorate-*" + suffix)) {
+                for (Path jar : jars) {
+                    String artifact = jar.getFileName().toString().replace(suffix, "");
+                    release.deploy(artifact, "pom", module.resolve("pom.xml"));
+                    release.deploy(artifact, "jar", jar);
+                }
+            }
         }
         return release;
     }

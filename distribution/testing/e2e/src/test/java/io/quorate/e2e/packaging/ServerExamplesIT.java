@@ -83,7 +83,7 @@ class ServerExamplesIT {
                     "--key-file=" + ca.key("member"),
                     "--root-password-file=" + password);
         }
-        start(cluster);
+        Member.startAll(cluster);
 
         for (Member member : cluster) {
             assertTrue(etcdctl(ca, member, "get key").contains("user name is empty"));
@@ -113,7 +113,7 @@ class ServerExamplesIT {
                                 + project
                                 + "/build/libs/service.jar $properties");
         List<Member> cluster = cluster(certificates(), service, service, service);
-        start(cluster);
+        Member.startAll(cluster);
 
         Set<String> acknowledged = ConcurrentHashMap.newKeySet();
         var progress = new Semaphore(0);
@@ -221,12 +221,6 @@ class ServerExamplesIT {
                     "--peer-client-cert-auth=true");
         }
         return cluster;
-    }
-
-    private static void start(List<Member> cluster) {
-        var ready = cluster.stream().collect(Collectors.toMap(member -> member, Member::whenReady));
-        cluster.forEach(Member::launch);
-        ready.forEach(Member::await);
     }
 
     private static String etcdctl(Certificates ca, Member member, String arguments) {

@@ -9,6 +9,7 @@ import io.quorate.e2e.framework.Certificates;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -168,7 +169,7 @@ class ServicePluginIT {
         } finally {
             watch.destroyForcibly();
         }
-        while (member.metric("etcd_debugging_mvcc_watcher_total") > 0) assertTrue(member.isAlive());
+        Wait.until(() -> member.metric("etcd_debugging_mvcc_watcher_total") == 0);
     }
 
     private void listenerSharesTheClientPortsTls(Path directory) throws Exception {

@@ -365,9 +365,7 @@ final class StartScriptIT {
                                 Stream.of("sh", "-ec", script, "sh"),
                                 Stream.of(arguments).map(Object::toString))
                         .toList();
-        Exec.Result result = Exec.run(command, environment, "");
-        assertEquals(0, result.exitCode(), result::toString);
-        return result.stdout();
+        return Exec.run(command, environment, "").output();
     }
 
     private static List<Path> listRecursively(Path directory) throws IOException {

@@ -124,7 +124,7 @@ class VendorDistributionIT {
             Path jar = example.target().resolve(example.name() + "-1.0.0.jar");
             assertContains(
                     "installed " + example.name() + " 1.0.0",
-                    succeed(run(Binaries.quorate(), "plugins", plugins, "install", jar)));
+                    Exec.run(Binaries.quorate(), "plugins", plugins, "install", jar).output());
         }
         String key = "key-0123456789";
         String listener = "127.0.0.1:" + Member.freePort();
@@ -146,31 +146,31 @@ class VendorDistributionIT {
                         .start();
         Member member = cluster.member("m0");
 
-        assertFails(
-                "etcdserver: admission denied: plugin \"protect\": /live/ needs the role release",
-                cluster.etcdctl("put", "/live/a", "1"));
+        cluster.etcdctl("put", "/live/a", "1")
+                .assertFails(
+                        "etcdserver: admission denied: plugin \"protect\": /live/ needs the role release");
 
         cluster.put("/notes/todo", "milk");
-        assertEquals("milk", succeed(run("curl", "-sS", "http://" + listener + "/notes/v1/todo")));
+        assertEquals(
+                "milk", Exec.run("curl", "-sS", "http://" + listener + "/notes/v1/todo").output());
         assertContains(
                 "\"text\": \"milk\"",
-                succeed(
-                        run(
+                Exec.run(
                                 Binaries.grpcurl(),
                                 "-plaintext",
                                 "-d",
                                 "{\"name\": \"todo\"}",
                                 listener,
-                                "example.Notes/Read")));
+                                "example.Notes/Read")
+                        .output());
 
         assertFalse(member.log().contains("\"writing "));
         cluster.put("/large", SECRET.repeat(6000));
         member.awaitLog("\"writing ");
 
         enableAuth("/app/");
-        succeed(cluster.etcdctl("--user=robot:" + key, "put", "/app/a", "1"));
-        assertFails(
-                "authentication failed", cluster.etcdctl("--user=robot:key-1", "get", "/app/a"));
+        cluster.etcdctl("--user=robot:" + key, "put", "/app/a", "1").output();
+        cluster.etcdctl("--user=robot:key-1", "get", "/app/a").assertFails("authentication failed");
 
         // Shows that the search for plaintext finds it.
         member.stop();
@@ -197,7 +197,7 @@ class VendorDistributionIT {
                 assertContains(SECRET + "-" + phase + ":80", instances);
                 assertContains(
                         SECRET,
-                        succeed(cluster.etcdctlAt(leader, ALICE, "get", "/config/" + phase)));
+                        cluster.etcdctlAt(leader, ALICE, "get", "/config/" + phase).output());
             }
         }
         for (String name : NAMES) {
@@ -275,14 +275,13 @@ class VendorDistributionIT {
 
     /** Grants the role app access to the prefixes. */
     private void enableAuth(String... prefixes) {
-        succeed(cluster.etcdctl("user", "add", "root:local-secret"));
-        succeed(cluster.etcdctl("role", "add", "app"));
+        cluster.etcdctl("user", "add", "root:local-secret").output();
+        cluster.etcdctl("role", "add", "app").output();
         for (String prefix : prefixes) {
-            succeed(
-                    cluster.etcdctl(
-                            "role", "grant-permission", "app", "readwrite", prefix, "--prefix"));
+            cluster.etcdctl("role", "grant-permission", "app", "readwrite", prefix, "--prefix")
+                    .output();
         }
-        succeed(cluster.etcdctl("auth", "enable"));
+        cluster.etcdctl("auth", "enable").output();
         // A new cluster raises its protocol version shortly after it has started.
         cluster.await(() ->
                 !cluster.etcdctl(ALICE, "get", prefixes[0]).stderr().contains("protocol version"));
@@ -291,13 +290,13 @@ class VendorDistributionIT {
     private void checkMember(Member member, String phase) {
         String key = "/config/" + phase;
         String value = "{\"port\":%d,\"password\":\"" + SECRET + "\"}";
-        succeed(cluster.etcdctlAt(member, ALICE, "put", key, value.formatted(80)));
-        assertFails(
-                "admission denied: plugin \"schema\": key \"%s\": $.port: must have a minimum value of 1"
-                        .formatted(key),
-                cluster.etcdctlAt(member, ALICE, "put", key, value.formatted(0)));
-        assertFails("permission denied", cluster.etcdctlAt(member, ALICE, "put", "/other", SECRET));
-        assertContains(value.formatted(80), succeed(cluster.etcdctlAt(member, ROOT, "get", key)));
+        cluster.etcdctlAt(member, ALICE, "put", key, value.formatted(80)).output();
+        cluster.etcdctlAt(member, ALICE, "put", key, value.formatted(0))
+                .assertFails(
+                        "admission denied: plugin \"schema\": key \"%s\": $.port: must have a minimum value of 1"
+                                .formatted(key));
+        cluster.etcdctlAt(member, ALICE, "put", "/other", SECRET).assertFails("permission denied");
+        assertContains(value.formatted(80), cluster.etcdctlAt(member, ROOT, "get", key).output());
 
         String alice = login(member, "alice");
         checkNotes(member, alice, SECRET + " " + phase);
@@ -305,21 +304,20 @@ class VendorDistributionIT {
     }
 
     private void checkNotes(Member member, String token, String note) {
-        succeed(cluster.etcdctlAt(member, ALICE, "put", "/notes/todo", note));
+        cluster.etcdctlAt(member, ALICE, "put", "/notes/todo", note).output();
         assertEquals(note + " 200", rest(member, token, "notes/v1/todo"));
         assertEquals("etcdserver: permission denied\n 403", rest(member, token, "notes/v1/other"));
         assertEquals("etcdserver: user name is empty\n 401", rest(member, "", "notes/v1/todo"));
         assertContains(
-                note, succeed(grpc(member, token, "example.Notes/Read", "{\"name\":\"todo\"}")));
+                note, grpc(member, token, "example.Notes/Read", "{\"name\":\"todo\"}").output());
     }
 
     private void checkRegistry(Member member, String alice, String id) {
         String address = SECRET + "-" + id + ":80";
-        succeed(register(member, alice, "web", id, address));
-        assertFails("Code: PermissionDenied", register(member, alice, "db", id, address));
-        assertFails(
-                "admission denied: plugin \"schema\"",
-                register(member, alice, "web", id, address.repeat(5)));
+        register(member, alice, "web", id, address).output();
+        register(member, alice, "db", id, address).assertFails("Code: PermissionDenied");
+        register(member, alice, "web", id, address.repeat(5))
+                .assertFails("admission denied: plugin \"schema\"");
 
         // The admission plugin sees the roles that come from the directory's groups.
         String path = "registry/v1/services/billing/" + id;
@@ -341,7 +339,7 @@ class VendorDistributionIT {
     }
 
     private Exec.Result grpc(Member member, String token, String method, String request) {
-        return run(
+        return Exec.run(
                 Binaries.grpcurl(),
                 "-cacert=" + certificates.ca(),
                 "-cert=" + certificates.certificate("client"),
@@ -373,7 +371,7 @@ class VendorDistributionIT {
         command.addAll(List.of("--cert", certificates.certificate("client")));
         command.addAll(List.of("--key", certificates.key("client")));
         command.addAll(options);
-        return succeed(run(command.toArray()));
+        return Exec.run(command.toArray()).output();
     }
 
     private String listener(String memberName) {
@@ -402,21 +400,6 @@ class VendorDistributionIT {
             }
         }
         return matches;
-    }
-
-    private static Exec.Result run(Object... command) {
-        return Exec.run(Stream.of(command).map(Object::toString).toList(), Map.of(), "");
-    }
-
-    private static String succeed(Exec.Result result) {
-        assertEquals(0, result.exitCode(), result::toString);
-        return result.stdout();
-    }
-
-    private static void assertFails(String expectedError, Exec.Result result) {
-        assertTrue(
-                result.exitCode() != 0 && result.stderr().contains(expectedError),
-                result::toString);
     }
 
     private static void assertContains(String expected, String text) {

@@ -37,7 +37,6 @@ import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.Collectors;
 
 /**
  * Runs {@code etcd grpc-proxy} as a process: each implementation in front of the other's member,
@@ -195,15 +194,11 @@ final class ProxyIT {
                         "--key",
                         certificates.key("client"),
                         url);
-        Exec.Result result = Exec.run(curl, Map.of(), "");
-        assertEquals(0, result.exitCode(), result::stderr);
-        return result.stdout();
+        return Exec.run(curl, Map.of(), "").output();
     }
 
     private static String etcdctl(String endpoint, String... args) {
-        Exec.Result result = tryEtcdctl(endpoint, args);
-        assertEquals(0, result.exitCode(), result::stderr);
-        return result.stdout();
+        return tryEtcdctl(endpoint, args).output();
     }
 
     private static Exec.Result tryEtcdctl(String endpoint, String... args) {
@@ -221,7 +216,10 @@ final class ProxyIT {
         try (FaultInjectingCluster cluster =
                         new FaultInjectingCluster(members, "tcp", List.of("file", "file", "file"));
                 ProxyProcess proxy =
-                        new ProxyProcess(Binaries.quorate(), endpoints(cluster), List.of())) {
+                        new ProxyProcess(
+                                Binaries.quorate(),
+                                String.join(",", cluster.endpoints()),
+                                List.of())) {
             List<RegisterClient> registerClients = new ArrayList<>();
             List<Thread> workers = new ArrayList<>();
             for (int i = 1; i <= 4; i++) {
@@ -244,19 +242,14 @@ final class ProxyIT {
             for (Thread worker : workers) {
                 worker.join();
             }
-            putLastKey(clients.getFirst());
+            Wait.retry(
+                    StatusRuntimeException.class, () -> clients.getFirst().kv().put(LAST_KEY, ""));
             verify(registerClients);
             verify(watches);
         } finally {
             stopSignal.countDown();
             clients.forEach(Client::close);
         }
-    }
-
-    private static String endpoints(FaultInjectingCluster cluster) {
-        return cluster.nodes().stream()
-                .map(FaultInjectingCluster.Node::endpoint)
-                .collect(Collectors.joining(","));
     }
 
     private void runUntilStopped(RegisterClient registerClient) {
@@ -279,28 +272,15 @@ final class ProxyIT {
         Random random = new Random(SEED);
         for (int i = 0; i < KILL_COUNT; i++) {
             sleepUnlessStopped(500 + random.nextInt(1000));
-            List<FaultInjectingCluster.Node> nodes = cluster.nodes();
-            FaultInjectingCluster.Node randomNode = nodes.get(random.nextInt(nodes.size()));
-            FaultInjectingCluster.Node victim =
-                    i == 0 ? cluster.leader().orElse(randomNode) : randomNode;
+            List<Member> all = cluster.members();
+            Member randomMember = all.get(random.nextInt(all.size()));
+            Member victim = i == 0 ? cluster.leader().orElse(randomMember) : randomMember;
             victim.kill();
             sleepUnlessStopped(random.nextInt(1000));
-            victim.start();
-            Wait.until(() -> victim.status().isPresent(), () -> " after a kill; seed " + SEED);
-        }
-    }
-
-    private static void putLastKey(Client client) {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(RECOVERY_SECONDS);
-        while (true) {
-            try {
-                client.kv().put(LAST_KEY, "");
-                return;
-            } catch (StatusRuntimeException e) {
-                if (System.nanoTime() - deadline > 0) {
-                    throw new AssertionError("no write succeeded; seed " + SEED, e);
-                }
-            }
+            victim.launch();
+            Wait.until(
+                    () -> FaultInjectingCluster.status(victim).isPresent(),
+                    () -> " after a kill; seed " + SEED);
         }
     }
 

@@ -62,13 +62,8 @@ final class ExternalAuthenticationIT {
         for (String name : List.of("ldap", "oidc")) {
             Path plugin =
                     BASE.resolve("distribution/plugins/%1$s/target/plugin/%1$s".formatted(name));
-            assertSucceeds(
-                    run(
-                            Binaries.quorate(),
-                            "plugins",
-                            pluginsDirFlag(),
-                            "install",
-                            plugin.toString()));
+            run(Binaries.quorate(), "plugins", pluginsDirFlag(), "install", plugin.toString())
+                    .output();
         }
     }
 
@@ -89,8 +84,7 @@ final class ExternalAuthenticationIT {
         checkHttpApis(member);
         try (var proxy = new ProxyProcess(Binaries.quorate(), member.endpoint(), List.of())) {
             String endpoint = "--endpoints=" + proxy.endpoint();
-            assertSucceeds(
-                    etcdctl(Binaries.etcdctl37(), endpoint, ALICE, "put", "/app/proxy", "1"));
+            etcdctl(Binaries.etcdctl37(), endpoint, ALICE, "put", "/app/proxy", "1").output();
         }
         checkAuditLog(member);
         checkDirectoryOutage(cluster, member);
@@ -131,8 +125,7 @@ final class ExternalAuthenticationIT {
                 "need cluster protocol version 3", post(member, "/v3/kv/put", token, PUT).body());
         member.stop();
 
-        assertSucceeds(
-                run(Binaries.quorateEtcdutl(), "rollback", "--data-dir=" + member.dataDir()));
+        run(Binaries.quorateEtcdutl(), "rollback", "--data-dir=" + member.dataDir()).output();
         Member etcd =
                 members.start(
                         "etcd",
@@ -143,7 +136,7 @@ final class ExternalAuthenticationIT {
         String endpoint = "--endpoints=" + etcd.endpoint();
         assertContains(
                 "/app/json",
-                assertSucceeds(etcdctl(Binaries.etcdctl37(), endpoint, ROOT, "get", "/app/json")));
+                etcdctl(Binaries.etcdctl37(), endpoint, ROOT, "get", "/app/json").output());
         assertContains("user name is empty", post(etcd, "/v3/kv/put", token, PUT).body());
     }
 
@@ -164,38 +157,33 @@ final class ExternalAuthenticationIT {
     private void checkEtcdctl(Cluster cluster, Member member) {
         String endpoint = "--endpoints=" + member.endpoint();
         for (Path etcdctl : List.of(Binaries.etcdctl34(), Binaries.etcdctl37())) {
-            assertSucceeds(etcdctl(etcdctl, endpoint, ALICE, "put", "/app/a", "1"));
+            etcdctl(etcdctl, endpoint, ALICE, "put", "/app/a", "1").output();
             assertDenied(etcdctl(etcdctl, endpoint, ALICE, "put", "/other", "1"));
-            assertFails(
-                    "authentication failed",
-                    etcdctl(etcdctl, endpoint, "--user=alice:wrong", "get", "/app/a"));
+            etcdctl(etcdctl, endpoint, "--user=alice:wrong", "get", "/app/a")
+                    .assertFails("authentication failed");
         }
-        String lease =
-                assertSucceeds(cluster.etcdctl(ALICE, "lease", "grant", "600")).split(" ", -1)[1];
-        assertSucceeds(cluster.etcdctl(ALICE, "put", "/app/leased", "1", "--lease=" + lease));
-        assertSucceeds(cluster.etcdctl(ALICE, "lease", "keep-alive", "--once", lease));
-        assertSucceeds(cluster.etcdctl(ALICE, "lease", "revoke", lease));
-        assertSucceeds(cluster.etcdctl(ALICE, "lock", "/app/lock", "true"));
+        String lease = cluster.etcdctl(ALICE, "lease", "grant", "600").output().split(" ", -1)[1];
+        cluster.etcdctl(ALICE, "put", "/app/leased", "1", "--lease=" + lease).output();
+        cluster.etcdctl(ALICE, "lease", "keep-alive", "--once", lease).output();
+        cluster.etcdctl(ALICE, "lease", "revoke", lease).output();
+        cluster.etcdctl(ALICE, "lock", "/app/lock", "true").output();
         // The command that etcdctl runs for the first event fails, which ends the watch.
         assertContains(
                 "/app/a",
                 cluster.etcdctl(ALICE, "watch", "/app/a", "--rev=1", "--", "false").stdout());
 
         // The directory has a user called root, who is a developer.
-        assertFails(
-                "authentication failed",
-                cluster.etcdctl("--user=root:" + Slapd.PASSWORD, "user", "list"));
+        cluster.etcdctl("--user=root:" + Slapd.PASSWORD, "user", "list")
+                .assertFails("authentication failed");
         assertDenied(cluster.etcdctl("--user=Root:" + Slapd.PASSWORD, "user", "list"));
         assertEquals(
-                "root\n",
-                assertSucceeds(cluster.etcdctl("--user=bob:" + Slapd.PASSWORD, "user", "list")));
+                "root\n", cluster.etcdctl("--user=bob:" + Slapd.PASSWORD, "user", "list").output());
     }
 
     private void checkOidc(Cluster cluster, Member member) throws IOException {
         String token = issuer.token("dave", "developers");
-        assertSucceeds(cluster.etcdctlAt(member, "--user=oidc:" + token, "put", "/app/b", "1"));
-        assertSucceeds(
-                cluster.etcdctlAt(member, "--auth-jwt-token=" + token, "put", "/app/b", "2"));
+        cluster.etcdctlAt(member, "--user=oidc:" + token, "put", "/app/b", "1").output();
+        cluster.etcdctlAt(member, "--auth-jwt-token=" + token, "put", "/app/b", "2").output();
         assertDenied(cluster.etcdctlAt(member, "--auth-jwt-token=" + token, "put", "/other", "1"));
         assertEquals(200, post(member, "/v3/kv/put", "Bearer " + token, PUT).statusCode());
         assertEquals(
@@ -253,8 +241,8 @@ final class ExternalAuthenticationIT {
         slapd.stop();
         try {
             member.start();
-            assertSucceeds(cluster.etcdctlWithRetry("etcdserver:", ROOT, "put", "/outage", "1"));
-            assertSucceeds(cluster.etcdctlAt(member, ROOT, "get", "/outage"));
+            cluster.etcdctlWithRetry("etcdserver:", ROOT, "put", "/outage", "1").output();
+            cluster.etcdctlAt(member, ROOT, "get", "/outage").output();
             assertContains("authentication plugin failed", authenticate(member, "/v3").body());
             member.awaitLog("\"plugin\":\"ldap\",\"operation\":\"authenticate\"");
 
@@ -276,13 +264,12 @@ final class ExternalAuthenticationIT {
             assertEquals(200, post(cluster.member(name), "/v3/kv/put", token, PUT).statusCode());
         }
         leader.kill();
-        assertSucceeds(cluster.etcdctlWithRetry("etcdserver:", ALICE, "put", "/app/after", "1"));
+        cluster.etcdctlWithRetry("etcdserver:", ALICE, "put", "/app/after", "1").output();
 
         // The restarted member replays the entries of external users without a plugin.
         leader.removeFlags("--authentication-").start();
-        assertContains(
-                "/app/after", assertSucceeds(cluster.etcdctlAt(leader, ROOT, "get", "/app/after")));
-        assertEquals("", assertSucceeds(cluster.etcdctlAt(leader, ROOT, "get", "/other")));
+        assertContains("/app/after", cluster.etcdctlAt(leader, ROOT, "get", "/app/after").output());
+        assertEquals("", cluster.etcdctlAt(leader, ROOT, "get", "/other").output());
         for (String name : NAMES) {
             if (name.equals(leader.name())) continue;
             assertEquals(200, post(cluster.member(name), "/v3/kv/put", token, PUT).statusCode());
@@ -317,11 +304,11 @@ final class ExternalAuthenticationIT {
                         "role add app",
                         "role grant-permission app readwrite /app/ --prefix",
                         "auth enable")) {
-            assertSucceeds(
-                    etcdctl(
+            etcdctl(
                             Binaries.etcdctl37(),
                             "--endpoints=" + member.endpoint(),
-                            command.split(" ", -1)));
+                            command.split(" ", -1))
+                    .output();
         }
     }
 
@@ -400,19 +387,8 @@ final class ExternalAuthenticationIT {
         return Base64.getEncoder().encodeToString(text.getBytes(UTF_8));
     }
 
-    private static String assertSucceeds(Exec.Result result) {
-        assertEquals(0, result.exitCode(), result::toString);
-        return result.stdout();
-    }
-
     private static void assertDenied(Exec.Result result) {
-        assertFails("permission denied", result);
-    }
-
-    private static void assertFails(String expectedError, Exec.Result result) {
-        assertTrue(
-                result.exitCode() != 0 && result.stderr().contains(expectedError),
-                result::toString);
+        result.assertFails("permission denied");
     }
 
     private static void assertContains(String expected, String text) {

@@ -221,7 +221,7 @@ final class SecurityIT {
         Cluster cluster = new Cluster(members, Binaries.quorate());
         List<String> names = List.of("a", "b", "c");
         for (String name : names) {
-            cluster.withMember(name, "--bcrypt-cost=4", "--election-timeout=3000");
+            cluster.withMember(name, "--bcrypt-cost=4");
         }
         Member leader = cluster.start().awaitLeader();
         Member follower =

@@ -88,8 +88,6 @@ final class V2ClusterIT {
         List<String> command =
                 new ArrayList<>(List.of("curl", "-sS", "--noproxy", "*", "-w", " %{http_code}"));
         command.addAll(List.of(args));
-        Exec.Result result = Exec.run(command, Map.of(), "");
-        assertEquals(0, result.exitCode(), result::stderr);
-        return result.stdout();
+        return Exec.run(command, Map.of(), "").output();
     }
 }

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.e2e.framework.FaultInjectingCluster;
+import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.RawHttpConnection;
 import io.quorate.testing.Wait;
@@ -47,16 +48,16 @@ final class V2KillIT {
     /** Sets its own keys to increasing numbers, and appends the same numbers to a queue. */
     private final class Writer implements Runnable {
         private final String name;
-        private final List<FaultInjectingCluster.Node> nodes;
+        private final List<Member> all;
         private final Map<String, Integer> lastAcknowledged = new TreeMap<>();
         private final Set<Integer> enqueuedValues = new HashSet<>();
-        private int nodeIndex;
+        private int memberIndex;
         private RawHttpConnection connection;
 
-        Writer(int number, List<FaultInjectingCluster.Node> nodes) {
+        Writer(int number, List<Member> all) {
             this.name = "w" + number;
-            this.nodes = nodes;
-            this.nodeIndex = number % nodes.size();
+            this.all = all;
+            this.memberIndex = number % all.size();
         }
 
         @Override
@@ -81,7 +82,7 @@ final class V2KillIT {
         private boolean trySend(V2Request request) {
             try {
                 if (connection == null) {
-                    connection = new RawHttpConnection(nodes.get(nodeIndex).clientPort());
+                    connection = new RawHttpConnection(all.get(memberIndex).clientPort());
                 }
                 int status = request.exchange(connection).status();
                 connection.readBody();
@@ -96,7 +97,7 @@ final class V2KillIT {
         }
 
         private void failOver() {
-            nodeIndex = (nodeIndex + 1) % nodes.size();
+            memberIndex = (memberIndex + 1) % all.size();
             try {
                 if (connection != null) connection.close();
             } catch (IOException e) {
@@ -127,29 +128,27 @@ final class V2KillIT {
     void acknowledgedWritesSurviveKillAndMemberReplacement() throws Exception {
         List<String> storagePlugins = List.of("file", "xodus", "file");
         try (var cluster = new FaultInjectingCluster(members, "tcp", storagePlugins)) {
-            List<FaultInjectingCluster.Node> nodes = cluster.nodes();
+            List<Member> all = cluster.members();
             List<Writer> writers = new ArrayList<>();
-            for (int i = 0; i < WRITERS; i++) writers.add(new Writer(i, nodes));
+            for (int i = 0; i < WRITERS; i++) writers.add(new Writer(i, all));
             List<FutureTask<Writer>> tasks =
                     writers.stream().map(writer -> new FutureTask<>(writer, writer)).toList();
             tasks.forEach(Thread::startVirtualThread);
 
             awaitMoreWrites();
-            nodes.getFirst().kill();
+            all.getFirst().kill();
             awaitMoreWrites();
-            nodes.getFirst().start();
+            all.getFirst().launch();
             awaitMoreWrites();
-            Wait.until(
-                    () -> cluster.tryReplace(nodes.get(1)), () -> ": replacing the second member");
+            Wait.until(() -> cluster.tryReplace(all.get(1)), () -> ": replacing the second member");
             awaitMoreWrites();
             stopped = true;
             // Rethrows the exception of a writer that has died.
             for (FutureTask<Writer> task : tasks) task.get();
 
             Wait.until(
-                    () -> dumpStores(nodes).distinct().count() == 1,
-                    () -> ": " + formatDumps(nodes));
-            try (RawHttpConnection connection = new RawHttpConnection(nodes.get(1).clientPort())) {
+                    () -> dumpStores(all).distinct().count() == 1, () -> ": " + formatDumps(all));
+            try (RawHttpConnection connection = new RawHttpConnection(all.get(1).clientPort())) {
                 for (Writer writer : writers) writer.assertAcknowledgedWritesPresent(connection);
             }
         }
@@ -170,21 +169,22 @@ final class V2KillIT {
                 .toList();
     }
 
-    private static String formatDumps(List<FaultInjectingCluster.Node> nodes) {
-        return String.join("\n", dumpStores(nodes).toList());
+    private static String formatDumps(List<Member> all) {
+        return String.join("\n", dumpStores(all).toList());
     }
 
     /** Returns each member's index and keys, or the error if it is not reachable yet. */
-    private static Stream<String> dumpStores(List<FaultInjectingCluster.Node> nodes) {
-        return nodes.stream()
-                .map(node -> {
-                    try (RawHttpConnection connection = new RawHttpConnection(node.clientPort())) {
+    private static Stream<String> dumpStores(List<Member> all) {
+        return all.stream()
+                .map(member -> {
+                    try (RawHttpConnection connection =
+                            new RawHttpConnection(member.clientPort())) {
                         RawHttpConnection.ResponseHead head =
                                 V2Request.get("/", "recursive=true&quorum=true")
                                         .exchange(connection);
                         return head.header("x-etcd-index") + connection.readBody();
                     } catch (IOException e) {
-                        return node.name + ": " + e;
+                        return member.name() + ": " + e;
                     }
                 });
     }

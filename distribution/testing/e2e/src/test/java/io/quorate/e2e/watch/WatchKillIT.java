@@ -35,7 +35,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * form the complete history, with every acknowledged write and no revision split across responses.
  * {@code -Dkills=N} makes the run longer.
  */
-@Tag("nightly")
+@Tag("ci")
 final class WatchKillIT {
     private static final int KILLS = Integer.getInteger("kills", 3);
     private static final int WATCHERS = 4;

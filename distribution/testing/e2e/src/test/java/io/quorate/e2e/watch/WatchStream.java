@@ -10,6 +10,7 @@ import io.quorate.api.proto.WatchRequest;
 import io.quorate.api.proto.WatchResponse;
 import io.quorate.api.proto.mvcc.Event;
 import io.quorate.e2e.framework.EtcdClient;
+import io.quorate.testing.Wait;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -117,13 +118,13 @@ final class WatchStream implements AutoCloseable {
      * request is repeated, because a server ignores it while the watch is still catching up.
      */
     void awaitProgress(long revision) {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
-        while (!hasReached(revision)) {
+        Wait.until(() -> {
+            if (hasReached(revision)) return true;
             if (isClosed()) throw new AssertionError("the stream closed", closeCause);
-            if (System.nanoTime() > deadline) throw new AssertionError("no progress");
             requestProgress();
             pause();
-        }
+            return false;
+        });
     }
 
     private synchronized void pause() {
