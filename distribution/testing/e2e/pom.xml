@@ -241,6 +241,7 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <!-- For the test kit's Certificates. -->
       <groupId>org.bouncycastle</groupId>
       <artifactId>bcpkix-jdk18on</artifactId>
       <scope>test</scope>

@@ -1,7 +1,11 @@
 package io.quorate.api.tls;
 
+import static io.quorate.api.tls.TlsConfigs.issue;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.quorate.testing.Certificates;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -23,9 +27,7 @@ final class HandshakeThreadTest {
     /** The engine selects the protocol in the step that also signs the handshake. */
     @Test
     void listenerDoesNotComputeHandshakesOnACarrier(@TempDir Path directory) throws Exception {
-        var tls =
-                new TlsContexts(
-                        new TestCertificateAuthority(directory).issue("a", "a"), TlsPolicy.DEFAULT);
+        var tls = new TlsContexts(issue(new Certificates(directory), "a", "a"), TlsPolicy.DEFAULT);
         var computingThread = new CompletableFuture<Thread>();
         SSLEngine server = tls.listenerContext("rejected").createSSLEngine("127.0.0.1", 1);
         server.setHandshakeApplicationProtocolSelector((_, offered) -> {

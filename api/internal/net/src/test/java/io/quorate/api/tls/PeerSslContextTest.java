@@ -1,5 +1,7 @@
 package io.quorate.api.tls;
 
+import static io.quorate.api.tls.TlsConfigs.issue;
+
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -7,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.tls.x509.InsecureTrustManager;
+import io.quorate.testing.Certificates;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -45,19 +48,19 @@ final class PeerSslContextTest {
     private static final String NO_KEY =
             CryptoPluginExtension.PLUGIN.equals("conscrypt") ? ":NO_" : "handshake_failure";
 
-    private TestCertificateAuthority authority;
+    private Certificates authority;
     private SSLContext server;
     private SSLContext client;
 
     @BeforeEach
     void createContexts(@TempDir Path directory) throws Exception {
-        authority = new TestCertificateAuthority(directory);
-        server = issue("server", HERE).peerServerContext();
-        client = issue("client", HERE).peerClientContext();
+        authority = new Certificates(directory);
+        server = contexts("server", HERE).peerServerContext();
+        client = contexts("client", HERE).peerClientContext();
     }
 
-    private TlsContexts issue(String name, String host) throws Exception {
-        return new TlsContexts(authority.issue(name, name, host), TlsPolicy.DEFAULT);
+    private TlsContexts contexts(String name, String host) throws Exception {
+        return new TlsContexts(issue(authority, name, name, host), TlsPolicy.DEFAULT);
     }
 
     @ParameterizedTest
@@ -112,7 +115,7 @@ final class PeerSslContextTest {
     void socketsCheckTheCurrentCertificateOfEachEnd(String end) throws Exception {
         try (SSLServerSocket listener = listen()) {
             assertTrue(connects(listener));
-            authority.issue(end, end, ELSEWHERE);
+            issue(authority, end, end, ELSEWHERE);
             assertFalse(connects(listener));
         }
     }
@@ -120,7 +123,7 @@ final class PeerSslContextTest {
     @Test
     void everyObjectStartsWithTheConfiguredVersions() throws Exception {
         var contexts =
-                new TlsContexts(authority.issue("a", "a"), new TlsPolicy("TLS1.3", "", List.of()));
+                new TlsContexts(issue(authority, "a", "a"), new TlsPolicy("TLS1.3", "", List.of()));
         String[] expected = {"TLSv1.3"};
         for (SSLContext context :
                 List.of(contexts.peerServerContext(), contexts.peerClientContext())) {
@@ -140,7 +143,7 @@ final class PeerSslContextTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void renegotiationEndsTheConnection(boolean serverIsUnderTest) throws Exception {
-        TlsConfig files = authority.issue("other", "other", HERE);
+        TlsConfig files = issue(authority, "other", "other", HERE);
         SSLContext other =
                 CryptoPluginExtension.jdkContext(
                         CryptoPluginExtension.readKeys(

@@ -1,5 +1,7 @@
 package io.quorate.api.tls;
 
+import static io.quorate.api.tls.TlsConfigs.issue;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -8,6 +10,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_16;
 
 import io.quorate.api.tls.pem.Pem;
+import io.quorate.testing.Certificates;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -32,19 +35,19 @@ import javax.net.ssl.SSLException;
 final class RevocationTest {
     private static final String HOST = "127.0.0.1";
 
-    private TestCertificateAuthority authority;
+    private Certificates authority;
     private List<TlsConfig> clients;
     private Path file;
 
     @BeforeEach
     void issueCertificates(@TempDir Path directory) throws Exception {
-        authority = new TestCertificateAuthority(directory);
+        authority = new Certificates(directory);
         clients =
                 List.of(
-                        authority.issue("0", "0", HOST),
-                        authority.issue("1", "1", HOST),
-                        authority.issue("2", "2", HOST),
-                        authority.issue("3", "3", HOST));
+                        issue(authority, "0", "0", HOST),
+                        issue(authority, "1", "1", HOST),
+                        issue(authority, "2", "2", HOST),
+                        issue(authority, "3", "3", HOST));
         file = directory.resolve("lists");
     }
 
@@ -126,14 +129,14 @@ final class RevocationTest {
 
     private String part(String name) throws Exception {
         int number = Integer.parseInt("0" + name.replaceAll("\\D", ""));
-        Path list = number == 0 ? authority.writeCrl() : authority.writeCrl(clients.get(number));
-        byte[] der = Files.readAllBytes(list);
+        String list = number == 0 ? authority.revoke() : authority.revoke(String.valueOf(number));
+        byte[] der = Files.readAllBytes(Path.of(list));
         String pem = Pem.block("X509 CRL", der);
         return switch (name.replaceAll("\\d", "")) {
             case "" -> "";
             case "newline" -> "\n";
             case "text" -> "0 days left\n\tIssuer: CN = \u00c9\n";
-            case "certificate" -> Files.readString(authority.certificate());
+            case "certificate" -> Files.readString(authority.caFile());
             case "der" -> new String(der, ISO_8859_1);
             case "halfDer" -> new String(der, 0, der.length / 2, ISO_8859_1);
             case "pem" -> pem;

@@ -1,10 +1,14 @@
 package io.quorate.api.tls;
 
+import static io.quorate.api.tls.TlsConfigs.issue;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.testing.Certificates;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -35,14 +39,14 @@ final class SharedContextTest {
     private static final String HOST = "127.0.0.1";
 
     private final AtomicInteger fullHandshakes = new AtomicInteger();
-    private TestCertificateAuthority authority;
+    private Certificates authority;
     private TlsContexts member;
     private SSLContext other;
 
     @BeforeEach
     void createContexts(@TempDir Path directory) throws Exception {
-        authority = new TestCertificateAuthority(directory);
-        TlsConfig config = authority.issue("a", "a", HOST, "etcd_1.example");
+        authority = new Certificates(directory);
+        TlsConfig config = issue(authority, "a", "a", HOST, "etcd_1.example");
         member = new TlsContexts(config, TlsPolicy.DEFAULT);
         TrustManager counter =
                 new X509TrustManager() {
@@ -81,11 +85,11 @@ final class SharedContextTest {
 
         assertNotSame(first, member.withClientAddressCheck().serverContext());
 
-        authority.issue("a", "renewed", HOST);
+        issue(authority, "a", "renewed", HOST);
         SSLContext second = member.serverContext();
         assertNotSame(first, second);
 
-        Files.writeString(authority.certificate(), "\n", StandardOpenOption.APPEND);
+        Files.writeString(authority.caFile(), "\n", StandardOpenOption.APPEND);
         assertNotSame(second, member.serverContext());
     }
 

@@ -1,5 +1,8 @@
 package io.quorate.api.tls;
 
+import static io.quorate.api.tls.TlsConfigs.issue;
+import static io.quorate.api.tls.TlsConfigs.withTrustedCa;
+
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -12,6 +15,7 @@ import io.quorate.api.tls.pem.Pem;
 import io.quorate.api.tls.x509.HostNameMatcher;
 import io.quorate.api.tls.x509.ReloadingCaFile;
 import io.quorate.api.tls.x509.TestCertificateBuilder;
+import io.quorate.testing.Certificates;
 
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -60,16 +64,15 @@ import javax.net.ssl.SSLSocket;
 final class TlsContextsTest {
     @TempDir static Path directory;
 
-    private static TestCertificateAuthority authority;
+    private static Certificates authority;
     private static TlsConfig memberA;
     private static TlsConfig memberB;
 
     @BeforeAll
     static void issueCertificates() throws Exception {
-        authority =
-                new TestCertificateAuthority(Files.createDirectory(directory.resolve("trusted")));
-        memberA = authority.issue("a", "a", "127.0.0.1", "localhost");
-        memberB = authority.issue("b", "b", "127.0.0.1");
+        authority = new Certificates(Files.createDirectory(directory.resolve("trusted")));
+        memberA = issue(authority, "a", "a", "127.0.0.1", "localhost");
+        memberB = issue(authority, "b", "b", "127.0.0.1");
     }
 
     /**
@@ -230,9 +233,8 @@ final class TlsContextsTest {
     @Tag("TL-02")
     @Tag("TL-03")
     void certificateFromUntrustedCaIsRejected() throws Exception {
-        TestCertificateAuthority otherCa =
-                new TestCertificateAuthority(Files.createDirectory(directory.resolve("elsewhere")));
-        TlsConfig untrustedConfig = otherCa.issue("x", "b", "127.0.0.1");
+        var otherCa = new Certificates(Files.createDirectory(directory.resolve("elsewhere")));
+        TlsConfig untrustedConfig = issue(otherCa, "x", "b", "127.0.0.1");
         TlsConfig untrustedClientConfig =
                 new TlsConfig(
                         untrustedConfig.certificate(),
@@ -257,11 +259,11 @@ final class TlsContextsTest {
     @Test
     @Tag("TL-05")
     void clientAddressMustMatchCertificate() throws Exception {
-        TlsConfig otherAddressConfig = authority.issue("e", "e", "10.9.8.7");
+        TlsConfig otherAddressConfig = issue(authority, "e", "e", "10.9.8.7");
         String result = handshake(memberA, otherAddressConfig);
         assertTrue(
                 result.contains("x509: certificate is valid for 10.9.8.7, not 127.0.0.1"), result);
-        TlsConfig wildcardConfig = authority.issue("n", "n", "*.elsewhere.example");
+        TlsConfig wildcardConfig = issue(authority, "n", "n", "*.elsewhere.example");
         result = handshake(memberA, wildcardConfig);
         assertTrue(
                 result.contains(
@@ -284,15 +286,15 @@ final class TlsContextsTest {
         assertTrue(handshake(skipSanConfig, wildcardConfig).startsWith("CN=n "));
         // A certificate without SANs matches any address, and a DNS name matches if it resolves to
         // the client.
-        assertTrue(handshake(memberA, authority.issue("o", "o")).startsWith("CN=o "));
-        assertTrue(handshake(memberA, authority.issue("l", "l", "localhost")).startsWith("CN=l "));
+        assertTrue(handshake(memberA, issue(authority, "o", "o")).startsWith("CN=o "));
+        assertTrue(handshake(memberA, issue(authority, "l", "l", "localhost")).startsWith("CN=l "));
     }
 
     @Test
     @Tag("DN-06")
     @Tag("TL-19")
     void serverCertificateMayMatchDiscoveryDomain() throws Exception {
-        TlsConfig domainConfig = authority.issue("domain", "domain", "example.com");
+        TlsConfig domainConfig = issue(authority, "domain", "domain", "example.com");
         String error = verifiedServerName(domainConfig, memberB);
         assertTrue(error.contains("because it doesn't contain any IP SANs"), error);
         assertEquals(
@@ -345,7 +347,7 @@ final class TlsContextsTest {
                 withRestrictions(memberA, Optional.empty(), List.of("b", "c"), List.of());
         TlsConfig client = withRestrictions(memberB, Optional.empty(), List.of("a"), List.of());
         assertTrue(handshake(allowedNamesConfig, client).startsWith("CN=b "));
-        TlsConfig otherConfig = authority.issue("d", "d", "127.0.0.1");
+        TlsConfig otherConfig = issue(authority, "d", "d", "127.0.0.1");
         String result = handshake(allowedNamesConfig, otherConfig);
         assertTrue(result.contains("client certificate authentication failed"), result);
         TlsConfig allowedHostsConfig =
@@ -377,14 +379,14 @@ final class TlsContextsTest {
     @Tag("FL-70")
     @Tag("T30")
     void revocationAppliesToNextConnection() throws Exception {
-        Path crlFile = authority.writeCrl();
+        Path crlFile = Path.of(authority.revoke());
         TlsContexts server =
                 new TlsContexts(
                         withRestrictions(memberA, Optional.of(crlFile), List.of(), List.of()),
                         TlsPolicy.DEFAULT);
         TlsContexts client = new TlsContexts(memberB, TlsPolicy.DEFAULT);
         assertTrue(handshake(server, client).startsWith("CN=b "));
-        authority.writeCrl(memberB);
+        Files.copy(Path.of(authority.revoke("b")), crlFile, StandardCopyOption.REPLACE_EXISTING);
         String result = handshake(server, client);
         assertTrue(result.contains("transport: certificate serial "), result);
         assertTrue(result.contains(" revoked"), result);
@@ -395,8 +397,8 @@ final class TlsContextsTest {
     @Test
     @Tag("TL-09")
     void certificateFilesAreReloadedForEachHandshake() throws Exception {
-        TlsConfig oldConfig = authority.issue("old", "old", "127.0.0.1");
-        TlsConfig renewedConfig = authority.issue("renewed", "renewed", "127.0.0.1");
+        TlsConfig oldConfig = issue(authority, "old", "old", "127.0.0.1");
+        TlsConfig renewedConfig = issue(authority, "renewed", "renewed", "127.0.0.1");
         TlsContexts client = new TlsContexts(oldConfig, TlsPolicy.DEFAULT);
         TlsContexts server = new TlsContexts(memberA, TlsPolicy.DEFAULT);
         assertTrue(handshake(server, client).startsWith("CN=old "));
@@ -418,7 +420,7 @@ final class TlsContextsTest {
 
     @Test
     void keyPairIsParsedAgainOnlyWhenEitherFileChanges() throws Exception {
-        TlsConfig config = authority.issue("cached", "cached", "127.0.0.1");
+        TlsConfig config = issue(authority, "cached", "cached", "127.0.0.1");
         List<Path> files = List.of(config.certificate().get(), config.key().get());
         List<Path> otherFiles = List.of(memberA.certificate().get(), memberA.key().get());
         var keyPair = new ReloadingKeyPair(files.get(0), files.get(1), Optional.empty());
@@ -435,7 +437,7 @@ final class TlsContextsTest {
     /** Each load creates an exception, so one root cause means one load. */
     @Test
     void failedLoadIsRepeatedOnlyAfterADelayOrAChange() throws Exception {
-        TlsConfig config = authority.issue("failing", "failing", "127.0.0.1");
+        TlsConfig config = issue(authority, "failing", "failing", "127.0.0.1");
         Path key = config.key().get();
         byte[] correctKey = Files.readAllBytes(key);
         var nanos = new AtomicLong();
@@ -489,7 +491,7 @@ final class TlsContextsTest {
         Path file = directory.resolve("nameless.pem");
         String nameless =
                 new TestCertificateBuilder("nameless").subject().ca(1).selfSign().certificatePem();
-        Files.writeString(file, Files.readString(authority.certificate()) + nameless);
+        Files.writeString(file, Files.readString(authority.caFile()) + nameless);
         var error =
                 assertThrows(
                         GeneralSecurityException.class,
@@ -507,10 +509,9 @@ final class TlsContextsTest {
     @Test
     @Tag("TL-09")
     void caIsRotatedWithoutRestart() throws Exception {
-        TestCertificateAuthority newCa =
-                new TestCertificateAuthority(Files.createDirectory(directory.resolve("next")));
+        var newCa = new Certificates(Files.createDirectory(directory.resolve("next")));
         Path trustedCaFile = directory.resolve("trusted.pem");
-        String oldCaPem = Files.readString(authority.certificate());
+        String oldCaPem = Files.readString(authority.caFile());
         Files.writeString(trustedCaFile, oldCaPem);
         TlsContexts server =
                 new TlsContexts(withTrustedCa(memberA, trustedCaFile), TlsPolicy.DEFAULT);
@@ -518,36 +519,21 @@ final class TlsContextsTest {
         TlsContexts newCaClient =
                 new TlsContexts(
                         withTrustedCa(
-                                newCa.issue("b", "renewed", "127.0.0.1"), authority.certificate()),
+                                issue(newCa, "b", "renewed", "127.0.0.1"), authority.caFile()),
                         TlsPolicy.DEFAULT);
         assertTrue(handshake(server, oldCaClient).startsWith("CN=b "));
         String error = handshake(server, newCaClient);
         assertTrue(error.contains("unknown authority"), error);
         assertTrue(error.contains("the certificate is \"CN=renewed\""), error);
-        Files.writeString(trustedCaFile, oldCaPem + Files.readString(newCa.certificate()));
+        Files.writeString(trustedCaFile, oldCaPem + Files.readString(newCa.caFile()));
         assertTrue(handshake(server, oldCaClient).startsWith("CN=b "));
         assertTrue(handshake(server, newCaClient).startsWith("CN=renewed "));
-        Files.copy(newCa.certificate(), trustedCaFile, StandardCopyOption.REPLACE_EXISTING);
+        Files.copy(newCa.caFile(), trustedCaFile, StandardCopyOption.REPLACE_EXISTING);
         assertTrue(handshake(server, oldCaClient).contains("unknown authority"));
         // If the file cannot be read, the previous CAs remain in effect.
         Files.delete(trustedCaFile);
         assertTrue(handshake(server, oldCaClient).contains("unknown authority"));
         assertTrue(handshake(server, newCaClient).startsWith("CN=renewed "));
-    }
-
-    private static TlsConfig withTrustedCa(TlsConfig config, Path caFile) {
-        return new TlsConfig(
-                config.certificate(),
-                config.key(),
-                Optional.empty(),
-                Optional.empty(),
-                Optional.of(caFile),
-                true,
-                Optional.empty(),
-                List.of(),
-                List.of(),
-                false,
-                false);
     }
 
     @Test
@@ -725,7 +711,7 @@ final class TlsContextsTest {
 
     @Test
     void unchangedCaFileIsReadWithoutItsLock(@TempDir Path caDirectory) throws Exception {
-        var caFile = new ReloadingCaFile(new TestCertificateAuthority(caDirectory).certificate());
+        var caFile = new ReloadingCaFile(new Certificates(caDirectory).caFile());
         synchronized (caFile) {
             var concurrentRead = CompletableFuture.supplyAsync(caFile::currentTrustManager);
             assertSame(caFile.currentTrustManager(), concurrentRead.get(1, TimeUnit.MINUTES));

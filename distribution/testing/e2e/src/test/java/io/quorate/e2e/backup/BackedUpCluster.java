@@ -6,11 +6,11 @@ import io.quorate.api.client.Client;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.connection.ClientTlsConfig;
 import io.quorate.e2e.framework.Binaries;
-import io.quorate.e2e.framework.Certificates;
 import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
+import io.quorate.testing.Certificates;
 
 import java.nio.file.Path;
 import java.time.Duration;

@@ -11,11 +11,11 @@ import io.quorate.api.client.connection.ClientTlsConfig;
 import io.quorate.api.proto.DeleteRangeRequest;
 import io.quorate.api.proto.RangeResponse;
 import io.quorate.e2e.framework.Binaries;
-import io.quorate.e2e.framework.Certificates;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.Runbook;
 import io.quorate.e2e.framework.ServiceHost;
+import io.quorate.testing.Certificates;
 import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.BeforeEach;

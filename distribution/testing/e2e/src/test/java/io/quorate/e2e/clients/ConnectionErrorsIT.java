@@ -12,10 +12,10 @@ import io.quorate.api.client.connection.ClientTlsConfig;
 import io.quorate.api.client.connection.ConnectionException;
 import io.quorate.api.client.connection.ConnectionException.Reason;
 import io.quorate.e2e.framework.Binaries;
-import io.quorate.e2e.framework.Certificates;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
+import io.quorate.testing.Certificates;
 
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;

@@ -10,12 +10,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.joining;
 
 import io.quorate.e2e.framework.Binaries;
-import io.quorate.e2e.framework.Certificates;
 import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.WitnessState;
+import io.quorate.testing.Certificates;
 import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;

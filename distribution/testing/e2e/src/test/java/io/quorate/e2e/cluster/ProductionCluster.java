@@ -29,10 +29,10 @@ import io.quorate.api.proto.StatusRequest;
 import io.quorate.api.proto.StatusResponse;
 import io.quorate.api.proto.auth.Permission;
 import io.quorate.e2e.clients.JetcdScenario;
-import io.quorate.e2e.framework.Certificates;
 import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
+import io.quorate.testing.Certificates;
 
 import java.io.File;
 import java.io.IOException;

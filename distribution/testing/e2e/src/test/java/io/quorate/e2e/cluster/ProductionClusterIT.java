@@ -16,10 +16,10 @@ import io.quorate.e2e.clients.JetcdLeaseIT;
 import io.quorate.e2e.clients.JetcdScenario;
 import io.quorate.e2e.clients.JetcdWatchIT;
 import io.quorate.e2e.framework.Binaries;
-import io.quorate.e2e.framework.Certificates;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.ReleaseArtifacts;
+import io.quorate.testing.Certificates;
 
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;

@@ -11,7 +11,6 @@ import com.google.protobuf.ByteString;
 
 import io.quorate.api.proto.PutRequest;
 import io.quorate.e2e.framework.Binaries;
-import io.quorate.e2e.framework.Certificates;
 import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.EtcdClient;
 import io.quorate.e2e.framework.Exec;
@@ -20,6 +19,7 @@ import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.PeerNetwork;
 import io.quorate.e2e.framework.Runbook;
 import io.quorate.e2e.framework.ServiceHost;
+import io.quorate.testing.Certificates;
 import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;

@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.e2e.cluster.ProductionCluster;
 import io.quorate.e2e.framework.Binaries;
-import io.quorate.e2e.framework.Certificates;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.PeerNetwork;
 import io.quorate.e2e.framework.Processes;
+import io.quorate.testing.Certificates;
 
 import java.io.IOException;
 import java.nio.file.Files;

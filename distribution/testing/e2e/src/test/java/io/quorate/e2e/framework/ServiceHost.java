@@ -3,6 +3,8 @@ package io.quorate.e2e.framework;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.testing.Certificates;
+
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;

@@ -2,10 +2,10 @@ package io.quorate.e2e.helm;
 
 import io.quorate.e2e.clients.KubeApiServer;
 import io.quorate.e2e.framework.Binaries;
-import io.quorate.e2e.framework.Certificates;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.Processes;
+import io.quorate.testing.Certificates;
 
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -11,11 +11,11 @@ import io.quorate.api.proto.DeleteRangeRequest;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.e2e.framework.Binaries;
-import io.quorate.e2e.framework.Certificates;
 import io.quorate.e2e.framework.EtcdClient;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.RawHttpConnection;
+import io.quorate.testing.Certificates;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;

@@ -13,10 +13,11 @@ import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.proto.AlarmRequest;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.e2e.framework.Binaries;
-import io.quorate.e2e.framework.Certificates;
+import io.quorate.e2e.framework.EtcdctlRunner;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
+import io.quorate.testing.Certificates;
 import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;

@@ -5,13 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.e2e.framework.Binaries;
-import io.quorate.e2e.framework.Certificates;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.Runbook;
 import io.quorate.e2e.framework.ServiceHost;
 import io.quorate.e2e.monitoring.MonitoringFiles.Alert;
 import io.quorate.e2e.monitoring.PrometheusServer.Sample;
+import io.quorate.testing.Certificates;
 import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterAll;

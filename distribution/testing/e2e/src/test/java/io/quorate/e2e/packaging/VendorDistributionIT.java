@@ -9,13 +9,13 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.quorate.api.common.JsonReader;
 import io.quorate.e2e.framework.Binaries;
-import io.quorate.e2e.framework.Certificates;
 import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.ReleaseArtifacts;
 import io.quorate.plugin.ldap.Slapd;
+import io.quorate.testing.Certificates;
 
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Client;
 import io.quorate.e2e.framework.Binaries;
-import io.quorate.e2e.framework.Certificates;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.FaultInjectingCluster;
 import io.quorate.e2e.framework.Member;
@@ -21,6 +20,7 @@ import io.quorate.engine.checker.Operation;
 import io.quorate.engine.checker.RegisterModel;
 import io.quorate.engine.checker.RegisterModel.Input;
 import io.quorate.engine.checker.RegisterModel.Output;
+import io.quorate.testing.Certificates;
 import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;

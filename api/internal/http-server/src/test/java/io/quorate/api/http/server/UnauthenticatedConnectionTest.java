@@ -13,6 +13,7 @@ import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.tls.TlsConfig;
 import io.quorate.api.tls.TlsContexts;
 import io.quorate.api.tls.TlsPolicy;
+import io.quorate.testing.Certificates;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -25,11 +26,8 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.net.Socket;
 import java.net.SocketException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.KeyStore;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -50,25 +48,20 @@ final class UnauthenticatedConnectionTest {
     private final MemoryBudget budget = MemoryBudget.ofHeap(64 << 20);
     private HttpListener listener;
 
-    /** Creates one certificate that is the server's, the client's and their CA. */
+    /** Creates one certificate that is both the server's and the client's. */
     @BeforeAll
     static void createCertificate(@TempDir Path directory) throws Exception {
-        String keytool = Path.of(System.getProperty("java.home"), "bin", "keytool").toString();
-        List<String> command = new ArrayList<>(List.of(keytool, "-genkeypair", "-alias", "a"));
-        command.addAll(List.of("-keyalg", "EC", "-dname", "CN=a", "-ext", "san=ip:127.0.0.1"));
-        command.addAll(List.of("-keystore", directory + "/store", "-storepass", "secret"));
-        assertEquals(0, new ProcessBuilder(command).start().waitFor());
-        char[] password = "secret".toCharArray();
-        KeyStore store = KeyStore.getInstance(directory.resolve("store").toFile(), password);
-        var certificate = pem(directory, "CERTIFICATE", store.getCertificate("a").getEncoded());
-        var key = pem(directory, "PRIVATE KEY", store.getKey("a", password).getEncoded());
+        var ca = new Certificates(directory);
+        ca.issueForJdk("a");
+        var certificate = Optional.of(Path.of(ca.certificate("a")));
+        var key = Optional.of(Path.of(ca.key("a")));
         var config =
                 new TlsConfig(
                         certificate,
                         key,
                         certificate,
                         key,
-                        certificate,
+                        Optional.of(ca.caFile()),
                         true,
                         Optional.empty(),
                         List.of(),
@@ -76,20 +69,6 @@ final class UnauthenticatedConnectionTest {
                         false,
                         false);
         mutualTls = new TlsContexts(config, TlsPolicy.DEFAULT);
-    }
-
-    private static Optional<Path> pem(Path directory, String type, byte[] der) throws IOException {
-        String text = Base64.getMimeEncoder().encodeToString(der);
-        return Optional.of(
-                Files.writeString(
-                        directory.resolve(type),
-                        "-----BEGIN "
-                                + type
-                                + "-----\n"
-                                + text
-                                + "\n-----END "
-                                + type
-                                + "-----\n"));
     }
 
     @AfterEach

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.tls.ClientSslContexts;
+import io.quorate.testing.Certificates;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -29,19 +30,15 @@ import java.net.ProtocolException;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.KeyStore;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
-import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
@@ -62,32 +59,14 @@ class HttpClientTest {
 
     @BeforeAll
     static void createCertificateForLocalhost(@TempDir Path keyDirectory) throws Exception {
-        Path keyStoreFile = keyDirectory.resolve("keys.p12");
-        List<String> keytoolCommand = new ArrayList<>();
-        keytoolCommand.add(Path.of(System.getProperty("java.home"), "bin", "keytool").toString());
-        keytoolCommand.addAll(
-                List.of("-genkeypair", "-alias", "a", "-keyalg", "EC", "-dname", "CN=a"));
-        keytoolCommand.addAll(List.of("-ext", "san=dns:localhost", "-storepass", "password"));
-        keytoolCommand.addAll(List.of("-keystore", keyStoreFile.toString()));
-        assertEquals(0, new ProcessBuilder(keytoolCommand).start().waitFor());
-        KeyStore keyStore = KeyStore.getInstance(keyStoreFile.toFile(), "password".toCharArray());
-        KeyManagerFactory keyManagerFactory = KeyManagerFactory.getInstance("PKIX");
-        keyManagerFactory.init(keyStore, "password".toCharArray());
-        serverContext = SSLContext.getInstance("TLS");
-        serverContext.init(keyManagerFactory.getKeyManagers(), null, null);
-        String base64Certificate =
-                Base64.getMimeEncoder().encodeToString(keyStore.getCertificate("a").getEncoded());
-        Path caFile = keyDirectory.resolve("ca.pem");
-        Files.writeString(
-                caFile,
-                "-----BEGIN CERTIFICATE-----\n"
-                        + base64Certificate
-                        + "\n-----END CERTIFICATE-----\n");
+        var ca = new Certificates(keyDirectory);
+        ca.issueForDnsNames("a", "localhost");
+        serverContext = ca.sslContext("a");
         trustingTls =
                 TlsLayer.of(
                         () ->
                                 ClientSslContexts.create(
-                                        Optional.of(caFile),
+                                        Optional.of(ca.caFile()),
                                         Optional.empty(),
                                         Optional.empty(),
                                         false),

@@ -11,7 +11,9 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
 import io.helidon.common.tls.Tls;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
+import io.quorate.testing.Certificates;
 
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -32,10 +34,7 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.KeyStore;
-import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,21 +42,28 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
-import javax.net.ssl.TrustManagerFactory;
 
 /** Tests gRPC and plain HTTP on one port, with and without TLS. */
 @Timeout(240)
 @Tag("ci")
 final class GrpcSharedPortIT {
-    private static final char[] PASSWORD = "not a secret".toCharArray();
-
     private static final String VERSION_JSON = "{\"etcdserver\":\"x\"}";
 
+    @TempDir static Path directory;
+    private static Certificates ca;
+    private static SSLContext context;
+
     private final ConformanceService service = new ConformanceService();
+
+    @BeforeAll
+    static void issueCertificate() throws Exception {
+        ca = new Certificates(directory);
+        ca.issueForJdk("server");
+        context = ca.sslContext("server");
+    }
 
     private static byte[] call(ManagedChannel channel, byte[] request) {
         return ClientCalls.blockingUnaryCall(
@@ -127,8 +133,7 @@ final class GrpcSharedPortIT {
         }
     }
 
-    private static Socket connectTls(SSLContext context, int port, String protocol)
-            throws IOException {
+    private static Socket connectTls(int port, String protocol) throws IOException {
         SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket("localhost", port);
         SSLParameters parameters = socket.getSSLParameters();
         parameters.setApplicationProtocols(new String[] {protocol});
@@ -171,23 +176,21 @@ final class GrpcSharedPortIT {
     @Tag("GS-03")
     @Tag("GS-19")
     @Tag("TL-16")
-    void tlsPortNegotiatesByAlpn(@TempDir Path dir) throws Exception {
-        Path keyStoreFile = createSelfSignedKeyStore(dir);
-        KeyStore keyStore = KeyStore.getInstance(keyStoreFile.toFile(), PASSWORD);
-        SSLContext context = createSslContext(keyStore);
+    void tlsPortNegotiatesByAlpn() throws Exception {
         Tls tls = Tls.builder().sslContext(context).build();
-        X509Certificate certificate = (X509Certificate) keyStore.getCertificate("server");
         try (GrpcTestServer server =
                         GrpcTestServer.start(
                                 GrpcServerSettings.DEFAULTS,
                                 Optional.of(tls),
                                 service.definition());
-                Socket http1Socket = connectTls(context, server.port(), "http/1.1");
-                Socket http2Socket = connectTls(context, server.port(), "h2")) {
+                Socket http1Socket = connectTls(server.port(), "http/1.1");
+                Socket http2Socket = connectTls(server.port(), "h2")) {
             ManagedChannel channel =
                     NettyChannelBuilder.forAddress("localhost", server.port())
                             .sslContext(
-                                    GrpcSslContexts.forClient().trustManager(certificate).build())
+                                    GrpcSslContexts.forClient()
+                                            .trustManager(ca.caFile().toFile())
+                                            .build())
                             .build();
             try {
                 byte[] largeResponse = call(channel, ConformanceService.bytes("big:1000000"));
@@ -205,10 +208,7 @@ final class GrpcSharedPortIT {
      * routes must be reachable over it.
      */
     @Test
-    void helidonRoutesAreServedOverHttp2(@TempDir Path dir) throws Exception {
-        SSLContext context =
-                createSslContext(
-                        KeyStore.getInstance(createSelfSignedKeyStore(dir).toFile(), PASSWORD));
+    void helidonRoutesAreServedOverHttp2() throws Exception {
         try (GrpcTestServer server =
                         GrpcTestServer.start(
                                 GrpcServerSettings.DEFAULTS,
@@ -244,10 +244,7 @@ final class GrpcSharedPortIT {
     }
 
     @Test
-    void clientThatStopsReadingDoesNotBlockShutdown(@TempDir Path dir) throws Exception {
-        SSLContext context =
-                createSslContext(
-                        KeyStore.getInstance(createSelfSignedKeyStore(dir).toFile(), PASSWORD));
+    void clientThatStopsReadingDoesNotBlockShutdown() throws Exception {
         Tls tls = Tls.builder().sslContext(context).build();
         for (Optional<Tls> optionalTls : List.of(Optional.<Tls>empty(), Optional.of(tls))) {
             try (GrpcTestServer server =
@@ -257,7 +254,7 @@ final class GrpcSharedPortIT {
                                     service.definition());
                     Socket socket =
                             optionalTls.isPresent()
-                                    ? connectTls(context, server.port(), "h2")
+                                    ? connectTls(server.port(), "h2")
                                     : new Socket(InetAddress.getLoopbackAddress(), server.port())) {
                 requestHugeResponse(socket.getOutputStream());
                 socket.getInputStream().skipNBytes(500_000);
@@ -308,51 +305,5 @@ final class GrpcSharedPortIT {
             ByteArrayOutputStream block, int prefix, int rest, String value) {
         block.write(prefix);
         writeLiteralField(block, rest, value);
-    }
-
-    private static Path createSelfSignedKeyStore(Path dir)
-            throws IOException, InterruptedException {
-        Path keyStoreFile = dir.resolve("server.p12");
-        Path keytool = Path.of(System.getProperty("java.home"), "bin", "keytool");
-        Process process =
-                new ProcessBuilder(
-                                keytool.toString(),
-                                "-genkeypair",
-                                "-alias",
-                                "server",
-                                "-keyalg",
-                                "EC",
-                                "-dname",
-                                "CN=localhost",
-                                "-ext",
-                                "san=dns:localhost,ip:127.0.0.1",
-                                "-storetype",
-                                "PKCS12",
-                                "-keystore",
-                                keyStoreFile.toString(),
-                                "-storepass",
-                                new String(PASSWORD))
-                        .redirectErrorStream(true)
-                        .start();
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertEquals(0, process.waitFor(), output);
-        assertTrue(Files.exists(keyStoreFile));
-        return keyStoreFile;
-    }
-
-    private static SSLContext createSslContext(KeyStore keyStore) throws Exception {
-        KeyManagerFactory keyManagerFactory =
-                KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-        keyManagerFactory.init(keyStore, PASSWORD);
-        KeyStore trustStore = KeyStore.getInstance("PKCS12");
-        trustStore.load(null, null);
-        trustStore.setCertificateEntry("server", keyStore.getCertificate("server"));
-        TrustManagerFactory trustManagerFactory =
-                TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-        trustManagerFactory.init(trustStore);
-        SSLContext context = SSLContext.getInstance("TLS");
-        context.init(
-                keyManagerFactory.getKeyManagers(), trustManagerFactory.getTrustManagers(), null);
-        return context;
     }
 }

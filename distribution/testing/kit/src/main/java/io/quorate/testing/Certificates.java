@@ -1,4 +1,4 @@
-package io.quorate.e2e.framework;
+package io.quorate.testing;
 
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.BasicConstraints;
@@ -7,19 +7,21 @@ import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
 import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.GeneralNamesBuilder;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
 import org.bouncycastle.cert.X509v2CRLBuilder;
 import org.bouncycastle.cert.X509v3CertificateBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
 import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.ContentSigner;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.bouncycastle.util.IPAddress;
 import org.bouncycastle.util.io.pem.PemObject;
 import org.bouncycastle.util.io.pem.PemWriter;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
 import java.math.BigInteger;
 import java.nio.file.Files;
@@ -28,7 +30,7 @@ import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.KeyStore;
-import java.security.cert.CertificateFactory;
+import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
 import java.time.Duration;
@@ -36,23 +38,31 @@ import java.time.Instant;
 import java.util.Date;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
-/** A certificate authority for tests. It writes certificates and P-256 keys as PEM files. */
+/**
+ * A certificate authority for tests. It writes certificates and P-256 keys as PEM files. Issuing a
+ * certificate under a name again replaces its files. Thread-safe for different names.
+ */
 public final class Certificates {
-    private static final String TRUST_STORE_PASSWORD = "password";
+    private static final String STORE_PASSWORD = "password";
     private static final X500Name ISSUER = new X500Name("CN=ca");
     private static final Duration VALIDITY = Duration.ofDays(2);
+
+    private static final String CRYPTO_PLUGIN = System.getProperty("crypto.plugin", "jdk");
 
     /** Only the JDK's provider accepts these without {@code digitalSignature}. */
     private static final int ENCIPHERMENT =
             KeyUsage.keyEncipherment
                     | KeyUsage.dataEncipherment
-                    | (Binaries.CRYPTO_PLUGIN.equals("jdk") ? 0 : KeyUsage.digitalSignature);
+                    | (CRYPTO_PLUGIN.equals("jdk") ? 0 : KeyUsage.digitalSignature);
 
     private static final Map<String, KeyPurposeId> EXTENDED_KEY_USAGES =
             Map.of(
@@ -60,38 +70,42 @@ public final class Certificates {
                     KeyPurposeId.id_kp_serverAuth,
                     "clientAuth",
                     KeyPurposeId.id_kp_clientAuth);
-    private static final GeneralName[] LOOPBACK_NAMES = {
-        new GeneralName(GeneralName.iPAddress, "127.0.0.1"), dnsName("localhost")
-    };
+    private static final String[] LOOPBACK_NAMES = {"127.0.0.1", "localhost"};
 
     private final Path directory;
-    private final Path trustStoreFile;
     private final KeyPair issuerKeyPair = generateKeyPair();
+    private final Map<String, Issued> issued = new ConcurrentHashMap<>();
+    private final X509Certificate issuer;
 
+    private record Issued(X509Certificate certificate, PrivateKey key) {}
+
+    /** Creates a CA that writes its files to an existing directory. */
     public Certificates(Path directory) throws Exception {
         this.directory = directory;
-        this.trustStoreFile = directory.resolve("trust.p12");
         var builder = certificateBuilder(ISSUER, issuerKeyPair, Instant.now());
         builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(true));
-        writePem(caFile(), "CERTIFICATE", signAndEncode(builder));
-        try (OutputStream out = Files.newOutputStream(trustStoreFile)) {
-            trustStore().store(out, TRUST_STORE_PASSWORD.toCharArray());
-        }
+        this.issuer = sign(builder);
+        writePem(caFile(), "CERTIFICATE", issuer.getEncoded());
     }
 
     /** Returns the path of the CA certificate. */
+    public Path caFile() {
+        return directory.resolve("ca.pem");
+    }
+
+    /** Returns {@link #caFile} as an argument for a command. */
     public String ca() {
         return caFile().toString();
     }
 
-    /** Returns JVM options that make a JVM trust this CA. */
-    public String jvmOptions() {
+    /** Writes a trust store, and returns JVM options that make a JVM trust this CA. */
+    public String jvmOptions() throws Exception {
+        Path file = directory.resolve("trust.p12");
+        try (OutputStream out = Files.newOutputStream(file)) {
+            trustStore().store(out, STORE_PASSWORD.toCharArray());
+        }
         return "-Djavax.net.ssl.trustStore=%s -Djavax.net.ssl.trustStorePassword=%s"
-                .formatted(trustStoreFile, TRUST_STORE_PASSWORD);
-    }
-
-    private Path caFile() {
-        return directory.resolve("ca.pem");
+                .formatted(file, STORE_PASSWORD);
     }
 
     /**
@@ -129,28 +143,26 @@ public final class Certificates {
 
     /** Issues a certificate that is valid only for this domain. */
     public void issueForDomain(String domain, String name) throws Exception {
-        issue(
-                name,
-                "CN=" + name,
-                "serverAuth,clientAuth",
-                KeyUsage.digitalSignature,
-                dnsName(domain));
+        issue(name, "CN=" + name, "serverAuth,clientAuth", KeyUsage.digitalSignature, domain);
+    }
+
+    /**
+     * Issues a certificate that does not restrict the use of its key.
+     *
+     * @param hosts IP addresses and DNS names, which need not be valid host names; may be empty
+     */
+    public void issueForHosts(String name, String subject, String... hosts) throws Exception {
+        writeCertificateAndKey(name, subject, Instant.now(), hosts);
     }
 
     /** Issues a certificate for these DNS names, which need not be valid host names. */
     public void issueForDnsNames(String name, String... hosts) throws Exception {
-        GeneralName[] names =
-                Stream.of(hosts).map(Certificates::dnsName).toArray(GeneralName[]::new);
-        writeCertificateAndKey(name, "CN=" + name, Instant.now(), names);
+        issueForHosts(name, "CN=" + name, hosts);
     }
 
     /** Issues a certificate for these IP addresses. */
     public void issueForAddresses(String name, List<String> addresses) throws Exception {
-        GeneralName[] names =
-                addresses.stream()
-                        .map(address -> new GeneralName(GeneralName.iPAddress, address))
-                        .toArray(GeneralName[]::new);
-        writeCertificateAndKey(name, "CN=" + name, Instant.now(), names);
+        issueForHosts(name, "CN=" + name, addresses.toArray(String[]::new));
     }
 
     /** Issues a certificate for localhost that expired yesterday. */
@@ -159,28 +171,24 @@ public final class Certificates {
                 name, "CN=" + name, Instant.now().minus(Duration.ofDays(3)), LOOPBACK_NAMES);
     }
 
-    /** Writes a revocation list with the certificate of this name, and returns its path. */
-    public String revoke(String name) throws Exception {
-        X509Certificate certificate;
-        try (InputStream in = Files.newInputStream(Path.of(certificate(name)))) {
-            certificate =
-                    (X509Certificate)
-                            CertificateFactory.getInstance("X.509").generateCertificate(in);
+    /**
+     * Writes a DER-encoded revocation list with the certificates of these names, and returns its
+     * path. Each list of names has its own file.
+     */
+    public String revoke(String... names) throws Exception {
+        Instant now = Instant.now();
+        var list = new X509v2CRLBuilder(ISSUER, Date.from(now));
+        list.setNextUpdate(Date.from(now.plus(VALIDITY)));
+        for (String name : names) {
+            BigInteger serial = issued.get(name).certificate.getSerialNumber();
+            list.addCRLEntry(serial, Date.from(now), CRLReason.keyCompromise);
         }
-        Date now = Date.from(Instant.now());
-        var list =
-                new X509v2CRLBuilder(ISSUER, now)
-                        .addCRLEntry(certificate.getSerialNumber(), now, CRLReason.keyCompromise);
-        return Files.write(directory.resolve(name + ".crl"), list.build(signer()).getEncoded())
-                .toString();
+        Path file = directory.resolve("list-" + String.join("-", names) + ".crl");
+        return Files.write(file, list.build(signer()).getEncoded()).toString();
     }
 
     private void issue(
-            String name,
-            String subject,
-            String extendedKeyUsages,
-            int keyUsages,
-            GeneralName... hosts)
+            String name, String subject, String extendedKeyUsages, int keyUsages, String... hosts)
             throws Exception {
         KeyPurposeId[] purposeIds =
                 Stream.of(extendedKeyUsages.split(","))
@@ -197,11 +205,7 @@ public final class Certificates {
     }
 
     private void writeCertificateAndKey(
-            String name,
-            String subject,
-            Instant notBefore,
-            GeneralName[] hosts,
-            Extension... extensions)
+            String name, String subject, Instant notBefore, String[] hosts, Extension... extensions)
             throws Exception {
         KeyPair keyPair = generateKeyPair();
         var builder = certificateBuilder(new X500Name(subject), keyPair, notBefore);
@@ -210,9 +214,13 @@ public final class Certificates {
                 false,
                 new JcaX509ExtensionUtils()
                         .createAuthorityKeyIdentifier(issuerKeyPair.getPublic()));
-        builder.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(hosts));
+        if (hosts.length > 0) {
+            builder.addExtension(Extension.subjectAlternativeName, false, alternativeNames(hosts));
+        }
         for (Extension extension : extensions) builder.addExtension(extension);
-        writePem(Path.of(certificate(name)), "CERTIFICATE", signAndEncode(builder));
+        X509Certificate certificate = sign(builder);
+        issued.put(name, new Issued(certificate, keyPair.getPrivate()));
+        writePem(Path.of(certificate(name)), "CERTIFICATE", certificate.getEncoded());
         writePem(Path.of(key(name)), "PRIVATE KEY", keyPair.getPrivate().getEncoded());
     }
 
@@ -228,21 +236,34 @@ public final class Certificates {
 
     /** Returns an SSL context that trusts only this CA. */
     public SSLContext clientSslContext() throws Exception {
-        TrustManagerFactory trustManagerFactory =
-                TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-        trustManagerFactory.init(trustStore());
+        return createSslContext(new KeyManager[0]);
+    }
+
+    /**
+     * Returns an SSL context that presents the certificate of this name, and trusts only this CA.
+     */
+    public SSLContext sslContext(String name) throws Exception {
+        char[] password = STORE_PASSWORD.toCharArray();
+        Issued own = issued.get(name);
+        KeyStore store = trustStore();
+        store.setKeyEntry("own", own.key, password, new X509Certificate[] {own.certificate});
+        var keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+        keys.init(store, password);
+        return createSslContext(keys.getKeyManagers());
+    }
+
+    private SSLContext createSslContext(KeyManager[] keys) throws Exception {
+        var trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+        trust.init(trustStore());
         SSLContext context = SSLContext.getInstance("TLS");
-        context.init(null, trustManagerFactory.getTrustManagers(), null);
+        context.init(keys, trust.getTrustManagers(), null);
         return context;
     }
 
     private KeyStore trustStore() throws Exception {
         KeyStore trustStore = KeyStore.getInstance("PKCS12");
         trustStore.load(null, null);
-        try (InputStream in = Files.newInputStream(caFile())) {
-            var certificate = CertificateFactory.getInstance("X.509").generateCertificate(in);
-            trustStore.setCertificateEntry("ca", certificate);
-        }
+        trustStore.setCertificateEntry("ca", issuer);
         return trustStore;
     }
 
@@ -262,8 +283,8 @@ public final class Certificates {
                                 .createSubjectKeyIdentifier(keyPair.getPublic()));
     }
 
-    private byte[] signAndEncode(X509v3CertificateBuilder builder) throws Exception {
-        return builder.build(signer()).getEncoded();
+    private X509Certificate sign(X509v3CertificateBuilder builder) throws Exception {
+        return new JcaX509CertificateConverter().getCertificate(builder.build(signer()));
     }
 
     private ContentSigner signer() throws Exception {
@@ -276,8 +297,13 @@ public final class Certificates {
         return generator.generateKeyPair();
     }
 
-    private static GeneralName dnsName(String host) {
-        return new GeneralName(GeneralName.dNSName, host);
+    private static GeneralNames alternativeNames(String[] hosts) {
+        var names = new GeneralNamesBuilder();
+        for (String host : hosts) {
+            int type = IPAddress.isValid(host) ? GeneralName.iPAddress : GeneralName.dNSName;
+            names.addName(new GeneralName(type, host));
+        }
+        return names.build();
     }
 
     private static void writePem(Path file, String type, byte[] der) throws IOException {
