@@ -11,7 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.cli.system.DistributionConfig;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.storage.MemberDescriptor;
-import io.quorate.etcd.logging.CapturedLog;
+import io.quorate.etcd.logging.FormattedLog;
 import io.quorate.server.config.CommandLine;
 
 import org.junit.jupiter.api.Test;
@@ -33,7 +33,7 @@ import java.util.Optional;
 /** Tests the precedence of user configuration over distribution defaults. */
 class DistributionDefaultsTest {
     private final ByteArrayOutputStream output = new ByteArrayOutputStream();
-    private final CapturedLog log = new CapturedLog();
+    private final FormattedLog log = new FormattedLog();
     private final Map<String, String> environment = new HashMap<>();
     @TempDir Path home;
 

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.cli.flag.UsageException;
 import io.quorate.engine.node.maintenance.CorruptCheck;
 import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.etcd.logging.CapturedLog;
+import io.quorate.etcd.logging.FormattedLog;
 import io.quorate.server.config.CommandLine;
 
 import org.junit.jupiter.api.Tag;
@@ -32,7 +32,7 @@ class EarlierReleaseFlagsTest {
     private static final CorruptCheck INITIAL_AND_HOURLY =
             new CorruptCheck(true, Duration.ofHours(1), Duration.ZERO);
 
-    private final CapturedLog log = new CapturedLog();
+    private final FormattedLog log = new FormattedLog();
 
     /** Covers each flag and value that etcd 3.5.37 or 3.6.18 accepts and 3.7 rejects. */
     @ParameterizedTest

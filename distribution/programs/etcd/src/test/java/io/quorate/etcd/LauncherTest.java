@@ -33,7 +33,7 @@ import io.quorate.engine.node.settings.MemberSettings;
 import io.quorate.engine.node.settings.Setting;
 import io.quorate.engine.node.settings.SettingCatalog;
 import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.etcd.logging.CapturedLog;
+import io.quorate.etcd.logging.FormattedLog;
 import io.quorate.server.config.CommandLine;
 
 import org.junit.jupiter.api.Tag;
@@ -61,7 +61,7 @@ import java.util.Optional;
 class LauncherTest {
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
     private final ByteArrayOutputStream err = new ByteArrayOutputStream();
-    private final CapturedLog log = new CapturedLog();
+    private final FormattedLog log = new FormattedLog();
 
     @Test
     @Tag("PK-04")

@@ -30,7 +30,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.api.common.ConfigException;
 import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.node.settings.SecuritySettings;
-import io.quorate.etcd.logging.CapturedLog;
+import io.quorate.etcd.logging.FormattedLog;
 import io.quorate.server.config.ConfigFile;
 import io.quorate.server.config.ServerConfigFactory;
 
@@ -49,7 +49,7 @@ import java.util.List;
 import java.util.Optional;
 
 class ConfigFileTest {
-    private final CapturedLog log = new CapturedLog();
+    private final FormattedLog log = new FormattedLog();
     @TempDir Path directory;
 
     @Test

@@ -14,7 +14,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.api.common.ConfigException;
 import io.quorate.cli.flag.UsageException;
 import io.quorate.engine.node.settings.Configuration;
-import io.quorate.etcd.logging.CapturedLog;
+import io.quorate.etcd.logging.FormattedLog;
 import io.quorate.server.config.CommandLine;
 import io.quorate.server.config.EnvironmentVariables;
 import io.quorate.server.config.EnvironmentVariables.ShadowedVariableException;
@@ -27,7 +27,7 @@ import java.util.List;
 import java.util.Map;
 
 class EnvironmentVariablesTest {
-    private final CapturedLog log = new CapturedLog();
+    private final FormattedLog log = new FormattedLog();
 
     @Test
     @Tag("EN-01")

@@ -9,7 +9,7 @@ import io.quorate.cli.flag.UsageException;
 import io.quorate.engine.node.settings.Setting;
 import io.quorate.engine.node.settings.SettingCatalog;
 import io.quorate.engine.node.settings.SettingType;
-import io.quorate.etcd.logging.CapturedLog;
+import io.quorate.etcd.logging.FormattedLog;
 import io.quorate.fuzz.FuzzInputs;
 import io.quorate.fuzz.FuzzTarget;
 import io.quorate.server.config.CommandLine;
@@ -30,7 +30,7 @@ class ServerConfigFactoryFuzzTest {
 
     @FuzzTarget(allowedExceptions = ConfigException.class, maxLength = 1024, allocationMiB = 64)
     void yaml(byte[] input) throws IOException {
-        ConfigFile.read(java.nio.file.Files.write(file, input), new CapturedLog().log());
+        ConfigFile.read(java.nio.file.Files.write(file, input), new FormattedLog().log());
     }
 
     static List<String> yamlSeeds() {

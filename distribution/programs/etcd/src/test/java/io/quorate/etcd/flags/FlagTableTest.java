@@ -14,7 +14,7 @@ import io.quorate.engine.node.settings.Section;
 import io.quorate.engine.node.settings.Setting;
 import io.quorate.engine.node.settings.SettingCatalog;
 import io.quorate.etcd.Launcher;
-import io.quorate.etcd.logging.CapturedLog;
+import io.quorate.etcd.logging.FormattedLog;
 import io.quorate.server.config.CommandLine;
 import io.quorate.server.config.EnvironmentVariables;
 
@@ -42,7 +42,7 @@ import java.util.stream.Stream;
  * here, and the support level listed in {@code flags.tsv}.
  */
 class FlagTableTest {
-    private final CapturedLog log = new CapturedLog();
+    private final FormattedLog log = new FormattedLog();
 
     private record ExpectedFlag(
             String flag, String type, String defaultValue, String support, String sampleValue) {

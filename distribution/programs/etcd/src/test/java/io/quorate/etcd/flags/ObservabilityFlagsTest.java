@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.cli.flag.UsageException;
 import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.etcd.logging.CapturedLog;
+import io.quorate.etcd.logging.FormattedLog;
 import io.quorate.server.config.CommandLine;
 import io.quorate.server.config.ServerConfigFactory;
 
@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Optional;
 
 class ObservabilityFlagsTest {
-    private final CapturedLog log = new CapturedLog();
+    private final FormattedLog log = new FormattedLog();
 
     @ParameterizedTest
     @CsvSource({

@@ -7,7 +7,7 @@ import io.quorate.cli.flag.UsageException;
 import io.quorate.engine.node.settings.Setting;
 import io.quorate.engine.node.settings.SettingCatalog;
 import io.quorate.etcd.Launcher;
-import io.quorate.etcd.logging.CapturedLog;
+import io.quorate.etcd.logging.FormattedLog;
 import io.quorate.server.config.CommandLine;
 import io.quorate.server.config.EnvironmentVariables;
 
@@ -37,7 +37,7 @@ class SecretRedactionTest {
      * over HTTP.
      */
     private static String captureOutput(Map<String, String> environment, String... arguments) {
-        var log = new CapturedLog();
+        var log = new FormattedLog();
         var bytes = new ByteArrayOutputStream();
         var err = new PrintStream(bytes, true);
         var launcher = new Launcher(environment, Optional.empty(), log.log(), err, err);

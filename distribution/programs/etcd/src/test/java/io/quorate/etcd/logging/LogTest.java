@@ -31,7 +31,7 @@ class LogTest {
     private static final Log.Settings CONSOLE_SETTINGS =
             new Log.Settings(Log.Level.INFO, Log.Format.CONSOLE);
 
-    private final CapturedLog capturedLog = new CapturedLog();
+    private final FormattedLog capturedLog = new FormattedLog();
     @TempDir Path directory;
 
     @Test

@@ -3,8 +3,8 @@ package io.quorate.etcd.logging;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 
-/** A log that captures its output for assertions. */
-public final class CapturedLog {
+/** Captures the text that the program's {@link Log} writes, after Logback has formatted it. */
+public final class FormattedLog {
     private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     private final Log log = new Log(Log.newContext(), bytes);
 
