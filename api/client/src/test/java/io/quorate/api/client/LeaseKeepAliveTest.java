@@ -10,7 +10,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.FakeCluster.Transport;
-import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.proto.LeaseKeepAliveResponse;
 import io.quorate.testing.TcpProxy;
 
@@ -160,8 +159,7 @@ final class LeaseKeepAliveTest {
         cluster.transport = transport;
         createLease(7);
         cluster.requiredToken.set(Optional.of("none yet"));
-        var config =
-                ClientConfig.of(cluster.startMember().endpoint()).withCredentials("root", "secret");
+        var config = configFor(cluster.startMember().endpoint()).withCredentials("root", "secret");
         try (Client client = cluster.connect(config)) {
             client.kv().put("a", "1");
             cluster.requiredToken.set(Optional.of("another"));
