@@ -44,6 +44,11 @@
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-distribution-test-kit</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- Runs the TCK against deliberately defective backends. -->
     <dependency>
       <groupId>org.junit.platform</groupId>

@@ -10,6 +10,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.spi.backup.BackupStore;
 import io.quorate.spi.plugin.Settings;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -64,9 +65,10 @@ class S3BackupStoreTest extends ScriptedServerFixture {
             // The clock of the file system can lag behind the SDK's.
             Files.setLastModifiedTime(file, FileTime.from(Instant.now().plusSeconds(60)));
             // The SDK checks the file about once per second.
-            while (!requests.getLast().contains("Credential=rotated/")) {
+            Wait.until(() -> {
                 store.delete("object");
-            }
+                return requests.getLast().contains("Credential=rotated/");
+            });
         }
     }
 

@@ -5,28 +5,25 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.quorate.testing.Wait;
+
 import java.io.IOException;
 import java.net.HttpURLConnection;
-import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.locks.LockSupport;
 
 /** A SeaweedFS server for S3 over HTTP, and over HTTPS with a self-signed certificate. */
 public final class SeaweedFs implements AutoCloseable {
     public static final String ACCESS_KEY = "test-access-key";
     public static final String SECRET_KEY = "test-secret-key";
 
-    private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
     private static final List<String> SERVICES = List.of("master", "volume", "filer", "s3");
 
     private final Path directory;
@@ -91,22 +88,10 @@ public final class SeaweedFs implements AutoCloseable {
     }
 
     private void awaitListening(int port) throws IOException {
-        long deadline = System.nanoTime() + START_TIMEOUT.toNanos();
-        while (true) {
-            try {
-                new Socket(InetAddress.getLoopbackAddress(), port).close();
-                return;
-            } catch (IOException e) {
-                if (!process.isAlive() || System.nanoTime() - deadline > 0) {
-                    close();
-                    throw new IOException(
-                            "SeaweedFS did not start:\n"
-                                    + Files.readString(directory.resolve("log")),
-                            e);
-                }
-                LockSupport.parkNanos(Duration.ofMillis(50).toNanos());
-            }
-        }
+        if (Wait.listensInTime(process, port)) return;
+        close();
+        throw new IOException(
+                "SeaweedFS did not start:\n" + Files.readString(directory.resolve("log")));
     }
 
     /** Creates a bucket, which is a directory of the filer. */

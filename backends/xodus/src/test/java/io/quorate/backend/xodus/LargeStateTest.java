@@ -14,6 +14,7 @@ import io.quorate.spi.storage.WriteBatch;
 import io.quorate.spi.storage.tck.SimulatedDisk;
 import io.quorate.spi.storage.tck.SimulatedDisk.Operation;
 import io.quorate.spi.storage.tck.TestStorageEnv;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -110,7 +111,7 @@ class LargeStateTest {
             if (operation == Operation.RENAME) positionAtSwitch.complete(store.applied());
             if (copying.isDone()) return;
             actor.start();
-            while (actor.getState() != Thread.State.WAITING) Thread.onSpinWait();
+            Wait.until(() -> actor.getState() == Thread.State.WAITING);
             copying.complete(null);
         });
         var defragmentation =

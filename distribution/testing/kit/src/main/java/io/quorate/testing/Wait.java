@@ -3,6 +3,9 @@ package io.quorate.testing;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -64,6 +67,19 @@ public final class Wait {
                     }
                 },
                 () -> ": " + failure.get());
+    }
+
+    /** Returns whether a server listens on a loopback port before it exits or two minutes pass. */
+    public static boolean listensInTime(Process server, int port) {
+        return holdsWithin(TIMEOUT, () -> !server.isAlive() || accepts(port)) && server.isAlive();
+    }
+
+    private static boolean accepts(int port) {
+        try (var _ = new Socket(InetAddress.getLoopbackAddress(), port)) {
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
     }
 
     /** Returns whether a condition becomes true in time. It is evaluated at least once. */

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.hazelcast.nio.serialization.HazelcastSerializationException;
 
 import io.quorate.spi.plugin.Settings;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -87,10 +88,8 @@ class TopicNetworkTest {
                                 writeDone.completeExceptionally(e);
                             }
                         });
-        while (writerThread.getState() != Thread.State.WAITING
-                && writerThread.getState() != Thread.State.TIMED_WAITING) {
-            Thread.onSpinWait();
-        }
+        var blocked = Set.of(Thread.State.WAITING, Thread.State.TIMED_WAITING);
+        Wait.until(() -> blocked.contains(writerThread.getState()));
         assertTrue(writtenBytes.get() <= TopicSocket.WINDOW_BYTES, "written: " + writtenBytes);
         assertArrayEquals(bytes, reader.getInputStream().readNBytes(bytes.length));
         assertEquals(-1, reader.getInputStream().read());
@@ -113,11 +112,11 @@ class TopicNetworkTest {
                             }
                         });
         // The writer waits for credit, because nobody reads.
-        while (Stream.of(thread.getStackTrace())
-                .noneMatch(frame -> frame.getMethodName().equals("awaitStateChange"))) {
+        Wait.until(() -> {
             assertTrue(thread.isAlive(), "the write failed before it blocked");
-            Thread.yield();
-        }
+            return Stream.of(thread.getStackTrace())
+                    .anyMatch(frame -> frame.getMethodName().equals("awaitStateChange"));
+        });
         writer.close();
         aborted.join();
     }

@@ -10,6 +10,7 @@ import io.quorate.spi.transport.TransportHandler;
 import io.quorate.spi.transport.TransportMetrics;
 import io.quorate.spi.transport.TransportProvider;
 import io.quorate.spi.transport.TransportTls;
+import io.quorate.testing.Wait;
 import io.quorate.transport.tcp.TcpTransportProvider;
 
 import org.junit.jupiter.api.Test;
@@ -53,7 +54,7 @@ final class TransportBenchmarkTest {
             a.putPeer(secondMember.asPeer(b));
             b.putPeer(firstMember.asPeer(a));
             secondMember.responder = () -> b.send(1, new byte[20]);
-            while (a.connectedSince(2).isEmpty() || b.connectedSince(1).isEmpty()) Thread.sleep(10);
+            Wait.until(() -> a.connectedSince(2).isPresent() && b.connectedSince(1).isPresent());
             long[] latencyNanos = new long[MESSAGE_COUNT];
             for (int warmup = 0; warmup < MESSAGE_COUNT; warmup++) roundTrip(a, firstMember);
             long cpuNanos = processCpuNanos();

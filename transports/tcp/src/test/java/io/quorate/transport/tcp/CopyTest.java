@@ -10,6 +10,7 @@ import io.quorate.spi.transport.TransportEnv;
 import io.quorate.spi.transport.TransportHandler;
 import io.quorate.spi.transport.TransportMetrics;
 import io.quorate.spi.transport.TransportTls;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -36,7 +37,7 @@ final class CopyTest {
             member.transport.putPeer(original.address());
             copy.transport.putPeer(member.address());
             copy.transport.send(1, new byte[] {1});
-            while (copy.transport.connectedSince(1).isEmpty()) Thread.yield();
+            Wait.until(() -> copy.transport.connectedSince(1).isPresent());
 
             original.mayRespond.complete(null);
             assertEquals(RejectionReason.MEMBER_ID_MISMATCH, copy.rejections.take());

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.testing.Wait;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -55,7 +57,7 @@ final class PlatformThreadPoolTest {
             for (int id : List.of(3, 1, 2)) {
                 int backlog = pool.backlog();
                 threads.execute(() -> operations.get(id).execute(() -> order.add(id)));
-                while (pool.backlog() == backlog) Thread.yield();
+                Wait.until(() -> pool.backlog() != backlog);
             }
             release.complete(true);
         }

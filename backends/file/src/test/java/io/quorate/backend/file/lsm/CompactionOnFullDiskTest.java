@@ -1,7 +1,6 @@
 package io.quorate.backend.file.lsm;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.backend.file.FileStorageProvider;
 import io.quorate.spi.storage.Keyspace;
@@ -12,13 +11,13 @@ import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.WriteBatch;
 import io.quorate.spi.storage.tck.SimulatedDisk;
 import io.quorate.spi.storage.tck.TestStorageEnv;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Test;
 
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
 
 /** Verifies that an SSTable compaction that lacks disk space is retried automatically. */
 class CompactionOnFullDiskTest {
@@ -31,7 +30,6 @@ class CompactionOnFullDiskTest {
             TestStorageEnv.forDirectory(Path.of("/simulated/state"))
                     .withFileIo(disk)
                     .with("tables-max", Integer.toString(MAX_TABLES));
-    private final long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
     private long appliedIndex;
 
     @Test
@@ -41,12 +39,9 @@ class CompactionOnFullDiskTest {
         while (tableCount() < 2 * MAX_TABLES) commitWithSpaceForOneTable(store);
         disk.setCapacity(Long.MAX_VALUE);
         // The compaction runs in the background.
-        long remainingTables = tableCount();
-        while (remainingTables > MAX_TABLES + 1 && System.nanoTime() < deadlineNanos) {
-            syncWithRetry(store);
-            remainingTables = tableCount();
-        }
-        assertTrue(remainingTables <= MAX_TABLES + 1, remainingTables + " SSTables remain");
+        Wait.until(
+                () -> trySync(store) && tableCount() <= MAX_TABLES + 1,
+                () -> ": " + tableCount() + " SSTables remain");
         store.close();
         assertEquals(List.of(), env.reportedFailures());
     }
@@ -68,19 +63,17 @@ class CompactionOnFullDiskTest {
         WriteBatch batch = new WriteBatch();
         batch.put(KEYS, new byte[] {(byte) appliedIndex}, new byte[VALUE_BYTES]);
         store.commit(batch, new LogPosition(++appliedIndex, 1), Durability.LAZY);
-        syncWithRetry(store);
+        Wait.until(() -> trySync(store));
     }
 
-    /** Syncs with retries, because a compaction may temporarily occupy the free space. */
-    private void syncWithRetry(StateStore store) {
-        while (true) {
-            try {
-                store.commit(new WriteBatch(), new LogPosition(appliedIndex, 1), Durability.SYNC)
-                        .join();
-                return;
-            } catch (StorageException.NoSpaceException | CompletionException e) {
-                if (System.nanoTime() > deadlineNanos) throw e;
-            }
+    /** Returns false if a compaction temporarily occupies the free space. */
+    private boolean trySync(StateStore store) {
+        try {
+            store.commit(new WriteBatch(), new LogPosition(appliedIndex, 1), Durability.SYNC)
+                    .join();
+            return true;
+        } catch (StorageException.NoSpaceException | CompletionException e) {
+            return false;
         }
     }
 

@@ -17,6 +17,7 @@ import io.quorate.spi.storage.StorageEnv;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.tck.TestStorageEnv;
 import io.quorate.spi.toolkit.NioFileIo;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -146,10 +147,9 @@ class SegmentPreallocatorTest {
                 };
         taker.start();
         // A thread that spins restores its interrupt status in every iteration.
-        while (interruptCount.get() < 3
-                && (taker.getState() != Thread.State.WAITING || taker.isInterrupted())) {
-            Thread.yield();
-        }
+        Wait.until(() ->
+                interruptCount.get() >= 3
+                        || (taker.getState() == Thread.State.WAITING && !taker.isInterrupted()));
         diskResponds.complete(null);
 
         assertTrue(take.get(), "the interrupt status is preserved");

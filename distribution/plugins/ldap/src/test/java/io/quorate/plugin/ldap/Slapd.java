@@ -5,13 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.quorate.testing.Wait;
+
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -89,7 +89,10 @@ public final class Slapd implements AutoCloseable {
             log.append(line).append('\n');
         }
         Thread.ofPlatform().daemon().start(() -> discard(process));
-        awaitListening();
+        // slapd logs its start shortly before it listens.
+        assertTrue(
+                Wait.listensInTime(process, port) && Wait.listensInTime(process, tlsPort),
+                log::toString);
     }
 
     private static void discard(Process process) {
@@ -97,20 +100,6 @@ public final class Slapd implements AutoCloseable {
             process.getInputStream().transferTo(OutputStream.nullOutputStream());
         } catch (IOException stopped) {
             // The stream is closed with the process.
-        }
-    }
-
-    /** slapd logs its start shortly before it listens. */
-    private void awaitListening() throws IOException {
-        while (true) {
-            try {
-                new Socket(InetAddress.getLoopbackAddress(), port).close();
-                new Socket(InetAddress.getLoopbackAddress(), tlsPort).close();
-                return;
-            } catch (IOException e) {
-                if (!process.isAlive()) throw e;
-                Thread.yield();
-            }
         }
     }
 

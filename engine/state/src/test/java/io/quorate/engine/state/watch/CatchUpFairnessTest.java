@@ -8,6 +8,7 @@ import io.quorate.engine.state.StateOptions;
 import io.quorate.engine.state.StateWriter;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.toolkit.ForwardingStateStore;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -55,7 +56,7 @@ class CatchUpFairnessTest {
                 client.watch(name, 1);
                 results.add(new FutureTask<>(client::drain));
                 Thread.ofPlatform().daemon().name(name).start(results.getLast());
-                while (permits.getQueueLength() < results.size()) Thread.yield();
+                Wait.until(() -> permits.getQueueLength() >= results.size());
             }
             permits.release();
 
@@ -68,6 +69,6 @@ class CatchUpFairnessTest {
     private void recordRead() {
         if (readers.size() == OBSERVED_READS) return;
         readers.add(Thread.currentThread().getName());
-        while (permits.getQueueLength() < STREAMS.size() - 1) Thread.yield();
+        Wait.until(() -> permits.getQueueLength() >= STREAMS.size() - 1);
     }
 }

@@ -55,6 +55,7 @@ import io.quorate.api.proto.auth.Permission;
 import io.quorate.engine.server.EtcdServer;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.spi.service.StoreException;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -191,13 +192,9 @@ class ServiceHostIT {
     @AfterEach
     void allMemoryIsReleased() {
         channels.forEach(ManagedChannel::shutdownNow);
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-        while (pool.usedBytes() > idleBytes + 8192 && System.nanoTime() < deadline) {
-            LockSupport.parkNanos(5_000_000);
-        }
-        assertTrue(
-                pool.usedBytes() <= idleBytes + 8192,
-                pool.usedBytes() + " bytes are in use, not " + idleBytes);
+        Wait.until(
+                () -> pool.usedBytes() <= idleBytes + 8192,
+                () -> ": " + pool.usedBytes() + " bytes are in use, not " + idleBytes);
     }
 
     private ManagedChannel connect() {
@@ -400,7 +397,7 @@ class ServiceHostIT {
                 goAway.await();
                 // A closed socket keeps listening until a blocked accept returns, which can be
                 // after GOAWAY. If it stayed open, the grace period would end the call below.
-                while (!refusesConnections()) LockSupport.parkNanos(5_000_000);
+                Wait.until(WithShortTimeout::refusesConnections);
                 assertFails(Status.Code.UNAVAILABLE, watch::next);
                 chat.write("put alice/stop during");
                 assertEquals("true", chat.read());

@@ -3,9 +3,9 @@ package io.quorate.api.http.server.http2;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assertions.fail;
 
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -22,6 +22,7 @@ import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
 import io.quorate.testing.TcpProxy;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -143,16 +144,11 @@ abstract class GrpcConformanceContract {
 
     /** Waits until the service records the given event, skipping all others. */
     void awaitEvent(String event) throws InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(WAIT_SECONDS);
-        while (true) {
-            String next = service.events.poll(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
-            if (next == null) {
-                fail("the service never recorded the event " + event);
-            }
-            if (next.equals(event)) {
-                return;
-            }
-        }
+        String next;
+        do {
+            next = service.events.poll(WAIT_SECONDS, TimeUnit.SECONDS);
+            assertNotNull(next, "the service never recorded the event " + event);
+        } while (!next.equals(event));
     }
 
     private static StatusRuntimeException awaitFailure(CompletableFuture<?> call) {
@@ -685,18 +681,15 @@ abstract class GrpcConformanceContract {
         assertTrue(service.startedHandlers.tryAcquire(WAIT_SECONDS, TimeUnit.SECONDS));
         server.stop(Duration.ofSeconds(30));
         // After GOAWAY, the client opens a new connection for new calls, which the server closes.
-        Status status = Status.OK;
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(WAIT_SECONDS);
-        // This client reports UNKNOWN if the connection closes just as a call is being written.
-        while (status.getCode() != Status.Code.UNAVAILABLE && System.nanoTime() < deadline) {
+        Wait.until(() -> {
             try {
                 call("probe");
+                return false;
             } catch (StatusRuntimeException e) {
-                status = e.getStatus();
+                // This client reports UNKNOWN if the connection closes while a call is written.
+                return e.getStatus().getCode() == Status.Code.UNAVAILABLE;
             }
-        }
-        Status finalStatus = status;
-        assertEquals(Status.Code.UNAVAILABLE, finalStatus.getCode(), finalStatus::toString);
+        });
         assertFalse(call.isDone());
         service.gate.release();
         assertEquals("through", ConformanceService.text(call.get(WAIT_SECONDS, TimeUnit.SECONDS)));

@@ -5,6 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import static java.lang.Thread.State.TIMED_WAITING;
+import static java.lang.Thread.State.WAITING;
+
 import io.grpc.Attributes;
 import io.grpc.Codec;
 import io.grpc.Drainable;
@@ -23,6 +26,7 @@ import io.quorate.api.http.http2.frame.Http2ErrorCode;
 import io.quorate.api.http.http2.frame.Http2Frames;
 import io.quorate.api.http.memory.ConnectionMemory;
 import io.quorate.api.http.memory.ServerMemory;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -280,9 +284,7 @@ final class ServerMemoryTest {
         RawHttp2Client client = startDownload(false);
         LazyMessage response = new LazyMessage(3_000_000, Integer.MAX_VALUE);
         Thread sender = Thread.ofPlatform().start(() -> download.sendMessage(response));
-        while (sender.getState() != Thread.State.WAITING || response.position < WINDOW_BYTES) {
-            Thread.yield();
-        }
+        Wait.until(() -> sender.getState() == WAITING && response.position >= WINDOW_BYTES);
         passSeconds(client, 301);
         sender.join();
         client.runTasks();
@@ -315,7 +317,7 @@ final class ServerMemoryTest {
         budget.connections().forceAcquire(otherBytes);
         LazyMessage response = new LazyMessage(60_000, Integer.MAX_VALUE);
         Thread sender = Thread.ofPlatform().start(() -> download.sendMessage(response));
-        while (sender.isAlive() && sender.getState() != Thread.State.TIMED_WAITING) Thread.yield();
+        Wait.until(() -> !sender.isAlive() || sender.getState() == TIMED_WAITING);
         assertEquals(0, response.position);
 
         budget.connections().release(otherBytes);
@@ -335,7 +337,7 @@ final class ServerMemoryTest {
         budget.connections().forceAcquire(requestBytes + capacity);
         InputStream response = new ResidentMessage(10_000);
         Thread sender = Thread.ofPlatform().start(() -> download.sendMessage(response));
-        while (sender.isAlive() && sender.getState() != Thread.State.TIMED_WAITING) Thread.yield();
+        Wait.until(() -> !sender.isAlive() || sender.getState() == TIMED_WAITING);
 
         budget.connections().release(capacity);
         sender.join();
