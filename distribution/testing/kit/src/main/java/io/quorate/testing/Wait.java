@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
@@ -86,21 +87,33 @@ public final class Wait {
     public static boolean holdsWithin(Duration timeout, Callable<Boolean> condition) {
         // Awaitility can discard the result of an evaluation that ends after the timeout.
         var held = new AtomicBoolean();
+        var lastNanos = new AtomicLong();
         try {
             Awaitility.await()
                     .pollInSameThread()
                     .dontCatchUncaughtExceptions()
                     .pollDelay(Duration.ZERO)
-                    // Grows from 1 to 20 ms, so that a long wait takes little CPU time.
-                    .pollInterval((polls, _) -> Duration.ofMillis(Math.clamp(polls / 20, 1, 20)))
+                    .pollInterval((polls, _) -> pause(polls, lastNanos.get()))
                     .atMost(Duration.ofMillis(Math.max(1, timeout.toMillis())))
                     .until(() -> {
+                        long start = System.nanoTime();
                         held.set(condition.call());
+                        lastNanos.set(System.nanoTime() - start);
                         return held.get();
                     });
             return true;
         } catch (ConditionTimeoutException e) {
             return held.get();
         }
+    }
+
+    /**
+     * Keeps polling from taking the CPU time of the code under test. The pause grows from 1 to 20
+     * ms during a long wait. A costly condition, such as one that starts a process, is followed by
+     * a pause of three times its duration, up to 300 ms.
+     */
+    private static Duration pause(int polls, long conditionNanos) {
+        long millis = Math.min(3 * Duration.ofNanos(conditionNanos).toMillis(), 300);
+        return Duration.ofMillis(Math.max(millis, Math.clamp(polls / 20, 1, 20)));
     }
 }

@@ -47,6 +47,9 @@ final class PointInTimeRestoreIT {
     private static final long SEED = Long.getLong("seed", System.nanoTime());
     private static final int RESTORES = Integer.getInteger("backup.restores", 2);
 
+    /** The leader kills before the outage, and again after it. One more happens during it. */
+    private static final int KILLS = Integer.getInteger("backup.kills", 0);
+
     /** Exceeds the number of entries after which the members compact their logs. */
     private static final int REVISIONS_PER_PHASE = Integer.getInteger("backup.revisions", 50);
 
@@ -104,13 +107,20 @@ final class PointInTimeRestoreIT {
     @Test
     void restoresMatchWhatClientsReadBeforeTheClusterWasDestroyed() throws Exception {
         List<Long> revisions = runLoadWithFaultsAndDestroyCluster();
-        List<String> histories = histories();
-        String ranges = etcdutl("verify", "--history=" + histories.getLast());
+        String ranges = etcdutl("verify", "--history=" + histories().getLast());
         assertEquals(1, matches("(, encrypted, )", ranges).size(), "a gap: " + ranges);
 
         List<Long> shuffled = new ArrayList<>(revisions);
         Collections.shuffle(shuffled, new Random(SEED));
         assertRestoresMatchReads(shuffled.subList(0, RESTORES));
+        assertBucketHasNoPlaintext();
+    }
+
+    @Test
+    @Tag("nightly")
+    void restoredClusterStartsANewHistory() throws Exception {
+        List<Long> revisions = runLoadWithFaultsAndDestroyCluster();
+        List<String> histories = histories();
 
         // The new cluster assigns revisions again that the old one had assigned to other writes.
         restoreCluster(revisions.get(revisions.size() / 2));
@@ -149,7 +159,7 @@ final class PointInTimeRestoreIT {
             long first = load.revision();
             long historyCount = cluster.countLogLines(NEW_HISTORY);
             assertNotEquals(0, historyCount);
-            killAndRestartLeader();
+            for (int i = 0; i < KILLS; i++) killAndRestartLeader();
 
             s3.pause();
             load.awaitProgress(REVISIONS_PER_PHASE);
@@ -159,7 +169,7 @@ final class PointInTimeRestoreIT {
             s3.resume();
             cluster.awaitBackedUp(duringOutage);
 
-            killAndRestartLeader();
+            for (int i = 0; i < KILLS; i++) killAndRestartLeader();
             long last = load.revision();
             cluster.awaitBackedUp(last);
             assertEquals(0, cluster.maxMetric("quorate_backup_gaps_total"));

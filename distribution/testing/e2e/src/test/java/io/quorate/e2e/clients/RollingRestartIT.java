@@ -53,7 +53,7 @@ final class RollingRestartIT {
     @Tag("ci")
     void restartOfTheLeaderLosesNoEventLeaseOrLockWait() throws Exception {
         Map<String, Integer> losses = countFailures("quorate", Binaries.quorate(), 1);
-        // A request that is in flight may fail, also with etcd.
+        // Only the comparison with etcd counts failed requests, which depend on timing.
         losses.entrySet()
                 .removeIf(loss -> loss.getValue() == 0 || loss.getKey().contains("failed"));
         assertEquals(Map.of(), losses);

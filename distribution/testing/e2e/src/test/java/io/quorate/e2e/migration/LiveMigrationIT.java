@@ -13,7 +13,6 @@ import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.proto.AlarmRequest;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.e2e.framework.Binaries;
-import io.quorate.e2e.framework.EtcdctlRunner;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
