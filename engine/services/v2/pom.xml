@@ -14,6 +14,8 @@
 
   <properties>
     <publish.skip>false</publish.skip>
+    <!-- TestMember replaces the clock. -->
+    <test.jvm.args>--add-exports io.quorate.engine.node/io.quorate.engine.node.runtime=ALL-UNNAMED</test.jvm.args>
   </properties>
 
   <dependencies>
@@ -59,6 +61,17 @@
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-spi-tck</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-engine-node</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-distribution-test-kit</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -16,8 +16,8 @@
     <publish.skip>false</publish.skip>
     <!-- Most other modules wait for these tests, so they run in two JVMs. -->
     <forkCount>2</forkCount>
-    <!-- The futures of grpc-java's generated stubs are Guava's; only tests call such stubs, or use an HTTP client. -->
-    <test.jvm.args>--add-modules java.net.http --add-reads io.quorate.engine.service=com.google.common,java.net.http</test.jvm.args>
+    <!-- The futures of grpc-java's generated stubs are Guava's; only tests call such stubs, or use an HTTP client. TestMember replaces the clock. -->
+    <test.jvm.args>--add-modules java.net.http --add-reads io.quorate.engine.service=com.google.common,java.net.http --add-exports io.quorate.engine.node/io.quorate.engine.node.runtime=ALL-UNNAMED</test.jvm.args>
   </properties>
 
   <dependencies>
@@ -92,6 +92,12 @@
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-distribution-test-kit</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-engine-node</artifactId>
+      <type>test-jar</type>
       <scope>test</scope>
     </dependency>
   </dependencies>

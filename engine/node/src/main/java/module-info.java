@@ -40,10 +40,9 @@ module io.quorate.engine.node {
     exports io.quorate.engine.node.witness;
     exports io.quorate.engine.auth;
 
-    // The simulator replaces the clocks and threads. The tests of the services replace the clock.
+    // The simulator replaces the clocks and threads.
     exports io.quorate.engine.node.runtime to
-            io.quorate.engine.simulator,
-            io.quorate.engine.service;
+            io.quorate.engine.simulator;
 
     // For the tests that forward lease requests over HTTP.
     exports io.quorate.engine.node.lease to

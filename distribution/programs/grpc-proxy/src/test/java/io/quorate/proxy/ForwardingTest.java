@@ -19,7 +19,7 @@ import io.quorate.api.proto.LeaseRevokeRequest;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.lock.LockGrpc;
 import io.quorate.api.proto.lock.LockRequest;
-import io.quorate.proxy.TestMember.ClientListener;
+import io.quorate.proxy.UpstreamMember.ClientListener;
 import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterAll;
@@ -48,17 +48,17 @@ import java.util.concurrent.LinkedBlockingQueue;
 /** Tests forwarded RPCs and the HTTP endpoints. */
 @Timeout(120)
 final class ForwardingTest {
-    private static TestMember member;
+    private static UpstreamMember member;
     private static ClientListener memberListener;
     private static GrpcProxy proxy;
     private static Client client;
 
     @BeforeAll
     static void start() {
-        member = new TestMember();
+        member = new UpstreamMember();
         memberListener = member.openListener();
         proxy = TestProxies.start(ClientConfig.of(memberListener.endpoint()));
-        client = TestMember.connectClient(proxy.address().text());
+        client = UpstreamMember.connectClient(proxy.address().text());
     }
 
     @AfterAll
@@ -96,14 +96,13 @@ final class ForwardingTest {
         GrpcProxy stopping = TestProxies.start(ClientConfig.of(memberListener.endpoint()));
         try (stopping;
                 Socket idle = new Socket("127.0.0.1", stopping.address().port());
-                Client other = TestMember.connectClient(stopping.address().text())) {
+                Client other = UpstreamMember.connectClient(stopping.address().text())) {
             idle.getOutputStream().write(Http2Frames.preface());
             idle.getOutputStream().write(Http2Frames.settings());
             var lock =
                     CompletableFuture.runAsync(() -> other.locks().lock(Keys.of("stop"), waiter));
-            while (client.kv().get("stop/" + Long.toHexString(waiter)).isEmpty()) {
-                assertFalse(lock.isDone());
-            }
+            Wait.until(() -> client.kv().get("stop/" + Long.toHexString(waiter)).isPresent());
+            assertFalse(lock.isDone());
 
             Thread closing = Thread.ofPlatform().start(stopping::close);
 
@@ -212,9 +211,7 @@ final class ForwardingTest {
                                     RetryPolicy.NON_IDEMPOTENT));
         }
         // The member has also canceled the request and deleted the waiter's key.
-        TestMember.await(
-                "only the lock holder's key remains",
-                () -> client.kv().prefix("held/").size() == 1);
+        Wait.until(() -> client.kv().prefix("held/").size() == 1);
     }
 
     @Test

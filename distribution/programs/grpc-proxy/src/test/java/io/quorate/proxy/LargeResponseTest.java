@@ -26,6 +26,7 @@ import io.quorate.api.proto.WatchResponse;
 import io.quorate.proxy.upstream.CallerMetadata;
 import io.quorate.proxy.upstream.ResponseMemory;
 import io.quorate.proxy.upstream.UnaryCall;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -57,11 +58,11 @@ final class LargeResponseTest {
     private static final RangeRequest TOO_LARGE = list("list/");
 
     private final MemoryBudget budget = MemoryBudget.ofHeap(32_000_000);
-    private final TestMember member = new TestMember();
+    private final UpstreamMember member = new UpstreamMember();
     private final String endpoint = member.openListener().endpoint();
     private final GrpcProxy proxy = TestProxies.start(ClientConfig.of(endpoint), budget);
-    private final Client directClient = TestMember.connectClient(endpoint);
-    private final Client client = TestMember.connectClient(proxy.address().text());
+    private final Client directClient = UpstreamMember.connectClient(endpoint);
+    private final Client client = UpstreamMember.connectClient(proxy.address().text());
 
     @BeforeAll
     void putLists() {
@@ -71,11 +72,8 @@ final class LargeResponseTest {
 
     @AfterEach
     void awaitRelease() {
-        TestMember.await(
-                "the memory is released",
-                () ->
-                        budget.responses().usedBytes() == 0
-                                && budget.connections().usedBytes() < 50_000);
+        Wait.until(() ->
+                budget.responses().usedBytes() == 0 && budget.connections().usedBytes() < 50_000);
     }
 
     @AfterAll
@@ -91,8 +89,7 @@ final class LargeResponseTest {
     void responseWaitsForMemoryUntilAStalledClientIsEvicted() {
         var stalledStatus = new CompletableFuture<Status>();
         startWithoutReading(stalledStatus::complete);
-        TestMember.await(
-                "the response is charged", () -> budget.responses().usedBytes() > 8L * VALUE_BYTES);
+        Wait.until(() -> budget.responses().usedBytes() > 8L * VALUE_BYTES);
 
         assertEquals(8, range(LARGE).getKvsCount());
         assertEquals(Status.Code.INTERNAL, stalledStatus.join().getCode());
@@ -121,8 +118,7 @@ final class LargeResponseTest {
     void responseIsChargedForTheHeapRegionsThatItOccupies() {
         var call = startWithoutReading(status -> {});
         try {
-            TestMember.await(
-                    "four regions are charged", () -> budget.responses().usedBytes() == 8 << 20);
+            Wait.until(() -> budget.responses().usedBytes() == 8 << 20);
         } finally {
             call.cancel("the client leaves", null);
         }

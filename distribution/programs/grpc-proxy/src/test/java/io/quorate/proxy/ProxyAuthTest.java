@@ -18,10 +18,11 @@ import io.quorate.api.proto.AuthUserAddRequest;
 import io.quorate.api.proto.AuthUserGrantRoleRequest;
 import io.quorate.api.proto.auth.Permission;
 import io.quorate.engine.auth.AuthenticationPlugins;
-import io.quorate.proxy.TestMember.ClientListener;
+import io.quorate.proxy.UpstreamMember.ClientListener;
 import io.quorate.spi.authentication.Authenticator;
 import io.quorate.spi.authentication.Decision;
 import io.quorate.spi.authentication.Identity;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -39,7 +40,7 @@ import java.util.TreeMap;
 /** Tests that each client of the proxy acts with its own credentials. */
 @Timeout(120)
 final class ProxyAuthTest {
-    private static TestMember member;
+    private static UpstreamMember member;
     private static ClientListener listener;
     private static GrpcProxy proxy;
     private static Client rootClient;
@@ -48,7 +49,9 @@ final class ProxyAuthTest {
 
     @BeforeAll
     static void start() {
-        member = new TestMember();
+        member = new UpstreamMember();
+        // Sessions end by a real timer.
+        member.wallClock = InstantSource.system();
         Authenticator authenticator = _ -> decision;
         plugins =
                 new AuthenticationPlugins(
@@ -56,7 +59,7 @@ final class ProxyAuthTest {
                         Duration.ofMinutes(1),
                         /* sessionTtl= */ Duration.ofSeconds(2),
                         1 << 20,
-                        InstantSource.system(),
+                        member.wallClock,
                         System::nanoTime);
         member.delegateTo(plugins);
         listener = member.openListener();
@@ -170,9 +173,8 @@ final class ProxyAuthTest {
             bobWatch.expect(
                     "-1 created canceled @0: rpc error: code = PermissionDenied desc ="
                             + " etcdserver: permission denied");
-            TestMember.await("the member has one watch", () -> member.watcherCount() == 1);
-            TestMember.await(
-                    "the member has one watch stream", () -> member.watchStreamCount() == 1);
+            Wait.until(() -> member.watcherCount() == 1);
+            Wait.until(() -> member.watchStreamCount() == 1);
             rootClient.kv().put("secret/b", "2");
             aliceWatch.expect("0 @1: secret/b=2 (1)");
             annWatch.expect("0 @1: secret/b=2 (1)");
@@ -200,8 +202,7 @@ final class ProxyAuthTest {
 
                 // While the token is valid, the proxy resumes the watch in a new session.
                 double streams = member.startedRpcCount("Watch");
-                TestMember.await(
-                        "the session is renewed", () -> member.startedRpcCount("Watch") > streams);
+                Wait.until(() -> member.startedRpcCount("Watch") > streams);
                 rootClient.kv().put("secret/c", "1");
                 eveWatch.expect("0 @1: secret/c=1 (1)");
 

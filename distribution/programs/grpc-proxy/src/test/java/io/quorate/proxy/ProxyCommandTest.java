@@ -9,7 +9,7 @@ import io.quorate.api.client.connection.ClientTlsConfig;
 import io.quorate.api.dns.testing.FakeNameServer;
 import io.quorate.cli.flag.FlagValues;
 import io.quorate.cli.terminal.Terminal;
-import io.quorate.proxy.TestMember.ClientListener;
+import io.quorate.proxy.UpstreamMember.ClientListener;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -189,7 +189,7 @@ final class ProxyCommandTest {
     @Tag("GP-15")
     @Tag("GP-02")
     void proxyTerminatesAndOriginatesTls() throws Exception {
-        try (TestMember member = new TestMember();
+        try (UpstreamMember member = new UpstreamMember();
                 ClientListener listener = member.openListener();
                 GrpcProxy tlsProxy =
                         startProxy(
@@ -204,7 +204,7 @@ final class ProxyCommandTest {
                                     "--endpoints=" + tlsProxy.address().text(),
                                     "--cacert=" + certificate);
                     Client plaintextClient =
-                            TestMember.connectClient(plaintextProxy.address().text());
+                            UpstreamMember.connectClient(plaintextProxy.address().text());
                     Client tlsClient =
                             Client.connect(
                                     ClientConfig.of(tlsProxy.address().text())

@@ -24,6 +24,7 @@ import io.quorate.api.proto.WatchRequest;
 import io.quorate.api.proto.WatchResponse;
 import io.quorate.proxy.upstream.CallerMetadata;
 import io.quorate.proxy.upstream.RawMarshaller;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -42,14 +43,14 @@ final class ProxyMemoryTest {
 
     private final MemoryBudget budget = MemoryBudget.ofHeap(16 << 20);
     private final MemoryPool pool = budget.connections();
-    private final TestMember member = new TestMember();
+    private final UpstreamMember member = new UpstreamMember();
     private final GrpcProxy proxy =
             TestProxies.start(ClientConfig.of(member.openListener().endpoint()), budget);
-    private final Client client = TestMember.connectClient(proxy.address().text());
+    private final Client client = UpstreamMember.connectClient(proxy.address().text());
 
     @AfterEach
     void awaitRelease() {
-        TestMember.await("the memory is released", () -> pool.usedBytes() < TOKEN_BYTES);
+        Wait.until(() -> pool.usedBytes() < TOKEN_BYTES);
     }
 
     @AfterAll
@@ -97,7 +98,7 @@ final class ProxyMemoryTest {
         try (var stream = new TestWatchStream(client, member.revision())) {
             stream.create(keyRequest(LARGE_KEY).setRangeEnd(ByteString.copyFromUtf8("a")));
             assertTrue(stream.next().getCanceled());
-            TestMember.await("the watch is released", () -> pool.usedBytes() < LARGE_KEY.length());
+            Wait.until(() -> pool.usedBytes() < LARGE_KEY.length());
         }
     }
 
@@ -108,8 +109,7 @@ final class ProxyMemoryTest {
         ClientCall<WatchRequest, WatchResponse> second = watchWithToken("");
         long bytesWithClient = pool.usedBytes();
         first.cancel("the client leaves", null);
-        TestMember.await(
-                "the call is released", () -> pool.usedBytes() < bytesWithClient - TOKEN_BYTES);
+        Wait.until(() -> pool.usedBytes() < bytesWithClient - TOKEN_BYTES);
 
         assertTrue(pool.usedBytes() > 2 * TOKEN_BYTES, "the upstream stream is not charged");
         second.cancel("the client leaves", null);
@@ -121,7 +121,7 @@ final class ProxyMemoryTest {
                         TestProxies.startWithNamespace(
                                 "n".repeat(200_000),
                                 ClientConfig.of(member.openListener().endpoint()));
-                Client otherClient = TestMember.connectClient(other.address().text());
+                Client otherClient = UpstreamMember.connectClient(other.address().text());
                 var stream = new TestWatchStream(otherClient, member.revision())) {
             // Only the namespace takes the key above the limit of 2 MiB.
             WatchResponse response = stream.create(keyRequest("k".repeat(2_000_000))).next();
@@ -154,7 +154,7 @@ final class ProxyMemoryTest {
             call.sendMessage(WatchRequest.newBuilder().setCreateRequest(replay).build());
         }
         // Only one response, of at least two events, is certain to remain in the proxy.
-        TestMember.await("the events are charged", () -> pool.usedBytes() > 2L * valueBytes);
+        Wait.until(() -> pool.usedBytes() > 2L * valueBytes);
         call.cancel("the client leaves", null);
         awaitRelease();
 

@@ -8,9 +8,10 @@ import io.quorate.api.client.Client;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.proto.Member;
 import io.quorate.api.proto.PutRequest;
-import io.quorate.proxy.TestMember.ClientListener;
+import io.quorate.proxy.UpstreamMember.ClientListener;
 import io.quorate.proxy.upstream.MessageTranslation;
 import io.quorate.proxy.upstream.UnaryCall;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -32,9 +33,9 @@ final class RegistrationTest {
 
     @Test
     void proxyDeregistersIfItClosesBeforeItsPutIsAcknowledged() throws Exception {
-        try (TestMember member = new TestMember();
+        try (UpstreamMember member = new UpstreamMember();
                 ClientListener listener = member.openListener();
-                Client client = TestMember.connectClient(listener.endpoint())) {
+                Client client = UpstreamMember.connectClient(listener.endpoint())) {
             UnaryCall unacknowledged =
                     (request, _) -> {
                         client.kv().put(MessageTranslation.parse(PutRequest.parser(), request));
@@ -45,11 +46,9 @@ final class RegistrationTest {
             try (var _ =
                     new Registration(
                             client, unacknowledged, unacknowledged, "one:1", "host", registry)) {
-                TestMember.await(
-                        "it is registered", () -> client.kv().get("proxies/one:1").isPresent());
+                Wait.until(() -> client.kv().get("proxies/one:1").isPresent());
             }
-            TestMember.await(
-                    "it is deregistered", () -> client.kv().get("proxies/one:1").isEmpty());
+            Wait.until(() -> client.kv().get("proxies/one:1").isEmpty());
         }
     }
 
@@ -58,16 +57,15 @@ final class RegistrationTest {
     @Tag("SD-60")
     @Tag("GP-10")
     void memberListReturnsRegisteredProxiesOnly() throws Exception {
-        try (TestMember member = new TestMember();
+        try (UpstreamMember member = new UpstreamMember();
                 ClientListener listener = member.openListener();
-                Client directClient = TestMember.connectClient(listener.endpoint());
+                Client directClient = UpstreamMember.connectClient(listener.endpoint());
                 GrpcProxy firstProxy =
                         TestProxies.startRegistered("one:1", ClientConfig.of(listener.endpoint()));
-                Client client = TestMember.connectClient(firstProxy.address().text())) {
+                Client client = UpstreamMember.connectClient(firstProxy.address().text())) {
             try (GrpcProxy secondProxy =
                     TestProxies.startRegistered("two:2", ClientConfig.of(listener.endpoint()))) {
-                TestMember.await(
-                        "both proxies are registered", () -> memberClientUrls(client).size() == 2);
+                Wait.until(() -> memberClientUrls(client).size() == 2);
                 assertEquals(List.of("one:1", "two:2"), memberClientUrls(client));
                 assertNotEquals(firstProxy.address().port(), secondProxy.address().port());
             }

@@ -58,26 +58,13 @@ public final class Node implements AutoCloseable {
     private final CloseStack resources;
 
     /**
-     * Starts a standalone member, bootstrapping or recovering it as needed. Returns once the event
-     * loops are running, which is before the first election. The node takes ownership of the log
-     * and the store: {@link #close} closes them, and so does a failed start.
+     * Starts a member, bootstrapping or recovering it as needed. Returns once the event loops are
+     * running, which is before the first election. The node takes ownership of the log and the
+     * store: {@link #close} closes them, and so does a failed start.
      *
      * @throws StorageException if the log or the state store is unusable; the message gives the
      *     next step
      * @throws IllegalArgumentException if the configuration is invalid or does not match the data
-     */
-    public static Node start(
-            NodeConfig config,
-            RaftLog log,
-            StateStore store,
-            MetricRegistry metrics,
-            NodeListener listener) {
-        return start(config, ClusterEnvironment.STANDALONE, log, store, metrics, listener);
-    }
-
-    /**
-     * Starts a member that may have peers. Otherwise behaves like the standalone variant.
-     *
      * @throws io.quorate.spi.transport.TransportException if a peer address cannot be bound
      */
     public static Node start(
@@ -90,7 +77,7 @@ public final class Node implements AutoCloseable {
         return start(config, cluster, log, store, metrics, listener, NodeRuntime.system());
     }
 
-    /** Starts a member that may have peers, with the given clocks and threads. */
+    /** Starts a member with the given clocks and threads. */
     public static Node start(
             NodeConfig config,
             ClusterEnvironment cluster,

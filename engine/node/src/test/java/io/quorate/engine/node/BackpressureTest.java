@@ -1,8 +1,8 @@
 package io.quorate.engine.node;
 
-import static io.quorate.engine.node.TestMember.await;
-import static io.quorate.engine.node.TestMember.bytes;
-import static io.quorate.engine.node.TestMember.errorOf;
+import static io.quorate.engine.node.testing.TestMember.await;
+import static io.quorate.engine.node.testing.TestMember.bytes;
+import static io.quorate.engine.node.testing.TestMember.errorOf;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -13,6 +13,7 @@ import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.engine.node.TestCluster.Replica;
 import io.quorate.engine.node.codec.RaftMessageCodec;
+import io.quorate.engine.node.testing.TestMember;
 import io.quorate.engine.raft.protocol.EntryId;
 import io.quorate.engine.raft.protocol.MessageFactory;
 import io.quorate.engine.state.command.Command;

@@ -1,12 +1,13 @@
 package io.quorate.engine.node;
 
-import static io.quorate.engine.node.TestMember.await;
-import static io.quorate.engine.node.TestMember.text;
+import static io.quorate.engine.node.testing.TestMember.await;
+import static io.quorate.engine.node.testing.TestMember.text;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.quorate.backend.file.FileStorageProvider;
+import io.quorate.engine.node.testing.TestMember;
 import io.quorate.spi.storage.FileIo;
 import io.quorate.spi.storage.tck.TestStorageEnv;
 import io.quorate.spi.toolkit.NioFileIo;

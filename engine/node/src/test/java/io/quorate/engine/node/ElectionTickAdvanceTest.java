@@ -18,6 +18,7 @@ import io.quorate.engine.node.raft.ElectionTickAdvance;
 import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.node.runtime.Ticker;
 import io.quorate.engine.node.runtime.Workers;
+import io.quorate.engine.node.testing.TestMember;
 import io.quorate.engine.raft.RaftRole;
 import io.quorate.testing.Wait;
 

@@ -1,6 +1,6 @@
 package io.quorate.engine.node;
 
-import static io.quorate.engine.node.TestMember.await;
+import static io.quorate.engine.node.testing.TestMember.await;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

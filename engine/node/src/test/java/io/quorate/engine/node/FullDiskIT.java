@@ -1,8 +1,8 @@
 package io.quorate.engine.node;
 
-import static io.quorate.engine.node.TestMember.await;
-import static io.quorate.engine.node.TestMember.errorOf;
-import static io.quorate.engine.node.TestMember.text;
+import static io.quorate.engine.node.testing.TestMember.await;
+import static io.quorate.engine.node.testing.TestMember.errorOf;
+import static io.quorate.engine.node.testing.TestMember.text;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -14,6 +14,7 @@ import io.quorate.backend.xodus.XodusStorageProvider;
 import io.quorate.engine.node.TestCluster.Replica;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.storage.DiskSpaceMonitor;
+import io.quorate.engine.node.testing.TestMember;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Alarm;

@@ -1,6 +1,6 @@
 package io.quorate.engine.node;
 
-import static io.quorate.engine.node.TestMember.await;
+import static io.quorate.engine.node.testing.TestMember.await;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -10,6 +10,7 @@ import io.quorate.engine.node.TestCluster.Replica;
 import io.quorate.engine.node.apply.LogReplayer;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.membership.ExistingCluster;
+import io.quorate.engine.node.testing.TestMember;
 import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.compat.EtcdApplySettings;

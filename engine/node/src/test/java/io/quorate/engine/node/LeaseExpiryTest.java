@@ -1,9 +1,9 @@
 package io.quorate.engine.node;
 
-import static io.quorate.engine.node.TestMember.await;
-import static io.quorate.engine.node.TestMember.bytes;
-import static io.quorate.engine.node.TestMember.errorOf;
 import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
+import static io.quorate.engine.node.testing.TestMember.await;
+import static io.quorate.engine.node.testing.TestMember.bytes;
+import static io.quorate.engine.node.testing.TestMember.errorOf;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -15,6 +15,7 @@ import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.peer.LeaseTimeToLive;
 import io.quorate.engine.node.peer.PeerClient;
+import io.quorate.engine.node.testing.TestMember;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.lease.Lease;
@@ -31,9 +32,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 
 /** Tests leases on a single member with a manual clock. */
@@ -44,14 +44,14 @@ class LeaseExpiryTest {
 
     private SimulatedLog log = new SimulatedLog();
     private SimulatedStore store = new SimulatedStore();
-    private TestMember member = awaitLessor(new TestMember(log, store));
+    private TestMember member = new TestMember(log, store).awaitLessor();
 
     @AfterEach
     void stop() {
         store.release();
         log.release();
         member.close();
-        assertFalse(member.failure.isDone(), "the member failed");
+        member.assertNoFailure();
     }
 
     @Test
@@ -323,16 +323,7 @@ class LeaseExpiryTest {
         member.close();
         log = log.copyAfterCrash(DURABLE_ONLY);
         store = store.copyAfterCrash(DURABLE_ONLY);
-        member = awaitLessor(new TestMember(config, log, store));
-    }
-
-    /**
-     * Waits until the lessor is serving. A grant can succeed earlier, but time that passes before
-     * the lessor is serving is not deducted from the lease's TTL.
-     */
-    private static TestMember awaitLessor(TestMember member) {
-        await(member.awaitReady().node.leases().timeToLive(1));
-        return member;
+        member = new TestMember(config, log, store).awaitLessor();
     }
 
     private static NodeConfig configWithCheckpoints() {
@@ -357,19 +348,11 @@ class LeaseExpiryTest {
      * Waits for a condition. Advances the clock only if that takes long, so that operations that
      * timed out after a clock jump are retried.
      */
-    private void awaitCondition(BooleanSupplier condition) {
-        long start = System.nanoTime();
-        long nextAdvance = start + TimeUnit.SECONDS.toNanos(2);
-        while (!condition.getAsBoolean()) {
-            long now = System.nanoTime();
-            assertTrue(
-                    now - start < TimeUnit.SECONDS.toNanos(60),
-                    "timed out waiting for the condition");
-            if (now - nextAdvance > 0) {
-                member.advanceClock(SCAN_INTERVAL);
-                nextAdvance = now + TimeUnit.SECONDS.toNanos(2);
-            }
-            Thread.onSpinWait();
-        }
+    private void awaitCondition(Callable<Boolean> condition) {
+        Wait.until(() -> {
+            if (Wait.holdsWithin(Duration.ofSeconds(2), condition)) return true;
+            member.advanceClock(SCAN_INTERVAL);
+            return false;
+        });
     }
 }

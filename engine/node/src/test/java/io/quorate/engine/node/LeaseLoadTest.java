@@ -1,12 +1,12 @@
 package io.quorate.engine.node;
 
-import static io.quorate.engine.node.TestMember.await;
-import static io.quorate.engine.node.TestMember.bytes;
+import static io.quorate.engine.node.testing.TestMember.await;
+import static io.quorate.engine.node.testing.TestMember.bytes;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.engine.node.testing.TestMember;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 
@@ -31,7 +31,7 @@ class LeaseLoadTest {
 
     @Test
     void massExpiryDoesNotBlockOtherWrites() {
-        try (var member = new TestMember(new SimulatedLog(), new SimulatedStore()).awaitReady()) {
+        try (var member = new TestMember(new SimulatedLog(), new SimulatedStore()).awaitLessor()) {
             Deque<CompletableFuture<?>> pendingRequests = new ArrayDeque<>();
             for (int id = 1; id <= LEASE_COUNT; id++) {
                 trackRequest(pendingRequests, member.node.leases().grant(id, 10));
@@ -64,7 +64,7 @@ class LeaseLoadTest {
                     "expiry of all %d leases", LEASE_COUNT + 1, System.nanoTime() - expiryStart);
             printDuration("maximum latency of sequential puts%s", "", maxLatencyNanos);
             assertEquals(1, member.getAll().count());
-            assertFalse(member.failure.isDone(), "the member failed");
+            member.assertNoFailure();
         }
     }
 

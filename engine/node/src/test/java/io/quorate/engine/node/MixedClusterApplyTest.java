@@ -1,7 +1,7 @@
 package io.quorate.engine.node;
 
-import static io.quorate.engine.node.TestMember.bytes;
-import static io.quorate.engine.node.TestMember.putCommand;
+import static io.quorate.engine.node.testing.TestMember.bytes;
+import static io.quorate.engine.node.testing.TestMember.putCommand;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;

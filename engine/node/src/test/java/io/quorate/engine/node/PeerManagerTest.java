@@ -13,7 +13,6 @@ import io.quorate.engine.node.codec.Envelope;
 import io.quorate.engine.node.codec.MemberRole;
 import io.quorate.engine.node.codec.PeerCall;
 import io.quorate.engine.node.codec.RaftMessageCodec;
-import io.quorate.engine.node.membership.ClusterEnvironment;
 import io.quorate.engine.node.membership.IdentityGate;
 import io.quorate.engine.node.metrics.AppendStatistics;
 import io.quorate.engine.node.metrics.NodeMetrics;
@@ -25,6 +24,7 @@ import io.quorate.engine.node.raft.RaftEvent;
 import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.node.snapshot.SnapshotFormat;
 import io.quorate.engine.node.storage.DiskSpaceMonitor;
+import io.quorate.engine.node.testing.TestMember;
 import io.quorate.engine.node.witness.TimelineGate;
 import io.quorate.engine.raft.protocol.ConfState;
 import io.quorate.engine.raft.protocol.Message;
@@ -41,6 +41,7 @@ import io.quorate.spi.transport.RejectionReason;
 import io.quorate.spi.transport.SnapshotBody;
 import io.quorate.spi.transport.Transport;
 import io.quorate.testing.CapturedLog;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -98,10 +99,9 @@ final class PeerManagerTest {
                                                         admissionResult.completeExceptionally(e);
                                                     }
                                                 });
-                                while (connectingThread.getState() != Thread.State.BLOCKED
-                                        && connectingThread.isAlive()) {
-                                    Thread.onSpinWait();
-                                }
+                                Wait.until(() ->
+                                        connectingThread.getState() == Thread.State.BLOCKED
+                                                || !connectingThread.isAlive());
                                 return transport;
                             });
             assertEquals(Optional.empty(), admissionResult.get(30, TimeUnit.SECONDS));
@@ -360,11 +360,7 @@ final class PeerManagerTest {
                 gate,
                 identities,
                 new TimelineGate(
-                        ClusterEnvironment.STANDALONE,
-                        identities,
-                        state,
-                        NodeRuntime.system(),
-                        () -> {}),
+                        TestMember.STANDALONE, identities, state, NodeRuntime.system(), () -> {}),
                 new PeerRoles(MemberRole.DEFAULT, () -> ConfState.EMPTY),
                 (_, call) -> calls.add(call),
                 snapshots,
@@ -378,11 +374,7 @@ final class PeerManagerTest {
             log.initialize(new LogIdentity(7, 1));
             if (restored) log.append(List.of(), new HardState(1, 0, 0)).join();
             return new IdentityGate(
-                    TestMember.CONFIG,
-                    ClusterEnvironment.STANDALONE,
-                    log,
-                    state,
-                    NodeRuntime.system());
+                    TestMember.CONFIG, TestMember.STANDALONE, log, state, NodeRuntime.system());
         }
     }
 

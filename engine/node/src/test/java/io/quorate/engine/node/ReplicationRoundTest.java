@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.engine.node.TestCluster.Replica;
+import io.quorate.engine.node.testing.TestMember;
 import io.quorate.engine.state.command.Result;
 import io.quorate.testing.Wait;
 

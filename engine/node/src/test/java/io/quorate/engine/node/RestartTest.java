@@ -1,8 +1,8 @@
 package io.quorate.engine.node;
 
-import static io.quorate.engine.node.TestMember.await;
-import static io.quorate.engine.node.TestMember.text;
 import static io.quorate.engine.node.settings.BackupSettings.BACKUP_MAX_LOG_SIZE;
+import static io.quorate.engine.node.testing.TestMember.await;
+import static io.quorate.engine.node.testing.TestMember.text;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.node.testing.TestMember;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogEntry;
@@ -432,9 +433,8 @@ class RestartTest {
                 member.awaitReady();
             }
             int targetWriteCount = acknowledgedRevisions.size() + random.nextInt(200);
-            while (acknowledgedRevisions.size() < targetWriteCount) {
-                Thread.onSpinWait();
-            }
+            // Spins, because the writers would run far past the crash point between two polls.
+            while (acknowledgedRevisions.size() < targetWriteCount) Thread.onSpinWait();
             // Writes acknowledged before the crash must survive it.
             Map<String, Long> expectedRevisions = new HashMap<>(acknowledgedRevisions);
             var survivors = store.copyAfterCrash(log, random);

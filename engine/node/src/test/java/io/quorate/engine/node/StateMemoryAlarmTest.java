@@ -1,8 +1,8 @@
 package io.quorate.engine.node;
 
-import static io.quorate.engine.node.TestMember.await;
-import static io.quorate.engine.node.TestMember.bytes;
-import static io.quorate.engine.node.TestMember.errorOf;
+import static io.quorate.engine.node.testing.TestMember.await;
+import static io.quorate.engine.node.testing.TestMember.bytes;
+import static io.quorate.engine.node.testing.TestMember.errorOf;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.node.maintenance.StateMemoryLimit;
+import io.quorate.engine.node.testing.TestMember;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Alarm;

@@ -14,7 +14,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.metrics.MetricRegistry;
-import io.quorate.api.proto.RangeRequest;
 import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.membership.ClusterEnvironment;
@@ -25,12 +24,11 @@ import io.quorate.engine.node.runtime.Ticker;
 import io.quorate.engine.node.runtime.Workers;
 import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.node.settings.MemberSettings;
+import io.quorate.engine.node.testing.TestMember;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.Member;
-import io.quorate.engine.state.model.RangeQuery;
-import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageProvider;
@@ -468,13 +466,7 @@ public final class TestCluster implements AutoCloseable {
          * @param series the metric name with its labels
          */
         double metric(String series) {
-            StringBuilder text = new StringBuilder();
-            try {
-                metrics.writeText(text);
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-            return text.toString()
+            return TestMember.textOf(metrics)
                     .lines()
                     .filter(line -> line.startsWith(series + " "))
                     .mapToDouble(line -> Double.parseDouble(line.substring(series.length() + 1)))
@@ -493,24 +485,12 @@ public final class TestCluster implements AutoCloseable {
         }
 
         public String getLocally(String key) {
-            List<KeyValue> found = range(TestMember.bytes(key), new byte[0]);
+            List<KeyValue> found = range(key, "");
             return found.isEmpty() ? null : TestMember.text(found.getFirst().value());
         }
 
         List<KeyValue> range(String from, String to) {
-            return range(TestMember.bytes(from), TestMember.bytes(to));
-        }
-
-        private List<KeyValue> range(byte[] from, byte[] to) {
-            return node.state()
-                    .kv()
-                    .range(
-                            new RangeQuery(
-                                    RangeRequest.newBuilder()
-                                            .setKey(ZeroCopyBytes.of(from))
-                                            .setRangeEnd(ZeroCopyBytes.of(to))
-                                            .build()))
-                    .kvs();
+            return TestMember.range(node, TestMember.bytes(from), TestMember.bytes(to)).kvs();
         }
 
         public long revision() {

@@ -1,6 +1,7 @@
 package io.quorate.engine.node;
 
 import io.quorate.engine.node.peer.TransportFactory;
+import io.quorate.engine.node.testing.TestMember;
 import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.RejectionReason;
 import io.quorate.spi.transport.SnapshotBody;

@@ -9,9 +9,9 @@ import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.api.proto.LeaseKeepAliveRequest;
 import io.quorate.api.proto.LeaseKeepAliveResponse;
 import io.quorate.proxy.GrpcProxy;
-import io.quorate.proxy.TestMember;
-import io.quorate.proxy.TestMember.ClientListener;
 import io.quorate.proxy.TestProxies;
+import io.quorate.proxy.UpstreamMember;
+import io.quorate.proxy.UpstreamMember.ClientListener;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -34,15 +34,15 @@ final class LeaseKeepAliveProxyTest {
     @Tag("GP-06")
     @Tag("SD-48")
     void clientsShareOneUpstreamStreamAcrossFailover() {
-        try (TestMember member = new TestMember()) {
+        try (UpstreamMember member = new UpstreamMember()) {
             assertKeepAlivesSurviveFailover(member, member.openListener(), member.openListener());
         }
     }
 
     private static void assertKeepAlivesSurviveFailover(
-            TestMember member, ClientListener firstListener, ClientListener secondListener) {
+            UpstreamMember member, ClientListener firstListener, ClientListener secondListener) {
         try (GrpcProxy proxy = TestProxies.start(ClientConfig.of(firstListener.endpoint()));
-                Client client = TestMember.connectClient(proxy.address().text())) {
+                Client client = UpstreamMember.connectClient(proxy.address().text())) {
             List<BidiStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse>> streams =
                     new ArrayList<>();
             List<Long> leaseIds = new ArrayList<>();

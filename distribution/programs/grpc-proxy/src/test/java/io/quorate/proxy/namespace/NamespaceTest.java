@@ -19,10 +19,10 @@ import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.TxnResponse;
 import io.quorate.api.proto.mvcc.KeyValue;
 import io.quorate.proxy.GrpcProxy;
-import io.quorate.proxy.TestMember;
-import io.quorate.proxy.TestMember.ClientListener;
 import io.quorate.proxy.TestProxies;
 import io.quorate.proxy.TestWatchStream;
+import io.quorate.proxy.UpstreamMember;
+import io.quorate.proxy.UpstreamMember.ClientListener;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -37,7 +37,7 @@ import java.util.List;
 /** Tests two proxies with different namespaces, observed by a client that connects directly. */
 @Timeout(120)
 final class NamespaceTest {
-    private static TestMember member;
+    private static UpstreamMember member;
     private static GrpcProxy proxyA;
     private static GrpcProxy proxyB;
     private static Client clientA;
@@ -46,13 +46,13 @@ final class NamespaceTest {
 
     @BeforeAll
     static void start() {
-        member = new TestMember();
+        member = new UpstreamMember();
         ClientListener listener = member.openListener();
         proxyA = TestProxies.startWithNamespace("a/", ClientConfig.of(listener.endpoint()));
         proxyB = TestProxies.startWithNamespace("b/", ClientConfig.of(listener.endpoint()));
-        clientA = TestMember.connectClient(proxyA.address().text());
-        clientB = TestMember.connectClient(proxyB.address().text());
-        directClient = TestMember.connectClient(listener.endpoint());
+        clientA = UpstreamMember.connectClient(proxyA.address().text());
+        clientB = UpstreamMember.connectClient(proxyB.address().text());
+        directClient = UpstreamMember.connectClient(listener.endpoint());
     }
 
     @AfterAll

@@ -13,10 +13,11 @@ import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.WatchCreateRequest.FilterType;
 import io.quorate.api.proto.WatchResponse;
 import io.quorate.proxy.GrpcProxy;
-import io.quorate.proxy.TestMember;
-import io.quorate.proxy.TestMember.ClientListener;
 import io.quorate.proxy.TestProxies;
 import io.quorate.proxy.TestWatchStream;
+import io.quorate.proxy.UpstreamMember;
+import io.quorate.proxy.UpstreamMember.ClientListener;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -37,7 +38,7 @@ import java.util.stream.LongStream;
 /** Tests watch delivery and coalescing through the proxy. */
 @Timeout(120)
 final class WatchCoalescerTest {
-    private static TestMember member;
+    private static UpstreamMember member;
 
     private ClientListener firstListener;
     private ClientListener secondListener;
@@ -52,7 +53,7 @@ final class WatchCoalescerTest {
 
     @BeforeAll
     static void startMember() {
-        member = new TestMember();
+        member = new UpstreamMember();
     }
 
     @AfterAll
@@ -68,8 +69,8 @@ final class WatchCoalescerTest {
         proxy =
                 TestProxies.start(
                         ClientConfig.of(firstListener.endpoint(), secondListener.endpoint()));
-        client = TestMember.connectClient(proxy.address().text());
-        directClient = TestMember.connectClient(directListener.endpoint());
+        client = UpstreamMember.connectClient(proxy.address().text());
+        directClient = UpstreamMember.connectClient(directListener.endpoint());
         resources.addAll(
                 List.of(
                         firstListener,
@@ -86,7 +87,7 @@ final class WatchCoalescerTest {
         for (AutoCloseable closeable : resources.reversed()) {
             closeable.close();
         }
-        TestMember.await("the member has no watches", () -> member.watcherCount() == 0);
+        Wait.until(() -> member.watcherCount() == 0);
     }
 
     private TestWatchStream openWatchStream() {
@@ -120,7 +121,7 @@ final class WatchCoalescerTest {
             }
             streams.add(watch);
         }
-        TestMember.await("the member has one watch", () -> member.watcherCount() == 1);
+        Wait.until(() -> member.watcherCount() == 1);
         directClient.kv().put("one", "x");
         for (TestWatchStream watch : streams) {
             List<Long> ids = new ArrayList<>();
@@ -168,7 +169,7 @@ final class WatchCoalescerTest {
         assertEquals(
                 LongStream.rangeClosed(11, 70).boxed().toList(), historicalWatch.nextRevisions(60));
         assertEquals(LongStream.rangeClosed(51, 70).boxed().toList(), liveWatch.nextRevisions(20));
-        TestMember.await("the member has one watch", () -> member.watcherCount() == 1);
+        Wait.until(() -> member.watcherCount() == 1);
         directClient.kv().put("past", "last");
         historicalWatch.expect("0 @71: past=last (71)");
         liveWatch.expect("0 @71: past=last (71)");
@@ -318,7 +319,7 @@ final class WatchCoalescerTest {
             fastWatch.next();
         }
         assertEquals(LongStream.rangeClosed(1, 60).boxed().toList(), slowWatch.nextRevisions(60));
-        TestMember.await("the member has one watch", () -> member.watcherCount() == 1);
+        Wait.until(() -> member.watcherCount() == 1);
         directClient.kv().put("slow", "end");
         slowWatch.expect("0 @61: slow=end (61)");
         fastWatch.expect("0 @61: slow=end (61)");

@@ -1,12 +1,10 @@
 package io.quorate.engine.node.config;
 
 import static io.quorate.engine.node.settings.BackupSettings.BACKUP_MAX_LOG_SIZE;
-import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
 import static io.quorate.engine.node.settings.MemberSettings.ELECTION_TIMEOUT;
 import static io.quorate.engine.node.settings.MemberSettings.HEARTBEAT_INTERVAL;
 import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
-import static io.quorate.engine.node.settings.MemberSettings.NAME;
 
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.node.settings.Configuration;
@@ -69,17 +67,6 @@ public record NodeConfig(
                 settings.get(INITIAL_CLUSTER_TOKEN),
                 new Storage(0, settings.get(BACKUP_MAX_LOG_SIZE), false, Optional.empty()),
                 MemoryBudget.ofMaxHeap());
-    }
-
-    /** Returns the configuration of a single-member cluster with etcd's defaults. */
-    public static NodeConfig singleMember(
-            String name, List<String> clientUrls, List<String> peerUrls, String clusterToken) {
-        Configuration settings =
-                Configuration.DEFAULT
-                        .with(NAME, name)
-                        .with(ADVERTISE_CLIENT_URLS, clientUrls)
-                        .with(INITIAL_CLUSTER_TOKEN, clusterToken);
-        return of(settings, peerUrls, Map.of(name, peerUrls));
     }
 
     /** Returns the value of a setting. */

@@ -39,8 +39,4 @@ public record ClusterEnvironment(
                 false,
                 Optional.empty());
     }
-
-    /** A single-member cluster without a peer transport. */
-    public static final ClusterEnvironment STANDALONE =
-            new ClusterEnvironment(Optional.empty(), Optional.empty(), IdentityStore.NONE);
 }

@@ -1,9 +1,9 @@
 package io.quorate.engine.node.admission;
 
-import static io.quorate.engine.node.TestMember.await;
-import static io.quorate.engine.node.TestMember.bytes;
-import static io.quorate.engine.node.TestMember.errorOf;
-import static io.quorate.engine.node.TestMember.putCommand;
+import static io.quorate.engine.node.testing.TestMember.await;
+import static io.quorate.engine.node.testing.TestMember.bytes;
+import static io.quorate.engine.node.testing.TestMember.errorOf;
+import static io.quorate.engine.node.testing.TestMember.putCommand;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;

@@ -1,7 +1,7 @@
 package io.quorate.engine.node.admission;
 
-import static io.quorate.engine.node.TestMember.errorOf;
-import static io.quorate.engine.node.TestMember.putCommand;
+import static io.quorate.engine.node.testing.TestMember.errorOf;
+import static io.quorate.engine.node.testing.TestMember.putCommand;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

@@ -22,7 +22,7 @@ import io.quorate.api.proto.RangeRequest.SortTarget;
 import io.quorate.api.proto.RequestOp;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.internal.InternalRaftRequest;
-import io.quorate.engine.node.TestMember;
+import io.quorate.engine.node.testing.TestMember;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.RequestValidator;

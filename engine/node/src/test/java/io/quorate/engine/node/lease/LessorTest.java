@@ -1,7 +1,7 @@
 package io.quorate.engine.node.lease;
 
-import static io.quorate.engine.node.TestMember.await;
-import static io.quorate.engine.node.TestMember.errorOf;
+import static io.quorate.engine.node.testing.TestMember.await;
+import static io.quorate.engine.node.testing.TestMember.errorOf;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -18,6 +18,7 @@ import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.tck.TestStorageEnv;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -208,11 +209,11 @@ class LessorTest {
         CompletableFuture<Long> renewal = memberA.lessor.renew(7);
         assertFalse(renewal.isDone());
         memberA.injectedError = null;
-        while (!renewal.isDone()) {
+        Wait.until(() -> {
             advanceClock(Duration.ofSeconds(1));
             memberA.lessor.tick();
-            Thread.onSpinWait();
-        }
+            return renewal.isDone();
+        });
         assertEquals(0, await(renewal));
     }
 

@@ -1,6 +1,6 @@
 package io.quorate.engine.node.lease;
 
-import static io.quorate.engine.node.TestMember.bytes;
+import static io.quorate.engine.node.testing.TestMember.bytes;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;

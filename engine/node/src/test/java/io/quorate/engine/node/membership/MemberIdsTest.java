@@ -3,9 +3,9 @@ package io.quorate.engine.node.membership;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
-import io.quorate.engine.node.TestMember;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.proposal.RequestIdGenerator;
+import io.quorate.engine.node.testing.TestMember;
 import io.quorate.engine.state.model.Member;
 
 import org.junit.jupiter.api.Tag;

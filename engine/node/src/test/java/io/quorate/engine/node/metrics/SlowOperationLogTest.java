@@ -1,8 +1,8 @@
 package io.quorate.engine.node.metrics;
 
-import static io.quorate.engine.node.TestMember.bytes;
-import static io.quorate.engine.node.TestMember.putCommand;
 import static io.quorate.engine.node.settings.PluginSettings.STORAGE_DECORATOR;
+import static io.quorate.engine.node.testing.TestMember.bytes;
+import static io.quorate.engine.node.testing.TestMember.putCommand;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;

@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.backend.memory.MemoryStorageProvider;
-import io.quorate.engine.node.TestMember;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.membership.ReconfigValidator;
 import io.quorate.engine.node.metrics.NodeMetrics;
 import io.quorate.engine.node.proposal.TimeoutClassifier;
+import io.quorate.engine.node.testing.TestMember;
 import io.quorate.engine.raft.protocol.ConfState;
 import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.model.EtcdError;

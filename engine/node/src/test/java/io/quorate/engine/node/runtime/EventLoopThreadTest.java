@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.testing.Wait;
+
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -167,9 +169,7 @@ class EventLoopThreadTest {
         }
 
         private void awaitFirstIteration(EventLoopThread worker) {
-            while (worker.isRunning()) {
-                Thread.onSpinWait();
-            }
+            Wait.until(() -> !worker.isRunning());
         }
     }
 }

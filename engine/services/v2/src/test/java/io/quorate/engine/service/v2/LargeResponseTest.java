@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.common.memory.MemoryPool;
-import io.quorate.engine.service.v2.TestMember.RecordedResponse;
+import io.quorate.engine.service.v2.V2Member.RecordedResponse;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -25,7 +25,7 @@ class LargeResponseTest {
     private static final String JSON_VALUE =
             "a\\u003c\\ufffd\ud83d\ude00b\ud83d\ude00\ud83d\ude00".repeat(10_000);
 
-    private final TestMember member = new TestMember();
+    private final V2Member member = new V2Member();
 
     @AfterEach
     void allMemoryIsReleased() {

@@ -3,8 +3,6 @@ package io.quorate.engine.service.v2;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.quorate.engine.service.policy.RequestPolicies;
-
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -12,8 +10,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
@@ -49,9 +45,7 @@ class RecordedSessionTest {
 
     private static void replay(String file, UnaryOperator<String> rewrite) throws IOException {
         List<Executable> checks = new ArrayList<>();
-        // Use a fixed clock, so that remaining TTLs are deterministic.
-        try (TestMember member =
-                new TestMember(RequestPolicies.NONE, InstantSource.fixed(Instant.now()))) {
+        try (V2Member member = new V2Member()) {
             String request = "";
             for (String line : readLines(file)) {
                 if (line.startsWith(REQUEST_PREFIX)) {
@@ -72,7 +66,7 @@ class RecordedSessionTest {
         }
     }
 
-    private static String toSessionLine(TestMember.RecordedResponse recordedResponse) {
+    private static String toSessionLine(V2Member.RecordedResponse recordedResponse) {
         String statusAndHeaders = Integer.toString(recordedResponse.head.status());
         for (String name : List.of("Location", "Allow")) {
             statusAndHeaders +=
@@ -88,7 +82,7 @@ class RecordedSessionTest {
                 : statusAndHeaders + " " + body.replace("\n", "\\n");
     }
 
-    private static String nextChunk(TestMember.RecordedResponse response) {
+    private static String nextChunk(V2Member.RecordedResponse response) {
         try {
             return response.nextChunk();
         } catch (InterruptedException e) {

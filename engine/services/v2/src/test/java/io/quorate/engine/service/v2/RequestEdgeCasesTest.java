@@ -13,7 +13,7 @@ import java.util.concurrent.FutureTask;
 /** Tests requests whose headers or size the recorded sessions cannot express. */
 @Timeout(60)
 class RequestEdgeCasesTest {
-    @AutoClose private final TestMember member = new TestMember();
+    @AutoClose private final V2Member member = new V2Member();
 
     @Test
     void invalidMediaTypesAreIgnored() {
@@ -26,7 +26,7 @@ class RequestEdgeCasesTest {
     /** Each character of the request line represents one byte, as if read from a connection. */
     @Test
     void redirectKeepsQueryAndEscapesItLikeGo() {
-        TestMember.RecordedResponse redirect = member.send("GET /v2/keys/.?a=\"\u00c3\u00a9'");
+        V2Member.RecordedResponse redirect = member.send("GET /v2/keys/.?a=\"\u00c3\u00a9'");
         assertEquals("/v2/keys?a=\"%c3%a9'", redirect.header("Location"));
         assertEquals(
                 "<a href=\"/v2/keys?a=&#34;\u00e9&#39;\">Moved Permanently</a>.\n\n",
@@ -40,7 +40,7 @@ class RequestEdgeCasesTest {
         member.send("PUT /v2/keys/a value=1");
         var cluster = member.node.cluster();
         long indexBefore = cluster.appliedIndex();
-        TestMember.RecordedResponse response = member.send("GET /v2/keys/a");
+        V2Member.RecordedResponse response = member.send("GET /v2/keys/a");
         assertEquals("application/json", response.header("Content-Type"));
         assertEquals(Long.toHexString(cluster.clusterId()), response.header("X-Etcd-Cluster-Id"));
         assertEquals("4", response.header("X-Etcd-Index"));
@@ -60,7 +60,7 @@ class RequestEdgeCasesTest {
         assertEquals(201, putValueOfSize(1 << 20).head.status());
         // The first size is rejected when it is proposed, and the second before it is parsed.
         for (int size : new int[] {member.node.kv().maxRequestBytes(), 3 << 20}) {
-            TestMember.RecordedResponse response = putValueOfSize(size);
+            V2Member.RecordedResponse response = putValueOfSize(size);
             assertEquals(413, response.head.status());
             assertTrue(response.body().contains("etcdserver: request is too large"));
         }
@@ -75,7 +75,7 @@ class RequestEdgeCasesTest {
 
         assertEquals(413, member.send(request.formatted("permissions", half + half)).head.status());
         assertEquals(201, member.send(request.formatted("permissions", half)).head.status());
-        TestMember.RecordedResponse response = member.send(request.formatted("grant", half + "2"));
+        V2Member.RecordedResponse response = member.send(request.formatted("grant", half + "2"));
 
         assertEquals(413, response.head.status());
         assertTrue(response.body().contains("limited to 65536 characters"), response::body);
@@ -86,7 +86,7 @@ class RequestEdgeCasesTest {
         String json = "{\"role\":\"r\"}";
         String request = "PUT /v2/auth/roles/r " + json + " ".repeat((1 << 20) - json.length());
 
-        TestMember.RecordedResponse response = member.send(request + " ");
+        V2Member.RecordedResponse response = member.send(request + " ");
 
         assertEquals(413, response.head.status(), response::body);
         assertEquals(201, member.send(request).head.status());
@@ -146,13 +146,13 @@ class RequestEdgeCasesTest {
     }
 
     private void assertRejected(String request, String reason) {
-        TestMember.RecordedResponse response = member.send(request);
+        V2Member.RecordedResponse response = member.send(request);
         String body = response.body();
         assertEquals(400, response.head.status(), body);
         assertTrue(body.contains(reason), body);
     }
 
-    private TestMember.RecordedResponse putValueOfSize(int bytes) {
+    private V2Member.RecordedResponse putValueOfSize(int bytes) {
         return member.send("PUT /v2/keys/a value=" + "v".repeat(bytes));
     }
 }

@@ -15,7 +15,7 @@ class StatsTest {
     @Test
     @Tag("VM-12")
     void selfStatsReportMemberAndLeader() {
-        try (TestMember member = new TestMember()) {
+        try (V2Member member = new V2Member()) {
             String selfStats = member.send("GET /v2/stats/self").body();
             assertTrue(
                     selfStats.matches(
@@ -31,7 +31,7 @@ class StatsTest {
     @Test
     @Tag("VM-15")
     void storeStatsCountOperations() {
-        try (TestMember member = new TestMember()) {
+        try (V2Member member = new V2Member()) {
             member.send("PUT /v2/keys/a value=1");
             member.send("GET /v2/keys/a");
             member.send("GET /v2/keys/a");

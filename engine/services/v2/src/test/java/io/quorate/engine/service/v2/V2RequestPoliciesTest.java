@@ -45,8 +45,8 @@ class V2RequestPoliciesTest {
                         Map.of("test", new RecordingListener()),
                         1 << 20,
                         new MetricRegistry());
-        try (TestMember member =
-                new TestMember(new RequestPolicies(Optional.of(trail), Optional.empty()))) {
+        try (V2Member member =
+                new V2Member(new RequestPolicies(Optional.of(trail), Optional.empty()))) {
             member.send("X".repeat(1000) + " /v2/keys/a");
         }
         trail.close();
@@ -59,8 +59,8 @@ class V2RequestPoliciesTest {
         MetricRegistry metrics = new MetricRegistry();
         AuditTrail trail =
                 new AuditTrail(false, Map.of("test", new RecordingListener()), 1 << 20, metrics);
-        try (TestMember member =
-                new TestMember(new RequestPolicies(Optional.of(trail), Optional.empty()))) {
+        try (V2Member member =
+                new V2Member(new RequestPolicies(Optional.of(trail), Optional.empty()))) {
             member.send("PUT /v2/keys/a%20b?prevExist=false value=secret");
             member.send("GET /v2/keys/a%20b");
             member.send("PUT /v2/keys/a%20b?prevValue=secret2 value=secret");
@@ -96,12 +96,12 @@ class V2RequestPoliciesTest {
                 new RequestLimiter(
                         List.of(RequestLimit.parse("prefix:/jobs/ bytes=10")),
                         new MetricRegistry());
-        try (TestMember member =
-                new TestMember(new RequestPolicies(Optional.empty(), Optional.of(limiter)))) {
+        try (V2Member member =
+                new V2Member(new RequestPolicies(Optional.empty(), Optional.of(limiter)))) {
             assertEquals(
-                    201, member.send("PUT /v2/keys/jobs/1 value=" + "1".repeat(100)).head.status());
-            TestMember.RecordedResponse rejectedResponse =
-                    member.send("PUT /v2/keys/jobs/2 value=1");
+                    201,
+                    member.send("PUT /v2/keys/jobs/1 value=" + "1".repeat(1000)).head.status());
+            V2Member.RecordedResponse rejectedResponse = member.send("PUT /v2/keys/jobs/2 value=1");
             assertEquals(500, rejectedResponse.head.status());
             assertTrue(rejectedResponse.body().contains("etcdserver: too many requests"));
             assertEquals(200, member.send("GET /v2/keys/jobs/2?wait=true").head.status());

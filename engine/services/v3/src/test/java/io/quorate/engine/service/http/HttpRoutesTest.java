@@ -2,19 +2,15 @@ package io.quorate.engine.service.http;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.helidon.webserver.WebServer;
 import io.helidon.webserver.http.HttpRouting;
 import io.quorate.api.metrics.Counter;
 import io.quorate.api.metrics.MetricRegistry;
-import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.node.Node;
-import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.config.ServerVersion;
-import io.quorate.engine.node.membership.ClusterEnvironment;
-import io.quorate.engine.node.runtime.NodeRuntime;
+import io.quorate.engine.node.testing.TestMember;
 import io.quorate.engine.service.pipeline.Pipeline;
 import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.engine.state.command.AuthCommand;
@@ -22,7 +18,6 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.DowngradeInfo;
-import io.quorate.spi.storage.tck.InMemoryStorageEnv;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -43,9 +38,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.zip.GZIPInputStream;
 
 /** Tests the HTTP endpoints, comparing complete responses with those of etcd 3.7.3. */
@@ -63,19 +55,18 @@ class HttpRoutesTest {
                     "x-content-type-options", "nosniff");
     private static final String HEALTHY_BODY = "{\"health\":\"true\",\"reason\":\"\"}";
 
-    private final MetricRegistry metrics = new MetricRegistry();
-    private final CompletableFuture<Throwable> nodeFailure = new CompletableFuture<>();
+    private final TestMember member = new TestMember().awaitReady();
+    private final Node node = member.node;
+    private final MetricRegistry metrics = member.metrics;
     private final HttpClient client = HttpClient.newHttpClient();
-    private NodeRuntime runtime = NodeRuntime.system();
-    private Node node;
     private WebServer webServer;
 
     @AfterEach
     void stop() {
         client.close();
         webServer.stop();
-        node.close();
-        assertFalse(nodeFailure.isDone(), "the member failed");
+        member.close();
+        member.assertNoFailure();
     }
 
     @Test
@@ -83,7 +74,7 @@ class HttpRoutesTest {
     @Tag("HT-19")
     @Tag("SD-77")
     void versionReportsServerClusterAndStorage() throws Exception {
-        serveClientRoutes(singleMemberConfig());
+        serveClientRoutes();
         assertResponse(
                 get("/version"),
                 200,
@@ -98,7 +89,7 @@ class HttpRoutesTest {
     @Tag("HT-05")
     @Tag("HT-09")
     void alarmsFailHealthUnlessExcluded() throws Exception {
-        serveClientRoutes(singleMemberConfig());
+        serveClientRoutes();
         raiseAlarm(6, Alarm.NOSPACE);
         assertUnhealthy("/health", "ALARM NOSPACE");
         assertUnhealthy("/health?serializable=true", "ALARM NOSPACE");
@@ -130,19 +121,10 @@ class HttpRoutesTest {
     @Test
     @Tag("HT-08")
     void stalledMemberFailsAllHealthChecks() throws Exception {
-        NodeRuntime system = NodeRuntime.system();
-        AtomicLong nanos = new AtomicLong();
-        // No tick is handled while the clock advances, as if the Raft thread were blocked.
-        runtime =
-                new NodeRuntime(
-                        nanos::get,
-                        system.wallClock(),
-                        (period, tick) -> () -> {},
-                        system.random(),
-                        system.workers());
-        serveClientRoutes(singleMemberConfig());
+        serveClientRoutes();
         assertEquals(200, get("/livez").statusCode());
-        nanos.set(singleMemberConfig().requestTimeout().toNanos() + 1);
+        // No tick is handled while the clock advances, as if the Raft thread were blocked.
+        member.advanceClockWithoutTick(node.cluster().requestTimeout().plusNanos(1));
         assertResponse(
                 get("/livez"),
                 503,
@@ -153,11 +135,8 @@ class HttpRoutesTest {
         assertUnhealthy("/health?serializable=true", "RANGE ERROR:the Raft loop is stalled");
     }
 
-    private void raiseAlarm(long member, int type) {
-        node.kv()
-                .propose(new Command.RaiseAlarm(new Alarm(member, type)))
-                .orTimeout(30, TimeUnit.SECONDS)
-                .join();
+    private void raiseAlarm(long memberId, int type) {
+        node.kv().propose(new Command.RaiseAlarm(new Alarm(memberId, type))).join();
     }
 
     private void assertUnhealthy(String path, String reason) throws Exception {
@@ -175,7 +154,7 @@ class HttpRoutesTest {
     @Tag("ME-07")
     @Tag("ME-06")
     void stoppedMemberIsNotReady() throws Exception {
-        serveClientRoutes(singleMemberConfig());
+        serveClientRoutes();
         node.close();
         assertResponse(
                 get("/readyz?exclude=serializable_read"),
@@ -221,7 +200,7 @@ class HttpRoutesTest {
     @Tag("HT-03")
     @Tag("ME-06")
     void runningMemberIsHealthy() throws Exception {
-        serveClientRoutes(singleMemberConfig());
+        serveClientRoutes();
         assertResponse(get("/health"), 200, PLAIN_TEXT_HEADERS, HEALTHY_BODY);
         assertResponse(
                 get("/health?exclude=NOSPACE&exclude="), 200, PLAIN_TEXT_HEADERS, HEALTHY_BODY);
@@ -237,7 +216,7 @@ class HttpRoutesTest {
     @Tag("HT-11")
     @Tag("HT-12")
     void verboseListsIndividualChecks() throws Exception {
-        serveClientRoutes(singleMemberConfig());
+        serveClientRoutes();
         assertResponse(get("/livez"), 200, NO_SNIFF_HEADERS, "ok\n");
         assertResponse(
                 get("/livez?verbose"), 200, NO_SNIFF_HEADERS, "[+]serializable_read ok\nok\n");
@@ -260,7 +239,7 @@ class HttpRoutesTest {
     @Tag("HT-01")
     @Tag("HT-07")
     void endpointsAllowOnlyGet() throws Exception {
-        serveClientRoutes(singleMemberConfig());
+        serveClientRoutes();
         Map<String, String> headers = new TreeMap<>(NO_SNIFF_HEADERS);
         headers.put("allow", "GET");
         for (String path : List.of("/version", "/health", "/livez", "/readyz/non_learner")) {
@@ -276,7 +255,7 @@ class HttpRoutesTest {
     @Test
     @Tag("HT-17")
     void unknownPathReturnsNotFound() throws Exception {
-        serveClientRoutes(singleMemberConfig());
+        serveClientRoutes();
         for (String path :
                 List.of("/", "/unknown", "/version/", "/health/", "/livez/unknown", "/metrics/x")) {
             assertResponse(get(path), 404, NO_SNIFF_HEADERS, "404 page not found\n");
@@ -287,7 +266,7 @@ class HttpRoutesTest {
     @Test
     @Tag("HT-19")
     void preflightReturnsCorsHeaders() throws Exception {
-        serveClientRoutes(singleMemberConfig());
+        serveClientRoutes();
         assertResponse(send("OPTIONS", "/version"), 200, Map.of(), "");
         assertResponse(send("OPTIONS", "/unknown"), 200, Map.of(), "");
     }
@@ -295,7 +274,7 @@ class HttpRoutesTest {
     @Test
     @Tag("HT-19")
     void onlyListedOriginsGetCorsHeaders() throws Exception {
-        serveClientRoutes(singleMemberConfig(), Set.of("https://good.example"));
+        serveClientRoutes(Set.of("https://good.example"));
         HttpResponse<String> allowedResponse =
                 client.send(
                         request("/version").header("Origin", "https://good.example").build(),
@@ -320,7 +299,7 @@ class HttpRoutesTest {
     @Tag("ME-39")
     @Tag("ME-40")
     void metricsIncludeMemberAndProcess() throws Exception {
-        serveClientRoutes(singleMemberConfig());
+        serveClientRoutes();
         HttpResponse<String> response = get("/metrics");
         assertEquals(200, response.statusCode());
         assertEquals(
@@ -355,7 +334,7 @@ class HttpRoutesTest {
     @Test
     @Tag("HT-13")
     void openMetricsRequestGetsTextFormat() throws Exception {
-        serveClientRoutes(singleMemberConfig());
+        serveClientRoutes();
         HttpResponse<String> response =
                 client.send(
                         request("/metrics")
@@ -370,7 +349,7 @@ class HttpRoutesTest {
 
     @Test
     void metricsAreCompressedIfTheClientAcceptsGzip() throws Exception {
-        serveClientRoutes(singleMemberConfig());
+        serveClientRoutes();
         var encodings =
                 Map.of("gzip", "gzip", "br, GZIP;q=0.5", "gzip", "gzip;q=0.0, br", "", "br", "");
         for (var encoding : encodings.entrySet()) {
@@ -393,7 +372,7 @@ class HttpRoutesTest {
     @Test
     @Tag("HT-14")
     void debugVarsReportCommandLineMemoryAndRaftStatus() throws Exception {
-        serveClientRoutes(singleMemberConfig());
+        serveClientRoutes();
         HttpResponse<String> response = get("/debug/vars");
         assertEquals(200, response.statusCode());
         assertEquals(
@@ -414,7 +393,6 @@ class HttpRoutesTest {
     @Test
     @Tag("HT-20")
     void unlistedHostIsRejected() throws Exception {
-        node = startNode(singleMemberConfig());
         HttpRouting.Builder routing = HttpRouting.builder();
         new HttpRoutes(
                         node.api(),
@@ -462,7 +440,6 @@ class HttpRoutesTest {
     @Test
     @Tag("HT-22")
     void metricsListenerServesOnlyMetricsAndHealth() throws Exception {
-        node = startNode(singleMemberConfig());
         HttpRouting.Builder routing = HttpRouting.builder();
         new HttpRoutes(node.api(), metrics, HttpRoutes.NO_ORIGINS).addMetricsRoutes(routing);
         startWebServer(routing);
@@ -472,20 +449,11 @@ class HttpRoutesTest {
         assertEquals(404, get("/version").statusCode());
     }
 
-    private static NodeConfig singleMemberConfig() {
-        return NodeConfig.singleMember(
-                "default",
-                List.of("http://127.0.0.1:2379"),
-                List.of("http://127.0.0.1:2380"),
-                "etcd-cluster");
+    private void serveClientRoutes() {
+        serveClientRoutes(HttpRoutes.NO_ORIGINS);
     }
 
-    private void serveClientRoutes(NodeConfig config) {
-        serveClientRoutes(config, HttpRoutes.NO_ORIGINS);
-    }
-
-    private void serveClientRoutes(NodeConfig config, Set<String> corsOrigins) {
-        node = startNode(config);
+    private void serveClientRoutes(Set<String> corsOrigins) {
         HttpRouting.Builder routing = HttpRouting.builder();
         new HttpRoutes(node.api(), metrics, corsOrigins).addClientRoutes(routing);
         startWebServer(routing);
@@ -637,7 +605,6 @@ class HttpRoutesTest {
     }
 
     private void servePeerRoutes() {
-        node = startNode(singleMemberConfig());
         HttpRouting.Builder routing = HttpRouting.builder();
         new HttpRoutes(node.api(), metrics, Set.of()).addPeerRoutes(routing);
         startWebServer(routing);
@@ -709,23 +676,6 @@ class HttpRoutesTest {
                 HttpResponse.BodyHandlers.ofByteArray());
     }
 
-    private Node startNode(NodeConfig config) {
-        MemoryStorageProvider storage = new MemoryStorageProvider();
-        Node startedNode =
-                Node.start(
-                        config,
-                        ClusterEnvironment.STANDALONE,
-                        storage.openLog(new InMemoryStorageEnv()),
-                        storage.openState(new InMemoryStorageEnv()),
-                        metrics,
-                        nodeFailure::complete,
-                        runtime);
-        if (config.initialCluster().size() == 1) {
-            startedNode.ready().orTimeout(30, TimeUnit.SECONDS).join();
-        }
-        return startedNode;
-    }
-
     private void startWebServer(HttpRouting.Builder routing) {
         webServer =
                 WebServer.builder()
@@ -768,10 +718,8 @@ class HttpRoutesTest {
         assertEquals(expected, actual);
     }
 
-    private void assertMetric(String sample) throws IOException {
-        StringBuilder text = new StringBuilder();
-        metrics.writeText(text);
-        assertTrue(text.toString().contains(sample), () -> sample + " is not in\n" + text);
+    private void assertMetric(String sample) {
+        assertTrue(member.metricsText().contains(sample), member::metricsText);
     }
 
     private static double sampleValue(String exposition, String sample) {

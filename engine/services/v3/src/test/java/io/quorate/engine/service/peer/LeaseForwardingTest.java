@@ -16,6 +16,7 @@ import io.quorate.engine.node.peer.TransportPeerClient;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Member;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -38,7 +39,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongUnaryOperator;
 import java.util.stream.LongStream;
 
@@ -212,11 +212,10 @@ class LeaseForwardingTest {
 
     /** Ticks until the future is complete. */
     private <T> T tickUntilDone(CompletableFuture<T> future) {
-        while (!future.isDone()) {
-            assertFalse(Thread.interrupted(), "the test timed out");
-            forwarder.tick();
-            LockSupport.parkNanos(1_000_000);
-        }
+        Wait.until(() -> {
+            if (!future.isDone()) forwarder.tick();
+            return future.isDone();
+        });
         return future.join();
     }
 

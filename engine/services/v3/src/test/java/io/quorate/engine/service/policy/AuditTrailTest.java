@@ -8,6 +8,7 @@ import io.quorate.api.common.RotatingFile;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.spi.audit.AuditListener;
 import io.quorate.spi.audit.AuditRecord;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -151,7 +152,7 @@ class AuditTrailTest {
         trail.add(auditRecord(0));
         listener.entered.await();
         Thread closer = Thread.ofPlatform().start(trail::close);
-        while (closer.getState() != Thread.State.TIMED_WAITING) Thread.yield();
+        Wait.until(() -> closer.getState() == Thread.State.TIMED_WAITING);
 
         trail.add(auditRecord(1));
         listener.release.countDown();

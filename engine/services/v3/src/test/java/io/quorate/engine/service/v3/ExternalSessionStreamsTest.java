@@ -17,7 +17,6 @@ import io.quorate.api.proto.WatchResponse;
 import io.quorate.api.proto.election.ElectionGrpc;
 import io.quorate.api.proto.election.LeaderRequest;
 import io.quorate.engine.auth.AuthenticationPlugins;
-import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
@@ -34,7 +33,6 @@ import org.junit.jupiter.api.Test;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -44,12 +42,12 @@ import java.util.concurrent.TimeUnit;
 
 /** Tests that the streams of an external user do not outlive its session. */
 class ExternalSessionStreamsTest {
-    private static TestServer server;
+    private static V3Server server;
     private static AuthenticationPlugins plugins;
 
     @BeforeAll
     static void start() {
-        server = new TestServer(Configuration.DEFAULT);
+        server = new V3Server();
         Authenticator authenticator = ExternalSessionStreamsTest::authenticate;
         plugins =
                 new AuthenticationPlugins(
@@ -57,8 +55,7 @@ class ExternalSessionStreamsTest {
                         Duration.ofMinutes(1),
                         Duration.ofHours(1),
                         1 << 20,
-                        // Accepts short-lived credentials however long their verification takes.
-                        InstantSource.fixed(Instant.now()),
+                        server.wallClock,
                         System::nanoTime);
         server.node.auth().tokens().delegateTo(plugins);
         server.node.kv().propose(new Command.ClusterVersion("3.7.0", OptionalInt.of(3))).join();
@@ -78,7 +75,8 @@ class ExternalSessionStreamsTest {
         String token = credentials instanceof Credentials.BearerToken(String text) ? text : "";
         if (token.equals("unreachable")) throw new IOException("the provider is down");
         Optional<Instant> expiry =
-                Optional.of(Instant.now().plusSeconds(2)).filter(_ -> token.startsWith("short"));
+                Optional.of(server.wallClock.instant().plusSeconds(2))
+                        .filter(_ -> token.startsWith("short"));
         return new Decision.Accept(new Identity("alice", Set.of("root"), expiry));
     }
 

@@ -4,7 +4,6 @@ import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
 import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.Message;
@@ -38,7 +37,7 @@ import io.quorate.api.proto.lock.LockGrpc;
 import io.quorate.engine.auth.Passwords;
 import io.quorate.engine.node.settings.Configuration;
 
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -101,20 +100,16 @@ final class GatewayAuthorizationTest {
                     LockGrpc.getServiceDescriptor(),
                     ElectionGrpc.getServiceDescriptor());
 
-    private final TestServer server =
-            new TestServer(Configuration.DEFAULT.with(BCRYPT_COST, Passwords.MIN_COST));
+    @AutoClose
+    private final V3Server server =
+            new V3Server(Configuration.DEFAULT.with(BCRYPT_COST, Passwords.MIN_COST));
+
     private final GrpcGateway gateway =
             new GrpcGateway(
                     server.services,
                     Configuration.DEFAULT.get(MAX_REQUEST_BYTES),
                     MemoryPool.unlimited("requests"),
                     request -> false);
-
-    @AfterEach
-    void stop() {
-        server.close();
-        assertFalse(server.failure.isDone(), "the member failed");
-    }
 
     /** Enables auth. The user "u" can read and write the key "a". */
     private void enableAuth() throws Exception {

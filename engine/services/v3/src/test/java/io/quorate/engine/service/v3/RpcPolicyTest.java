@@ -31,7 +31,7 @@ import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.spi.audit.AuditListener;
 import io.quorate.spi.audit.AuditRecord;
 
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 import java.io.ByteArrayInputStream;
@@ -67,16 +67,14 @@ final class RpcPolicyTest {
     private final RequestLimiter limiter =
             new RequestLimiter(
                     List.of(RequestLimit.parse("user:limited bytes=1")), new MetricRegistry());
-    private final TestServer server =
-            new TestServer(
+
+    @AutoClose
+    private final V3Server server =
+            new V3Server(
                     Configuration.DEFAULT.with(BCRYPT_COST, 4),
                     new RequestPolicies(Optional.of(trail), Optional.of(limiter)));
-    private final AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(server.channel);
 
-    @AfterEach
-    void stop() {
-        server.close();
-    }
+    private final AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(server.channel);
 
     @Test
     void everyRpcKeepsItsPolicy() throws IOException {

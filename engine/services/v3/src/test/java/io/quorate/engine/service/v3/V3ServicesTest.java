@@ -41,7 +41,7 @@ import io.quorate.api.proto.lock.LockGrpc;
 import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.node.settings.Configuration;
 
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -52,13 +52,7 @@ import java.util.Set;
 
 /** Tests service registration, health, status, hashes, the member list and call metrics. */
 class V3ServicesTest {
-    private final TestServer server = new TestServer(Configuration.DEFAULT);
-
-    @AfterEach
-    void stop() {
-        server.close();
-        assertFalse(server.failure.isDone(), "the member failed");
-    }
+    @AutoClose private final V3Server server = new V3Server();
 
     @Test
     @Tag("GS-01")
@@ -217,8 +211,8 @@ class V3ServicesTest {
                         Member.newBuilder()
                                 .setID(server.node.cluster().memberId())
                                 .setName("default")
-                                .addPeerURLs(TestServer.PEER_URL)
-                                .addClientURLs(TestServer.CLIENT_URL)
+                                .addPeerURLs("http://127.0.0.1:2380")
+                                .addClientURLs("http://127.0.0.1:2379")
                                 .build()),
                 serializableResponse.getMembersList());
         assertEquals(serializableResponse, linearizableResponse);

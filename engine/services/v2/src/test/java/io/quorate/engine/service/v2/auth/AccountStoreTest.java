@@ -7,18 +7,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.engine.service.pipeline.Pipeline;
 import io.quorate.engine.service.policy.RequestPolicies;
-import io.quorate.engine.service.v2.TestMember;
+import io.quorate.engine.service.v2.V2Member;
 import io.quorate.engine.service.v2.protocol.HttpStatusException;
 import io.quorate.engine.service.v2.protocol.V2Backend;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.v2store.V2Command;
+import io.quorate.testing.Wait;
 
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-import java.time.InstantSource;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.FutureTask;
@@ -32,10 +32,9 @@ import java.util.function.Consumer;
 final class AccountStoreTest {
     private static final List<String> MANY_NAMES = Collections.nCopies(5000, "name");
 
-    private final TestMember member = new TestMember();
+    @AutoClose private final V2Member member = new V2Member();
     private final Pipeline pipeline = new Pipeline(member.node.api(), RequestPolicies.NONE);
-    private final V2Backend backend =
-            new V2Backend(member.node.api(), pipeline, InstantSource.system());
+    private final V2Backend backend = new V2Backend(member.node.api(), pipeline, member.wallClock);
     private final AccountStore.Admin admin =
             new AccountStore.Admin(Caller.ANONYMOUS, pipeline.beginInternal());
     private final AccountStore accounts = new AccountStore(backend);
@@ -46,11 +45,6 @@ final class AccountStoreTest {
         accounts.create(new V2User("small", "hash", List.of("root")), admin);
         accounts.create(new V2User("large", "hash", MANY_NAMES), admin);
         accounts.create(new V2User("largeRole", "hash", List.of("guest")), admin);
-    }
-
-    @AfterEach
-    void stop() {
-        member.close();
     }
 
     @Test
@@ -111,9 +105,7 @@ final class AccountStoreTest {
         Thread.startVirtualThread(first);
         entered.acquire();
         Thread waiter = Thread.startVirtualThread(second);
-        while (waiter.getState() != Thread.State.TIMED_WAITING && holders.get() == 1) {
-            Thread.yield();
-        }
+        Wait.until(() -> waiter.getState() == Thread.State.TIMED_WAITING || holders.get() != 1);
 
         int concurrentHolders = holders.get();
         assertTrue(accounts.testActiveRoles("small", "hash", roles -> roles.count() == 1));

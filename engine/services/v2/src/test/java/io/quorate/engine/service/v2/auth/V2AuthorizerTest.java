@@ -3,10 +3,10 @@ package io.quorate.engine.service.v2.auth;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.engine.auth.Passwords;
-import io.quorate.engine.service.v2.TestMember;
+import io.quorate.engine.service.v2.V2Member;
 import io.quorate.engine.state.command.AuthCommand;
 
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -16,12 +16,7 @@ import java.util.List;
 /** Tests v2 authorization, mainly while v3 auth is enabled. */
 @Timeout(60)
 class V2AuthorizerTest {
-    private final TestMember member = new TestMember();
-
-    @AfterEach
-    void stop() {
-        member.close();
-    }
+    @AutoClose private final V2Member member = new V2Member();
 
     /** Enables v3 auth with the users "root" and "u"; the latter has no role. */
     private void enableV3Auth() {
@@ -211,7 +206,7 @@ class V2AuthorizerTest {
 
     @Test
     void watchEndsWhenReadPermissionIsLost() throws Exception {
-        TestMember.RecordedResponse watch = member.send("GET /v2/keys/a?wait=true");
+        V2Member.RecordedResponse watch = member.send("GET /v2/keys/a?wait=true");
         enableV3Auth();
         member.send("PUT@root:r /v2/keys/a value=secret");
         assertEquals("END", watch.nextChunk());

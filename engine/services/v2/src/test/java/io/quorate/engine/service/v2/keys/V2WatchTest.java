@@ -3,28 +3,24 @@ package io.quorate.engine.service.v2.keys;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.service.v2.TestMember;
+import io.quorate.engine.service.v2.V2Member;
+import io.quorate.testing.Wait;
 
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
 class V2WatchTest {
-    private final TestMember member = new TestMember();
-
-    @AfterEach
-    void stop() {
-        member.close();
-    }
+    @AutoClose private final V2Member member = new V2Member();
 
     @Test
     @Tag("V2-32")
     @Tag("V2-41")
     void watchReturnsNextChange() throws Exception {
         member.send("PUT /v2/keys/a value=1");
-        TestMember.RecordedResponse watch = member.send("GET /v2/keys/a?wait=true");
+        V2Member.RecordedResponse watch = member.send("GET /v2/keys/a?wait=true");
         assertEquals(200, watch.head.status());
         assertEquals("4", watch.header("X-Etcd-Index"));
         assertTrue(watch.chunks.isEmpty());
@@ -41,7 +37,7 @@ class V2WatchTest {
     @Test
     @Tag("V2-35")
     void streamContinuesUntilClientDisconnects() throws Exception {
-        TestMember.RecordedResponse stream =
+        V2Member.RecordedResponse stream =
                 member.send("GET /v2/keys/d?wait=true&stream=true&recursive=true");
         for (String value : new String[] {"1", "2", "3"}) {
             member.send("PUT /v2/keys/d/a value=" + value);
@@ -49,9 +45,7 @@ class V2WatchTest {
         }
         assertEquals(1, member.node.state().v2Store().watcherCount());
         stream.requestListener.onCancel();
-        while (member.node.state().v2Store().watcherCount() > 0) {
-            Thread.onSpinWait();
-        }
+        Wait.until(() -> member.node.state().v2Store().watcherCount() == 0);
     }
 
     @Test
@@ -61,7 +55,7 @@ class V2WatchTest {
         for (int i = 0; i < 1000; i++) {
             member.send("PUT /v2/keys/a value=" + i);
         }
-        TestMember.RecordedResponse reply = member.send("GET /v2/keys/a?wait=true&waitIndex=3");
+        V2Member.RecordedResponse reply = member.send("GET /v2/keys/a?wait=true&waitIndex=3");
         assertEquals(
                 "{\"errorCode\":401,\"message\":\"The event in requested index is outdated and"
                         + " cleared\",\"cause\":\"the requested history has been cleared [4/3]\","
@@ -74,7 +68,7 @@ class V2WatchTest {
     @Tag("V2-19")
     @Tag("V2-21")
     void keyExpiresAfterTtl() throws Exception {
-        TestMember.RecordedResponse watch = member.send("GET /v2/keys/a?wait=true&stream=true");
+        V2Member.RecordedResponse watch = member.send("GET /v2/keys/a?wait=true&stream=true");
         member.send("PUT /v2/keys/a value=1&ttl=0");
         assertTrue(watch.nextChunk().startsWith("{\"action\":\"set\""));
         assertTrue(watch.nextChunk().startsWith("{\"action\":\"expire\""));

@@ -29,12 +29,11 @@ import io.quorate.api.proto.election.LeaderResponse;
 import io.quorate.api.proto.election.ProclaimRequest;
 import io.quorate.api.proto.election.ProclaimResponse;
 import io.quorate.api.proto.election.ResignRequest;
-import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.pipeline.ShutdownPhase;
-import io.quorate.engine.service.v3.TestServer;
+import io.quorate.engine.service.v3.V3Server;
 import io.quorate.testing.Wait;
 
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -46,16 +45,10 @@ import java.util.concurrent.TimeUnit;
 class ElectionServiceTest {
     private static final String NOT_LEADER = "election: not leader";
 
-    private final TestServer server = new TestServer(Configuration.DEFAULT);
+    @AutoClose private final V3Server server = new V3Server();
     private final LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(server.channel);
     private final ElectionGrpc.ElectionFutureStub elections =
             ElectionGrpc.newFutureStub(server.channel);
-
-    @AfterEach
-    void stop() {
-        server.close();
-        assertFalse(server.failure.isDone(), "the member failed");
-    }
 
     @Test
     @Tag("EL-01")

@@ -28,13 +28,12 @@ import io.quorate.api.proto.lock.LockGrpc;
 import io.quorate.api.proto.lock.LockRequest;
 import io.quorate.api.proto.lock.LockResponse;
 import io.quorate.api.proto.lock.UnlockRequest;
-import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.pipeline.ShutdownPhase;
 import io.quorate.engine.service.v3.TestRequests;
-import io.quorate.engine.service.v3.TestServer;
+import io.quorate.engine.service.v3.V3Server;
 import io.quorate.testing.Wait;
 
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,15 +48,9 @@ import java.util.concurrent.TimeoutException;
 
 /** Tests the Lock service through a gRPC client. */
 class LockServiceTest {
-    private final TestServer server = new TestServer(Configuration.DEFAULT);
+    @AutoClose private final V3Server server = new V3Server();
     private final LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(server.channel);
     private final LockGrpc.LockFutureStub locks = LockGrpc.newFutureStub(server.channel);
-
-    @AfterEach
-    void stop() {
-        server.close();
-        assertFalse(server.failure.isDone(), "the member failed");
-    }
 
     @Test
     @Tag("LK-01")
@@ -257,7 +250,7 @@ class LockServiceTest {
     }
 
     /** Each waiter watches its own key and that of its predecessor. */
-    static void awaitWaiters(TestServer server, int count) {
+    static void awaitWaiters(V3Server server, int count) {
         String sample = "etcd_debugging_mvcc_watcher_total " + 2 * count;
         Wait.until(() -> server.metricsText().lines().anyMatch(sample::equals));
     }
@@ -335,12 +328,14 @@ class LockServiceTest {
     @Test
     @Tag("LK-05")
     void lockPassesToNextWaiterWhenHolderLeaseExpires() {
+        server.awaitLessor();
         leases.leaseGrant(LeaseGrantRequest.newBuilder().setID(1).setTTL(60).build());
         grantLease(2);
         getResult(lock("n", 1));
-        // The rest of the TTL elapses while the next request waits.
-        server.advanceClock(Duration.ofSeconds(59));
-        assertEquals("n/2", getResult(lock("n", 2)).getKey().toStringUtf8());
+        ListenableFuture<LockResponse> waiter = lock("n", 2);
+        awaitWaiters(server, 1);
+        server.advanceClock(Duration.ofSeconds(60));
+        assertEquals("n/2", getResult(waiter).getKey().toStringUtf8());
     }
 
     @Test
@@ -373,7 +368,7 @@ class LockServiceTest {
         Wait.until(() -> countLockKeys(server) == count);
     }
 
-    private static long countLockKeys(TestServer server) {
+    private static long countLockKeys(V3Server server) {
         return server.kv
                 .range(
                         getAll().toBuilder()

@@ -30,8 +30,7 @@ import io.quorate.api.proto.ResponseOp;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.TxnResponse;
 import io.quorate.api.proto.mvcc.KeyValue;
-import io.quorate.engine.node.settings.Configuration;
-import io.quorate.engine.service.v3.TestServer;
+import io.quorate.engine.service.v3.V3Server;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.Command;
@@ -56,7 +55,7 @@ class StreamedResponseTest {
     private static final int KEY_COUNT = 20;
     private static final long LEASE = 7;
 
-    private final TestServer server = new TestServer(Configuration.DEFAULT);
+    private final V3Server server = new V3Server();
     private final StateReader state = server.node.state();
     private final Responses responses = new Responses(server.node.cluster());
     private final ResponseStreamer streamer =

@@ -1,5 +1,6 @@
 package io.quorate.engine.service.v3.rpc;
 
+import static io.quorate.engine.node.testing.TestMember.textOf;
 import static io.quorate.engine.service.v3.TestRequests.assertRejected;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -23,14 +24,13 @@ import io.quorate.api.proto.health.HealthCheckResponse.ServingStatus;
 import io.quorate.api.proto.health.HealthGrpc;
 import io.quorate.engine.node.metrics.RequestFormatter;
 import io.quorate.engine.node.settings.Configuration;
-import io.quorate.engine.service.v3.TestServer;
+import io.quorate.engine.service.v3.V3Server;
 import io.quorate.engine.service.v3.service.HealthService;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -63,7 +63,7 @@ class GrpcPipelineTest {
     private final AtomicBoolean isServing = new AtomicBoolean(true);
     private final ScheduledExecutorService healthTimer =
             Executors.newSingleThreadScheduledExecutor();
-    private final TestServer member = new TestServer(Configuration.DEFAULT);
+    private final V3Server member = new V3Server();
     private final ServerServiceDefinition service = bindHealthService();
 
     /** How far the fake clock advances while a call is served. */
@@ -135,7 +135,7 @@ class GrpcPipelineTest {
     @Test
     @Tag("GS-11")
     @Tag("ME-11")
-    void requestsAreCountedByClientApiVersion() throws IOException {
+    void requestsAreCountedByClientApiVersion() {
         HealthGrpc.HealthBlockingStub client = startServerAndConnect();
         client.check(CHECK_REQUEST);
         withHeader(client, "client-api-version", "3.7.1").check(CHECK_REQUEST);
@@ -147,13 +147,13 @@ class GrpcPipelineTest {
 
     @Test
     @Tag("GS-11")
-    void clientVersionLabelsAreBounded() throws IOException {
+    void clientVersionLabelsAreBounded() {
         HealthGrpc.HealthBlockingStub client = startServerAndConnect();
         for (int i = 0; i < 150; i++) {
             withHeader(client, "client-api-version", "version-" + i).check(CHECK_REQUEST);
         }
         assertMetric(requestsSample("version-99", "unary", 1));
-        assertFalse(metricsText().contains("version-100"), metricsText());
+        assertFalse(textOf(metrics).contains("version-100"), textOf(metrics));
         assertMetric(requestsSample("unknown", "unary", 50));
     }
 
@@ -198,7 +198,7 @@ class GrpcPipelineTest {
 
     @Test
     @Tag("ME-38")
-    void extensiveMetricsRecordLatency() throws IOException {
+    void extensiveMetricsRecordLatency() {
         nanoClock.set(0);
         callDuration = Duration.ofMillis(30);
         HealthGrpc.HealthBlockingStub client = startServerAndConnect();
@@ -260,8 +260,8 @@ class GrpcPipelineTest {
     }
 
     private HealthGrpc.HealthBlockingStub startServerAndConnect() {
-        server = TestServer.startGrpcServer(List.of(service), executor);
-        channel = TestServer.newChannel(server.getPort());
+        server = V3Server.startGrpcServer(List.of(service), executor);
+        channel = V3Server.newChannel(server.getPort());
         return HealthGrpc.newBlockingStub(channel).withDeadlineAfter(30, TimeUnit.SECONDS);
     }
 
@@ -277,15 +277,9 @@ class GrpcPipelineTest {
         return client.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(metadata));
     }
 
-    private void assertMetric(String sample) throws IOException {
-        String text = metricsText();
+    private void assertMetric(String sample) {
+        String text = textOf(metrics);
         assertTrue(text.contains(sample), () -> sample + " is not in\n" + text);
-    }
-
-    private String metricsText() throws IOException {
-        StringBuilder text = new StringBuilder();
-        metrics.writeText(text);
-        return text.toString();
     }
 
     /** Passes metadata through as raw bytes, as a non-Java client may send it. */

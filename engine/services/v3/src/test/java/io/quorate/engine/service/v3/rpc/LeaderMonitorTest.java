@@ -19,7 +19,7 @@ import io.quorate.engine.node.metrics.RequestFormatter;
 import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.NativeGrpcServer;
 import io.quorate.engine.service.v3.TestRequests;
-import io.quorate.engine.service.v3.TestServer;
+import io.quorate.engine.service.v3.V3Server;
 import io.quorate.engine.service.v3.WatchClient;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.watch.WatchService;
@@ -42,7 +42,7 @@ class LeaderMonitorTest {
     private volatile boolean hasLeader = true;
     private volatile boolean refusing;
 
-    private final TestServer server = new TestServer(Configuration.DEFAULT);
+    private final V3Server server = new V3Server();
     private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1);
 
     /** The interval is so long that the timer never fires; the test triggers each check. */
@@ -51,7 +51,7 @@ class LeaderMonitorTest {
 
     private final NativeGrpcServer grpcServer =
             new NativeGrpcServer(List.of(monitoredWatchService()));
-    private final ManagedChannel channel = TestServer.newChannel(grpcServer.port());
+    private final ManagedChannel channel = V3Server.newChannel(grpcServer.port());
 
     private ServerServiceDefinition monitoredWatchService() {
         var metrics = new MetricRegistry();

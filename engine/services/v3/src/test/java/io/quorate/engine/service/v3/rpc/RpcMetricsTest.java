@@ -14,13 +14,13 @@ import io.quorate.api.proto.WatchRequest;
 import io.quorate.api.proto.WatchResponse;
 import io.quorate.engine.node.metrics.RequestFormatter;
 import io.quorate.engine.node.settings.Configuration;
-import io.quorate.engine.service.v3.TestServer;
+import io.quorate.engine.node.testing.TestMember;
+import io.quorate.engine.service.v3.V3Server;
 
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -31,17 +31,12 @@ final class RpcMetricsTest {
     private static final String FAILURE_SAMPLE_FORMAT =
             "etcd_network_server_stream_failures_total{API=\"watch\",Type=\"%s\"} ";
 
-    private final TestServer server = new TestServer(Configuration.DEFAULT);
+    @AutoClose private final V3Server server = new V3Server();
     private final MetricRegistry registry = new MetricRegistry();
-
-    @AfterEach
-    void stop() {
-        server.close();
-    }
 
     @Test
     @Tag("ME-28")
-    void brokenStreamIsCountedButClientCancellationIsNot() throws IOException {
+    void brokenStreamIsCountedButClientCancellationIsNot() {
         cancelCallWith(Status.CANCELLED);
         assertEquals(List.of(), failureSamples());
         cancelCallWith(Status.UNAVAILABLE);
@@ -51,7 +46,7 @@ final class RpcMetricsTest {
 
     @Test
     @Tag("ME-28")
-    void sendFailureIsCounted() throws IOException {
+    void sendFailureIsCounted() {
         var _ =
                 startCall((call, _, _) -> {
                     assertThrows(
@@ -95,11 +90,8 @@ final class RpcMetricsTest {
                 .start(handler, headers);
     }
 
-    private List<String> failureSamples() throws IOException {
-        StringBuilder exposition = new StringBuilder();
-        registry.writeText(exposition);
-        return exposition
-                .toString()
+    private List<String> failureSamples() {
+        return TestMember.textOf(registry)
                 .lines()
                 .filter(line -> line.startsWith("etcd_network_server_stream_failures_total{"))
                 .toList();

@@ -75,10 +75,10 @@ import io.quorate.api.proto.lock.LockRequest;
 import io.quorate.engine.auth.Passwords;
 import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.TestRequests;
-import io.quorate.engine.service.v3.TestServer;
+import io.quorate.engine.service.v3.V3Server;
 import io.quorate.engine.service.v3.WatchClient;
 
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -101,16 +101,12 @@ class AuthServiceTest {
     private static final String INVALID_TOKEN = "etcdserver: invalid auth token";
     private static final String OLD_AUTH_REVISION = "etcdserver: revision of auth store is old";
 
-    private final TestServer server =
-            new TestServer(Configuration.DEFAULT.with(BCRYPT_COST, Passwords.MIN_COST));
+    @AutoClose
+    private final V3Server server =
+            new V3Server(Configuration.DEFAULT.with(BCRYPT_COST, Passwords.MIN_COST));
+
     private final AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(server.channel);
     private final LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(server.channel);
-
-    @AfterEach
-    void stop() {
-        server.close();
-        assertFalse(server.failure.isDone(), "the member failed");
-    }
 
     private static <S extends AbstractStub<S>> S withToken(String token, S stub) {
         return stub.withInterceptors(

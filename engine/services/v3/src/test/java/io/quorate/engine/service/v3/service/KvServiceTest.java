@@ -39,9 +39,9 @@ import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.mvcc.KeyValue;
 import io.quorate.engine.node.settings.Configuration;
-import io.quorate.engine.service.v3.TestServer;
+import io.quorate.engine.service.v3.V3Server;
 
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -58,13 +58,7 @@ class KvServiceTest {
     private static final String FUTURE_REVISION =
             "etcdserver: mvcc: required revision is a future revision";
 
-    private final TestServer server = new TestServer(Configuration.DEFAULT);
-
-    @AfterEach
-    void stop() {
-        server.close();
-        assertFalse(server.failure.isDone(), "the member failed");
-    }
+    @AutoClose private final V3Server server = new V3Server();
 
     @Test
     @Tag("ME-21")

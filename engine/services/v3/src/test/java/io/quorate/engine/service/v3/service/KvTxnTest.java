@@ -24,10 +24,9 @@ import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.ResponseOp;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.TxnResponse;
-import io.quorate.engine.node.settings.Configuration;
-import io.quorate.engine.service.v3.TestServer;
+import io.quorate.engine.service.v3.V3Server;
 
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -41,13 +40,7 @@ class KvTxnTest {
     private static final String DUPLICATE_KEY = "etcdserver: duplicate key given in txn request";
     private static final String KEY_NOT_PROVIDED = "etcdserver: key is not provided";
 
-    private final TestServer server = new TestServer(Configuration.DEFAULT);
-
-    @AfterEach
-    void stop() {
-        server.close();
-        assertFalse(server.failure.isDone(), "the member failed");
-    }
+    @AutoClose private final V3Server server = new V3Server();
 
     @Test
     @Tag("TX-01")

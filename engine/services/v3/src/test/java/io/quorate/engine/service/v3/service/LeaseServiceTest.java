@@ -24,12 +24,11 @@ import io.quorate.api.proto.LeaseRevokeResponse;
 import io.quorate.api.proto.LeaseStatus;
 import io.quorate.api.proto.LeaseTimeToLiveRequest;
 import io.quorate.api.proto.LeaseTimeToLiveResponse;
-import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.TestRequests;
-import io.quorate.engine.service.v3.TestServer;
+import io.quorate.engine.service.v3.V3Server;
 import io.quorate.testing.Wait;
 
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -44,14 +43,8 @@ import java.util.concurrent.TimeUnit;
 class LeaseServiceTest {
     private static final String LEASE_NOT_FOUND = "etcdserver: requested lease not found";
 
-    private final TestServer server = new TestServer(Configuration.DEFAULT);
+    @AutoClose private final V3Server server = new V3Server();
     private final LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(server.channel);
-
-    @AfterEach
-    void stop() {
-        server.close();
-        assertFalse(server.failure.isDone(), "the member failed");
-    }
 
     @Test
     @Tag("LE-01")
@@ -163,6 +156,7 @@ class LeaseServiceTest {
     @Test
     @Tag("LE-07")
     void streamStaysOpenAfterLeaseExpires() throws InterruptedException {
+        server.awaitLessor();
         grant(7, 60);
         server.kv.put(put("k", "v").toBuilder().setLease(7).build());
         ResponseRecorder responses = new ResponseRecorder();
@@ -181,9 +175,10 @@ class LeaseServiceTest {
     @Tag("LE-08")
     @Tag("SE-76")
     void renewalReportsRevisionFromBeforeItWaited() throws InterruptedException {
+        server.awaitLessor();
         grant(7, 60);
         server.kv.put(put("k", "v").toBuilder().setLease(7).build());
-        server.stallLog();
+        server.log.stall();
         server.advanceClock(Duration.ofSeconds(60));
         ResponseRecorder responses = new ResponseRecorder();
         StreamObserver<LeaseKeepAliveRequest> requests =
@@ -195,7 +190,7 @@ class LeaseServiceTest {
                 "grpc_server_msg_received_total{grpc_method=\"LeaseKeepAlive\","
                         + "grpc_service=\"etcdserverpb.Lease\",grpc_type=\"bidi_stream\"} 2\n";
         Wait.until(() -> server.metricsText().contains(bothReceived));
-        server.releaseLog();
+        server.log.release();
 
         LeaseKeepAliveResponse response = responses.take();
         assertResponse(7, 0, response);

@@ -35,13 +35,12 @@ import io.quorate.api.proto.MoveLeaderRequest;
 import io.quorate.api.proto.MoveLeaderResponse;
 import io.quorate.api.proto.StatusRequest;
 import io.quorate.api.proto.StatusResponse;
-import io.quorate.engine.node.settings.Configuration;
-import io.quorate.engine.service.v3.TestServer;
+import io.quorate.engine.service.v3.V3Server;
 import io.quorate.engine.state.model.DowngradeInfo;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -52,13 +51,7 @@ import java.util.Optional;
  * Tests the Maintenance service. The expected messages, codes and fields are those of etcd 3.7.3.
  */
 class MaintenanceServiceTest {
-    private final TestServer server = new TestServer(Configuration.DEFAULT);
-
-    @AfterEach
-    void stop() {
-        server.close();
-        assertFalse(server.failure.isDone(), "the member failed");
-    }
+    @AutoClose private final V3Server server = new V3Server();
 
     private AlarmResponse alarm(AlarmAction action, long memberId, int type) {
         return server.maintenance.alarm(

@@ -22,10 +22,10 @@ import io.quorate.api.proto.RangeResponse;
 import io.quorate.api.proto.RangeStreamResponse;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.engine.node.settings.Configuration;
-import io.quorate.engine.service.v3.TestServer;
+import io.quorate.engine.service.v3.V3Server;
 import io.quorate.testing.Wait;
 
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -40,14 +40,9 @@ class RangeStreamSenderTest {
     private static final int VALUE_BYTES = 1 << 10;
     private static final int KEY_COUNT = 100;
 
-    private final TestServer server =
-            new TestServer(Configuration.DEFAULT.with(MAX_REQUEST_BYTES, CHUNK_BYTES));
-
-    @AfterEach
-    void stop() {
-        server.close();
-        assertFalse(server.failure.isDone(), "the member failed");
-    }
+    @AutoClose
+    private final V3Server server =
+            new V3Server(Configuration.DEFAULT.with(MAX_REQUEST_BYTES, CHUNK_BYTES));
 
     @Test
     @Tag("KV-25")

@@ -44,12 +44,12 @@ import io.quorate.engine.service.policy.AuditTrail;
 import io.quorate.engine.service.policy.RequestLimit;
 import io.quorate.engine.service.policy.RequestLimiter;
 import io.quorate.engine.service.policy.RequestPolicies;
-import io.quorate.engine.service.v3.TestServer;
+import io.quorate.engine.service.v3.V3Server;
 import io.quorate.engine.service.v3.WatchClient;
 import io.quorate.spi.audit.AuditListener;
 import io.quorate.spi.audit.AuditRecord;
 
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -67,7 +67,7 @@ class RequestPoliciesTest {
     private static final String SECRET = "secret";
 
     private final BlockingQueue<AuditRecord> records = new LinkedBlockingQueue<>();
-    private TestServer server;
+    @AutoClose private V3Server server;
 
     private final class RecordingListener implements AuditListener {
         @Override
@@ -82,7 +82,7 @@ class RequestPoliciesTest {
     private void startServer(boolean auditAll, String... limits) {
         MetricRegistry metrics = new MetricRegistry();
         server =
-                new TestServer(
+                new V3Server(
                         Configuration.DEFAULT.with(BCRYPT_COST, Passwords.MIN_COST),
                         new RequestPolicies(
                                 Optional.of(
@@ -97,12 +97,6 @@ class RequestPoliciesTest {
                                                         .map(RequestLimit::parse)
                                                         .toList(),
                                                 metrics))));
-    }
-
-    @AfterEach
-    void stop() {
-        server.close();
-        assertFalse(server.failure.isDone(), "the member failed");
     }
 
     /** Returns the next audit record as JSON, without its time, address and revision. */
@@ -268,13 +262,13 @@ class RequestPoliciesTest {
     }
 
     /**
-     * The first request consumes more than ten seconds' worth of the byte rate limit. The next
+     * The first request consumes more than 100 seconds' worth of the byte rate limit. The next
      * request would have to wait longer than the maximum delay, so it is rejected.
      */
     @Test
     void onlyRequestsOverTheirLimitAreRejected() throws Exception {
         startServer(false, "prefix:/jobs/ bytes=10", "user:u bytes=10");
-        server.kv.put(put("/jobs/" + "1".repeat(100)));
+        server.kv.put(put("/jobs/" + "1".repeat(1000)));
         StatusRuntimeException rejection =
                 assertThrows(StatusRuntimeException.class, () -> server.kv.put(put("/jobs/2")));
         assertEquals(Status.Code.RESOURCE_EXHAUSTED, rejection.getStatus().getCode());

@@ -19,11 +19,10 @@ import io.quorate.api.proto.SnapshotResponse;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.engine.formats.bbolt.BoltCursor;
 import io.quorate.engine.formats.bbolt.BoltFile;
-import io.quorate.engine.node.settings.Configuration;
-import io.quorate.engine.service.v3.TestServer;
+import io.quorate.engine.service.v3.V3Server;
 import io.quorate.testing.Wait;
 
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -45,15 +44,9 @@ import java.util.concurrent.atomic.AtomicReference;
 class SnapshotSenderTest {
     private static final int BLOB_BYTES = 32 << 10;
 
-    private final TestServer server = new TestServer(Configuration.DEFAULT);
+    @AutoClose private final V3Server server = new V3Server();
 
     @TempDir Path directory;
-
-    @AfterEach
-    void stop() {
-        server.close();
-        assertFalse(server.failure.isDone(), "the member failed");
-    }
 
     @Test
     @Tag("MA-14")

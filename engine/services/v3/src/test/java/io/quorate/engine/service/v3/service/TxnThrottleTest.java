@@ -15,15 +15,14 @@ import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.TxnRequest;
-import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.pipeline.Credentials;
-import io.quorate.engine.service.v3.TestServer;
+import io.quorate.engine.service.v3.V3Server;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -33,7 +32,7 @@ import java.util.function.Supplier;
 
 /** A transaction is pending while its proposal runs, so the tests nest their proposals. */
 final class TxnThrottleTest {
-    private final TestServer server = new TestServer(Configuration.DEFAULT);
+    @AutoClose private final V3Server server = new V3Server();
     private final TxnThrottle throttle =
             new TxnThrottle(
                     server.node.kv(),
@@ -44,11 +43,6 @@ final class TxnThrottleTest {
     @BeforeEach
     void putLargeValue() {
         server.kv.put(put("k", "v".repeat(1 << 20)));
-    }
-
-    @AfterEach
-    void stop() {
-        server.close();
     }
 
     @Test

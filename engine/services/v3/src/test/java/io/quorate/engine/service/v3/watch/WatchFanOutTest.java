@@ -14,8 +14,7 @@ import io.quorate.api.proto.StatusRequest;
 import io.quorate.api.proto.WatchCreateRequest;
 import io.quorate.api.proto.WatchGrpc;
 import io.quorate.api.proto.WatchRequest;
-import io.quorate.engine.node.settings.Configuration;
-import io.quorate.engine.service.v3.TestServer;
+import io.quorate.engine.service.v3.V3Server;
 import io.quorate.engine.service.v3.response.StreamedResponse;
 
 import org.junit.jupiter.api.Tag;
@@ -39,7 +38,7 @@ final class WatchFanOutTest {
     @Timeout(120)
     @Tag("ci")
     void requestsAreServedWhileStreamsThatNeverBlockOccupyAllCarriers() throws Exception {
-        try (var server = new TestServer(Configuration.DEFAULT)) {
+        try (var server = new V3Server()) {
             // Loads the classes of the request.
             server.maintenance.status(StatusRequest.getDefaultInstance());
             for (int i = 0; i < STREAMS; i++) openStream(server);
@@ -55,7 +54,7 @@ final class WatchFanOutTest {
     }
 
     @SuppressWarnings("unchecked")
-    private void openStream(TestServer server) {
+    private void openStream(V3Server server) {
         String name = WatchGrpc.getWatchMethod().getFullMethodName();
         var method =
                 (ServerMethodDefinition<WatchRequest, Object>)

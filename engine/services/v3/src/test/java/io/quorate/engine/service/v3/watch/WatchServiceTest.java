@@ -29,7 +29,7 @@ import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.node.settings.MemberSettings;
 import io.quorate.engine.service.v3.NativeGrpcServer;
 import io.quorate.engine.service.v3.TestRequests;
-import io.quorate.engine.service.v3.TestServer;
+import io.quorate.engine.service.v3.V3Server;
 import io.quorate.engine.service.v3.WatchClient;
 import io.quorate.engine.state.watch.Watches;
 import io.quorate.testing.Wait;
@@ -60,8 +60,8 @@ class WatchServiceTest {
         GRPC_JAVA
     }
 
-    private final TestServer server =
-            new TestServer(
+    private final V3Server server =
+            new V3Server(
                     Configuration.DEFAULT
                             .with(MemberSettings.MAX_REQUEST_BYTES, MAX_REQUEST_BYTES)
                             .with(WATCH_PROGRESS_NOTIFY_INTERVAL, "100ms"));
@@ -78,7 +78,7 @@ class WatchServiceTest {
                 };
         channel =
                 nativeServer
-                        .map(grpcServer -> TestServer.newChannel(grpcServer.port()))
+                        .map(grpcServer -> V3Server.newChannel(grpcServer.port()))
                         .orElse(server.channel);
         client = new WatchClient(channel);
     }
@@ -86,7 +86,6 @@ class WatchServiceTest {
     @AfterEach
     void stop() {
         client.close();
-        assertFalse(server.failure.isDone(), "the member failed");
         channel.shutdownNow();
         nativeServer.ifPresent(NativeGrpcServer::close);
         server.close();

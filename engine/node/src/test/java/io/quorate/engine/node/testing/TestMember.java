@@ -1,18 +1,25 @@
-package io.quorate.engine.node;
+package io.quorate.engine.node.testing;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
 import static io.quorate.engine.node.settings.FeatureSettings.SNAPSHOT_CATCHUP_ENTRIES;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static io.quorate.engine.node.settings.MemberSettings.SNAPSHOT_COUNT;
 
+import static org.junit.jupiter.api.Assertions.assertNull;
+
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.proto.RangeRequest;
+import io.quorate.backend.memory.MemoryStorageProvider;
+import io.quorate.engine.node.Node;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.membership.ClusterEnvironment;
+import io.quorate.engine.node.membership.IdentityStore;
 import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.node.runtime.Ticker;
 import io.quorate.engine.node.runtime.Workers;
+import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.EtcdError;
@@ -23,6 +30,7 @@ import io.quorate.engine.state.model.RangeResult;
 import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.storage.tck.InMemoryStorageEnv;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -32,6 +40,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -39,24 +48,42 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.random.RandomGenerator;
 
-/** A standalone member with a manual clock and manual ticks. */
-public final class TestMember implements AutoCloseable {
-    public static final NodeConfig CONFIG =
-            NodeConfig.singleMember(
-                    "default",
-                    List.of("http://localhost:2379"),
-                    List.of("http://localhost:2380"),
-                    "etcd-cluster");
+/**
+ * A standalone member with a manual clock. No request times out and no lease expires until the test
+ * advances the clock, however slow the machine is. The tests of other modules get this class from
+ * the test jar, and extend it with the API that they test.
+ */
+public class TestMember implements AutoCloseable {
+    public static final NodeConfig CONFIG = configOnHost("localhost");
+    public static final ClusterEnvironment STANDALONE =
+            new ClusterEnvironment(Optional.empty(), Optional.empty(), IdentityStore.NONE);
 
     private static final AtomicLong WALL_MILLIS = new AtomicLong(1_700_000_000_000L);
 
-    final MetricRegistry metrics = new MetricRegistry();
+    public final MetricRegistry metrics = new MetricRegistry();
     public final CompletableFuture<Throwable> failure = new CompletableFuture<>();
     public final Node node;
+
+    /** By default it stands still, at a different time for each start. */
+    public volatile InstantSource wallClock =
+            InstantSource.fixed(Instant.ofEpochMilli(WALL_MILLIS.addAndGet(1000)));
 
     private final AtomicLong nanos = new AtomicLong(1);
     private volatile long nanosPerClockRead;
     private Runnable tickCallback;
+    private Ticker.Handle timer = () -> {};
+
+    /** Starts a member on the memory backend. Its URLs are those of the recorded etcd responses. */
+    public TestMember() {
+        this(memoryLog());
+    }
+
+    public TestMember(RaftLog log) {
+        this(
+                configOnHost("127.0.0.1"),
+                log,
+                new MemoryStorageProvider().openState(new InMemoryStorageEnv()));
+    }
 
     public TestMember(RaftLog log, StateStore store) {
         this(CONFIG, log, store);
@@ -72,23 +99,31 @@ public final class TestMember implements AutoCloseable {
                     tickCallback = tick;
                     return () -> {};
                 };
-        // Each start gets a different wall-clock time, as in production.
-        Instant start = Instant.ofEpochMilli(WALL_MILLIS.addAndGet(1000));
-        InstantSource wallClock = InstantSource.fixed(start);
         node =
                 Node.start(
                         config,
-                        ClusterEnvironment.STANDALONE,
+                        STANDALONE,
                         log,
                         store,
                         metrics,
                         failure::complete,
                         new NodeRuntime(
                                 () -> nanos.addAndGet(nanosPerClockRead),
-                                wallClock,
+                                () -> wallClock.instant(),
                                 ticker,
                                 RandomGenerator.of("L64X128MixRandom"),
                                 workers));
+    }
+
+    public static RaftLog memoryLog() {
+        return new MemoryStorageProvider().openLog(new InMemoryStorageEnv());
+    }
+
+    private static NodeConfig configOnHost(String host) {
+        List<String> peerUrls = List.of("http://" + host + ":2380");
+        var settings =
+                Configuration.DEFAULT.with(ADVERTISE_CLIENT_URLS, "http://" + host + ":2379");
+        return NodeConfig.of(settings, peerUrls, Map.of(settings.get(NAME), peerUrls));
     }
 
     public static NodeConfig configWithSnapshotCount(long snapshotCount, long catchUpEntries) {
@@ -111,9 +146,27 @@ public final class TestMember implements AutoCloseable {
         return this;
     }
 
-    void advanceClock(Duration duration) {
+    /**
+     * Waits until the lessor is serving. A grant can succeed earlier, but time that passes before
+     * the lessor is serving is not deducted from the lease's TTL.
+     */
+    public TestMember awaitLessor() {
+        await(awaitReady().node.leases().timeToLive(1));
+        return this;
+    }
+
+    /** Ticks from a timer, so that periodic work runs. The clock still stands still. */
+    protected void startTicks() {
+        timer = Ticker.system().start(CONFIG.tick(), this::tick);
+    }
+
+    public void advanceClock(Duration duration) {
+        advanceClockWithoutTick(duration);
+        tick();
+    }
+
+    public void advanceClockWithoutTick(Duration duration) {
         nanos.addAndGet(duration.toNanos());
-        tickCallback.run();
     }
 
     /** Simulates elapsed time: each read of the clock advances the clock by the given duration. */
@@ -122,12 +175,12 @@ public final class TestMember implements AutoCloseable {
     }
 
     /** Waits for the end of the Raft loop's iteration that handles the events posted so far. */
-    void awaitRaftLoop() {
-        await(node.raftStatus());
-        await(node.raftStatus());
+    public void awaitRaftLoop() {
+        await(node.maintenance().raftStatusJson());
+        await(node.maintenance().raftStatusJson());
     }
 
-    void tick() {
+    public synchronized void tick() {
         tickCallback.run();
     }
 
@@ -146,16 +199,16 @@ public final class TestMember implements AutoCloseable {
     }
 
     public KeyValue getLocally(String key) {
-        List<KeyValue> keyValues = range(bytes(key), new byte[0]).kvs();
+        List<KeyValue> keyValues = range(node, bytes(key), new byte[0]).kvs();
         return keyValues.isEmpty() ? null : keyValues.getFirst();
     }
 
     public RangeResult getAll() {
         await(node.kv().readBarrier());
-        return range(new byte[] {0}, new byte[] {0});
+        return range(node, new byte[] {0}, new byte[] {0});
     }
 
-    private RangeResult range(byte[] key, byte[] rangeEnd) {
+    public static RangeResult range(Node node, byte[] key, byte[] rangeEnd) {
         return node.state()
                 .kv()
                 .range(
@@ -166,7 +219,12 @@ public final class TestMember implements AutoCloseable {
                                         .build()));
     }
 
-    String metricsText() {
+    public String metricsText() {
+        return textOf(metrics);
+    }
+
+    /** Returns the metrics in the Prometheus text format. */
+    public static String textOf(MetricRegistry metrics) {
         StringBuilder out = new StringBuilder();
         try {
             metrics.writeText(out);
@@ -176,8 +234,13 @@ public final class TestMember implements AutoCloseable {
         return out.toString();
     }
 
+    public void assertNoFailure() {
+        assertNull(failure.getNow(null), "the member failed");
+    }
+
     @Override
     public void close() {
+        timer.close();
         node.close();
     }
 

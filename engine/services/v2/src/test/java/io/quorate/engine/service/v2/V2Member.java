@@ -7,20 +7,14 @@ import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.HttpRequestListener;
 import io.quorate.api.http.HttpResponseWriter;
 import io.quorate.api.http.ResponseHead;
-import io.quorate.api.metrics.MetricRegistry;
-import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.auth.Passwords;
-import io.quorate.engine.node.Node;
-import io.quorate.engine.node.NodeListener;
-import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.node.testing.TestMember;
 import io.quorate.engine.service.pipeline.Pipeline;
 import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.engine.service.v2.auth.CertificateUserMapper;
 import io.quorate.engine.service.v2.protocol.V2Backend;
-import io.quorate.spi.storage.tck.InMemoryStorageEnv;
 
 import java.nio.charset.StandardCharsets;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -29,42 +23,21 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** A single in-memory member whose v2 API is called without a network. */
-public final class TestMember implements AutoCloseable {
-    public final Node node;
+/** A member whose v2 API is called without a network. */
+public final class V2Member extends TestMember {
     private final HttpHandler api;
 
-    public TestMember() {
+    public V2Member() {
         this(RequestPolicies.NONE);
     }
 
-    TestMember(RequestPolicies policies) {
-        this(policies, InstantSource.system());
-    }
-
-    TestMember(RequestPolicies policies, InstantSource clock) {
-        var storage = new MemoryStorageProvider();
-        this.node =
-                Node.start(
-                        NodeConfig.singleMember(
-                                "default",
-                                List.of("http://127.0.0.1:2379"),
-                                List.of("http://127.0.0.1:2380"),
-                                "etcd-cluster"),
-                        storage.openLog(new InMemoryStorageEnv()),
-                        storage.openState(new InMemoryStorageEnv()),
-                        new MetricRegistry(),
-                        new NodeListener() {
-                            @Override
-                            public void failed(Throwable cause) {
-                                throw new AssertionError(cause);
-                            }
-                        });
-        node.ready().orTimeout(30, TimeUnit.SECONDS).join();
+    V2Member(RequestPolicies policies) {
+        awaitReady();
+        startTicks();
         var noCertificateUsers = new CertificateUserMapper(certificate -> Optional.empty());
         this.api =
                 V2Api.of(
-                        new V2Backend(node.api(), new Pipeline(node.api(), policies), clock),
+                        new V2Backend(node.api(), new Pipeline(node.api(), policies), wallClock),
                         Passwords.MIN_COST,
                         noCertificateUsers);
     }
@@ -104,7 +77,8 @@ public final class TestMember implements AutoCloseable {
 
     @Override
     public void close() {
-        node.close();
+        super.close();
+        assertNoFailure();
     }
 
     /** Records a response. */

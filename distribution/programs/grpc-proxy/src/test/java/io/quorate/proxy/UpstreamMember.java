@@ -11,74 +11,42 @@ import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
 import io.quorate.api.http.server.HttpListener;
 import io.quorate.api.http.server.http2.GrpcEndpoint;
-import io.quorate.api.metrics.MetricRegistry;
-import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.auth.AuthenticationPlugins;
-import io.quorate.engine.node.Node;
-import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.node.testing.TestMember;
 import io.quorate.engine.service.v3.V3Services;
 import io.quorate.engine.state.command.Command;
-import io.quorate.spi.storage.tck.InMemoryStorageEnv;
-import io.quorate.testing.Wait;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BooleanSupplier;
 
 /**
- * An in-process member with in-memory storage. It can have several {@link ClientListener}s, each of
- * which a test can close to simulate the failure of one member of a cluster.
+ * A member for a proxy to connect to. It can have several {@link ClientListener}s, each of which a
+ * test can close to simulate the failure of one member of a cluster.
  */
-public final class TestMember implements AutoCloseable {
-    private static final long TIMEOUT_SECONDS = 60;
-
-    private final MemoryStorageProvider storage = new MemoryStorageProvider();
-    private final Node node;
-    private final MetricRegistry rpcMetrics = new MetricRegistry();
+public final class UpstreamMember extends TestMember {
     private final List<ServerServiceDefinition> services;
     private final List<ClientListener> listeners = new ArrayList<>();
 
-    public TestMember() {
-        node =
-                Node.start(
-                        NodeConfig.singleMember(
-                                "m",
-                                List.of("http://127.0.0.1:2379"),
-                                List.of("http://127.0.0.1:2380"),
-                                "t"),
-                        storage.openLog(new InMemoryStorageEnv()),
-                        storage.openState(new InMemoryStorageEnv()),
-                        new MetricRegistry(),
-                        failure -> {
-                            throw new AssertionError("the member failed", failure);
-                        });
-        node.ready().orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
+    public UpstreamMember() {
+        awaitReady();
+        startTicks();
         services =
                 V3Services.create(
                         node.api(),
                         Configuration.DEFAULT
                                 .with(WATCH_PROGRESS_NOTIFY_INTERVAL, "100ms")
                                 .with(BCRYPT_COST, 4),
-                        rpcMetrics);
+                        metrics);
     }
 
     /** Returns the number of RPCs of this method that the member has received. */
     public double startedRpcCount(String method) {
-        StringBuilder text = new StringBuilder();
-        try {
-            rpcMetrics.writeText(text);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return text.toString()
+        return metricsText()
                 .lines()
                 .filter(line -> line.startsWith("grpc_server_started_total{"))
                 .filter(line -> line.contains("\"" + method + "\""))
@@ -113,18 +81,15 @@ public final class TestMember implements AutoCloseable {
     }
 
     public static Client connectClient(String... endpoints) {
-        Duration timeout = Duration.ofSeconds(TIMEOUT_SECONDS);
+        Duration timeout = Duration.ofMinutes(1);
         return Client.connect(ClientConfig.of(endpoints).withTimeouts(timeout, timeout));
-    }
-
-    public static void await(String description, BooleanSupplier condition) {
-        Wait.until(condition::getAsBoolean, () -> ": " + description);
     }
 
     @Override
     public void close() {
         listeners.forEach(ClientListener::close);
-        node.close();
+        super.close();
+        assertNoFailure();
     }
 
     /** A client endpoint of the member. */
