@@ -26,7 +26,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 
 /** Tests audit logging to a file and to a third-party plugin. */
 @Timeout(120)
@@ -49,10 +48,9 @@ class AuditTest {
         TestPluginBuilder.audit().install(directory.resolve("plugins"), "acme");
         Path file = directory.resolve("audit.log");
         Path pluginOutputFile = directory.resolve("copy");
-        try (EtcdServer server =
-                EtcdServer.start(config(file, Map.of("file", pluginOutputFile.toString())))) {
-            server.ready().get(60, TimeUnit.SECONDS);
-            String url = server.clientUrls().getFirst().text();
+        try (var server =
+                new LiveMember(config(file, Map.of("file", pluginOutputFile.toString())))) {
+            String url = server.clientUrl().text();
             assertEquals(
                     200, send("POST", url + "/v3/kv/put", "{\"key\":\"YQ==\",\"value\":\"YQ==\"}"));
             assertEquals(201, send("PUT", url + "/v2/keys/a", "value=1"));

@@ -1,14 +1,12 @@
 package io.quorate.engine.server;
 
 import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
-import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
-import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER;
 import static io.quorate.engine.node.settings.FeatureSettings.SNAPSHOT_CATCHUP_ENTRIES;
 import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
-import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
-import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static io.quorate.engine.node.settings.MemberSettings.SNAPSHOT_COUNT;
+import static io.quorate.engine.node.settings.PluginSettings.STORAGE_LOG;
+import static io.quorate.engine.node.settings.PluginSettings.STORAGE_STATE;
 import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -195,26 +193,20 @@ class AuthUnderLoadIT {
         return MemberUrl.parse("http://127.0.0.1:" + FreePorts.next());
     }
 
+    /** With short timeouts, the requests that a restart interrupts fail sooner. */
     private void start(String name) {
-        List<String> pairs = new ArrayList<>();
-        peerUrlByMember.forEach((member, url) -> pairs.add(member + "=" + url));
-        List<MemberUrl> peerUrls = List.of(peerUrlByMember.get(name));
-        List<MemberUrl> clientUrls = List.of(clientUrlByMember.get(name));
-        servers.put(
-                name,
-                EtcdServer.start(
-                        TestConfigs.singleMember(
-                                        directory.resolve(name), STORAGE_PLUGIN_BY_MEMBER.get(name))
-                                .with(NAME, name)
-                                .with(LISTEN_PEER_URLS, peerUrls)
-                                .with(INITIAL_ADVERTISE_PEER_URLS, peerUrls)
-                                .with(LISTEN_CLIENT_URLS, clientUrls)
-                                .with(ADVERTISE_CLIENT_URLS, clientUrls)
-                                .with(INITIAL_CLUSTER, String.join(",", pairs))
-                                .with(SNAPSHOT_COUNT, 300)
-                                .with(SNAPSHOT_CATCHUP_ENTRIES, 50)
-                                .with(FEATURE_GATES, "LeaseCheckpoint=true")
-                                .with(BCRYPT_COST, 4)));
+        String storagePlugin = STORAGE_PLUGIN_BY_MEMBER.get(name);
+        var config =
+                TestConfigs.member(name, directory.resolve(name), peerUrlByMember)
+                        .with(STORAGE_LOG, storagePlugin)
+                        .with(STORAGE_STATE, storagePlugin)
+                        .with(LISTEN_CLIENT_URLS, clientUrlByMember.get(name))
+                        .with(ADVERTISE_CLIENT_URLS, clientUrlByMember.get(name))
+                        .with(SNAPSHOT_COUNT, 300)
+                        .with(SNAPSHOT_CATCHUP_ENTRIES, 50)
+                        .with(FEATURE_GATES, "LeaseCheckpoint=true")
+                        .with(BCRYPT_COST, 4);
+        servers.put(name, EtcdServer.start(TestConfigs.withShortTimeouts(config)));
     }
 
     private void restart(String name) throws Exception {

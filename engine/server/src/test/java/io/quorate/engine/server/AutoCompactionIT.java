@@ -7,8 +7,6 @@ import io.quorate.testing.Wait;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-import java.util.concurrent.TimeUnit;
-
 /** Tests that the setting starts a compactor. {@code AutoCompactorTest} tests the schedules. */
 @Tag("ci")
 final class AutoCompactionIT extends ClusterTestBase {
@@ -16,8 +14,9 @@ final class AutoCompactionIT extends ClusterTestBase {
     @Tag("SE-60")
     void historyOlderThanRetentionIsCompacted() throws Exception {
         reservePeerUrl("a");
-        EtcdServer server = start(config("a", "a", false).with(AUTO_COMPACTION_RETENTION, "100ms"));
-        server.ready().get(60, TimeUnit.SECONDS);
+        LiveMember server =
+                start(config("a", "a", false).with(AUTO_COMPACTION_RETENTION, "100ms"))
+                        .awaitReady();
         put(server, "key", "1");
         put(server, "key", "2");
         Wait.until(() -> server.node().state().kv().compactRevision() >= 3);

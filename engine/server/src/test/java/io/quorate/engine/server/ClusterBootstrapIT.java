@@ -2,6 +2,7 @@ package io.quorate.engine.server;
 
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
 import static io.quorate.engine.node.settings.FeatureSettings.FORCE_NEW_CLUSTER;
+import static io.quorate.engine.server.LiveMember.httpGet;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -59,9 +60,9 @@ final class ClusterBootstrapIT extends ClusterTestBase {
     @Tag("FL-33")
     void threeMembersBootstrapAndAllServe(String transportPlugin) throws Exception {
         transport = transportPlugin;
-        List<EtcdServer> servers = bootstrap("a", "b", "c");
+        List<LiveMember> servers = bootstrap("a", "b", "c");
         put(servers.get(0), "key", "value");
-        for (EtcdServer server : servers) {
+        for (LiveMember server : servers) {
             assertEquals("value", get(server, "key"));
             assertEquals(3, members(server).size());
             members(server).forEach(member -> assertEquals(1, member.getClientURLsCount()));
@@ -98,7 +99,7 @@ final class ClusterBootstrapIT extends ClusterTestBase {
     @Tag("EX-06")
     @Tag("EX-13")
     void memberThatLostItsDataCannotBootstrapAgain() throws Exception {
-        List<EtcdServer> servers = bootstrap("a", "b", "c");
+        List<LiveMember> servers = bootstrap("a", "b", "c");
         servers.get(2).close();
         String message = startError(config("c", "new-data-dir", false));
         assertTrue(message.contains(" has already been bootstrapped; "), message);
@@ -113,37 +114,36 @@ final class ClusterBootstrapIT extends ClusterTestBase {
     @ParameterizedTest
     @ValueSource(strings = {"tcp", "rafthttp"})
     void clusterOfTwoEmptyMembersYieldsToTheMemberWithData(String transportName) throws Exception {
+        shortTimeouts = true; // two of three members wait for a full election timeout
         transport = transportName;
-        List<EtcdServer> servers = bootstrap("a", "b", "c");
+        List<LiveMember> servers = bootstrap("a", "b", "c");
         put(servers.get(2), "key", "acknowledged");
         servers.forEach(server -> server.node().skipLeadershipTransfer());
-        servers.forEach(EtcdServer::close);
-        List<EtcdServer> emptyServers =
+        servers.forEach(LiveMember::close);
+        List<LiveMember> emptyServers =
                 List.of(start(config("a", "empty-a", false)), start(config("b", "empty-b", false)));
-        for (EtcdServer server : emptyServers) server.ready().get(60, TimeUnit.SECONDS);
+        for (LiveMember server : emptyServers) server.awaitReady();
         put(emptyServers.get(0), "key", "other");
         assertEquals("other", get(emptyServers.get(1), "key"));
 
         // The initial corruption check must not take the other cluster's hashes for the right ones.
         var check = new CorruptCheck(true, Duration.ZERO, Duration.ZERO);
-        EtcdServer intact = start(CorruptMemberIT.withCorruptCheck(config("c", "c", false), check));
+        LiveMember intact = start(CorruptMemberIT.withCorruptCheck(config("c", "c", false), check));
         String message = "";
-        for (EtcdServer server : emptyServers) {
+        for (LiveMember server : emptyServers) {
             message =
-                    assertThrows(
-                                    ExecutionException.class,
-                                    () -> server.terminated().get(60, TimeUnit.SECONDS))
+                    assertThrows(ExecutionException.class, () -> server.terminated().get())
                             .getMessage();
             assertTrue(message.contains("has run with another data directory"), message);
         }
         assertFalse(intact.terminated().isDone());
-        emptyServers.forEach(EtcdServer::close);
+        emptyServers.forEach(LiveMember::close);
         intact.close();
 
         assertTrue(message.contains("--force-new-cluster"), message);
 
-        EtcdServer survivor = start(config("c", "c", false).with(FORCE_NEW_CLUSTER, true));
-        survivor.ready().get(60, TimeUnit.SECONDS);
+        LiveMember survivor =
+                start(config("c", "c", false).with(FORCE_NEW_CLUSTER, true)).awaitReady();
         peerUrlsByName.remove("a");
         assertEquals("acknowledged", get(addAsAdvised(List.of(survivor), message), "key"));
     }
@@ -153,29 +153,27 @@ final class ClusterBootstrapIT extends ClusterTestBase {
     @ValueSource(strings = {"tcp", "rafthttp"})
     void emptyFounderStopsAlsoIfItsClusterHasReplacedIt(String transportName) throws Exception {
         transport = transportName;
-        EtcdServer founder = bootstrap("a").getFirst();
+        LiveMember founder = bootstrap("a").getFirst();
         ServerConfig emptyFounder = config("a", "empty-a", false);
         String joinerUrl = reservePeerUrl("b").toString();
         retryChange(() -> addMember(founder, joinerUrl));
-        EtcdServer joiner = start(config("b", "b", true));
-        joiner.ready().get(60, TimeUnit.SECONDS);
-        retryChange(() -> removeMember(joiner, founder.node().cluster().memberId()));
-        founder.terminated().get(60, TimeUnit.SECONDS);
+        LiveMember joiner = start(config("b", "b", true)).awaitReady();
+        retryChange(() -> removeMember(joiner, founder.id()));
+        founder.terminated().get();
         retryChange(() -> addMember(joiner, peerUrlsByName.get("a").toString()));
 
-        start(emptyFounder).terminated().get(60, TimeUnit.SECONDS);
+        start(emptyFounder).terminated().get();
         assertFalse(joiner.terminated().isDone());
     }
 
     /** Adds and starts a member with the name and the URL that an error message gives. */
-    private EtcdServer addAsAdvised(List<EtcdServer> servers, String message) throws Exception {
+    private LiveMember addAsAdvised(List<LiveMember> servers, String message) throws Exception {
         retryChange(
                 () -> addMember(servers.getFirst(), argumentOf("--peer-urls=([^\"]+)", message)));
         // A linearizable read, so that whichever peer the new member asks knows of it.
         servers.stream().skip(1).forEach(this::members);
         String name = argumentOf("etcdctl member add (\\w+)", message);
-        EtcdServer replacement = start(config(name, "replacement", true));
-        replacement.ready().get(60, TimeUnit.SECONDS);
+        LiveMember replacement = start(config(name, "replacement", true)).awaitReady();
         return replacement;
     }
 
@@ -185,7 +183,7 @@ final class ClusterBootstrapIT extends ClusterTestBase {
 
     /** Returns the error message of a member that fails to start. */
     private static String startError(ServerConfig config) {
-        return assertThrows(ConfigException.class, () -> EtcdServer.start(config)).getMessage();
+        return assertThrows(ConfigException.class, () -> LiveMember.start(config)).getMessage();
     }
 
     /** A member that was killed after writing only its identity to the log bootstraps again. */
@@ -203,22 +201,21 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         for (String name : List.of("a", "b", "c")) {
             writeIdentityOnly(config(name, name, false), clusterId, urls.get(name));
         }
-        List<EtcdServer> servers = bootstrap("a", "b", "c");
+        List<LiveMember> servers = bootstrap("a", "b", "c");
         put(servers.get(0), "key", "value");
 
         MemberUrl url = reservePeerUrl("d");
         retryChange(() -> addMember(servers.get(0), url.text()));
         long id = memberWithPeerUrl(url.text(), servers.get(0)).getID();
         writeIdentityOnly(config("d", "d", true), new LogIdentity(clusterId, id));
-        EtcdServer joinedMember = start(config("d", "d", true));
-        joinedMember.ready().get(60, TimeUnit.SECONDS);
-        assertEquals(id, joinedMember.node().cluster().memberId());
+        LiveMember joinedMember = start(config("d", "d", true)).awaitReady();
+        assertEquals(id, joinedMember.id());
         assertEquals("value", get(joinedMember, "key"));
     }
 
     @Test
     void interruptedJoinResumesAfterTheMembershipHasChanged() throws Exception {
-        EtcdServer first = bootstrap("a").getFirst();
+        LiveMember first = bootstrap("a").getFirst();
         MemberUrl url = reservePeerUrl("b");
         retryChange(() -> addLearner(first, url.text()));
         long id = memberWithPeerUrl(url.text(), first).getID();
@@ -226,12 +223,12 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         reservePeerUrl("removed");
         ServerConfig joinerConfig = config("b", "b", true);
         writeIdentityOnly(joinerConfig, new LogIdentity(first.node().cluster().clusterId(), id));
-        start(joinerConfig).ready().get(60, TimeUnit.SECONDS);
+        start(joinerConfig).awaitReady();
     }
 
     @Test
     void interruptedJoinResumesWhileThePeersAreDown() throws Exception {
-        EtcdServer first = bootstrap("a").getFirst();
+        LiveMember first = bootstrap("a").getFirst();
         MemberUrl url = reservePeerUrl("b");
         retryChange(() -> addLearner(first, url.text()));
         var identity =
@@ -241,30 +238,30 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         first.close();
         ServerConfig joinerConfig = config("b", "b", true);
         writeIdentityOnly(joinerConfig, identity);
-        EtcdServer joinedMember = start(joinerConfig);
+        LiveMember joinedMember = start(joinerConfig);
         start(config("a", "a", false));
-        joinedMember.ready().get(60, TimeUnit.SECONDS);
+        joinedMember.awaitReady();
     }
 
     @Test
     @Tag("RC-08")
     void memberCatchesUpAfterLeaderPeerUrlChanged() throws Exception {
-        EtcdServer first = bootstrap("a").getFirst();
+        LiveMember first = bootstrap("a").getFirst();
         MemberUrl url = reservePeerUrl("b");
         retryChange(() -> addLearner(first, url.text()));
         ServerConfig learnerConfig = config("b", "b", true);
-        try (EtcdServer joinedMember = start(learnerConfig)) {
-            joinedMember.ready().get(60, TimeUnit.SECONDS);
+        try (LiveMember joinedMember = start(learnerConfig)) {
+            joinedMember.awaitReady();
         }
         var update =
                 MemberUpdateRequest.newBuilder()
-                        .setID(first.node().cluster().memberId())
+                        .setID(first.id())
                         .addPeerURLs(reservePeerUrl("a").text())
                         .build();
-        retryChange(() -> clusterStub(first).memberUpdate(update));
+        retryChange(() -> first.cluster.memberUpdate(update));
         first.close();
-        start(config("a", "a", false)).ready().get(60, TimeUnit.SECONDS);
-        start(learnerConfig).ready().get(60, TimeUnit.SECONDS);
+        start(config("a", "a", false)).awaitReady();
+        start(learnerConfig).awaitReady();
     }
 
     /**
@@ -296,12 +293,12 @@ final class ClusterBootstrapIT extends ClusterTestBase {
     @Test
     @Tag("EX-08")
     void clusterIdMismatchIsLoggedAndStopsNoMember() throws Exception {
-        List<EtcdServer> servers = bootstrap("a", "b", "c");
+        List<LiveMember> servers = bootstrap("a", "b", "c");
         servers.get(2).close();
         try (var log = new CapturedLog("io.quorate.engine")) {
             ServerConfig defaults = config("c", "other", false);
 
-            EtcdServer otherClusterMember =
+            LiveMember otherClusterMember =
                     start(defaults.with(INITIAL_CLUSTER_TOKEN, "another-token"));
             Wait.until(() ->
                     log.contains("request cluster ID mismatch")
@@ -326,7 +323,7 @@ final class ClusterBootstrapIT extends ClusterTestBase {
                 unreachableError.startsWith("cannot fetch cluster info from peer urls"),
                 unreachableError);
         peerUrlsByName.remove("d");
-        EtcdServer first = bootstrap("a").getFirst();
+        LiveMember first = bootstrap("a").getFirst();
         reservePeerUrl("d");
         String notAddedError = startError(config("d", "d", true));
         assertTrue(notAddedError.endsWith("member count is unequal"), notAddedError);
@@ -345,14 +342,14 @@ final class ClusterBootstrapIT extends ClusterTestBase {
     void memberThatWasAddedByHostNameJoinsByAddress() throws Exception {
         String hostName = InetAddress.getLocalHost().getHostName();
         assumeFalse(hostName.equals("localhost"), "this host has no name other than localhost");
-        EtcdServer first = bootstrap("a").getFirst();
+        LiveMember first = bootstrap("a").getFirst();
         int port = FreePorts.next();
         String addedUrl = "http://" + hostName + ":" + port;
         retryChange(() -> addLearner(first, addedUrl));
 
         String address = InetAddress.getByName(hostName).getHostAddress();
         peerUrlsByName.put("b", MemberUrl.of("http", address, port));
-        start(config("b", "b", true)).ready().get(60, TimeUnit.SECONDS);
+        start(config("b", "b", true)).awaitReady();
         assertEquals("b", memberWithPeerUrl(addedUrl, first).getName());
     }
 }

@@ -19,9 +19,7 @@ import io.quorate.api.proto.AuthUserGrantRoleRequest;
 import io.quorate.api.proto.AuthenticateRequest;
 import io.quorate.api.proto.ClusterGrpc;
 import io.quorate.api.proto.KVGrpc;
-import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.api.proto.LeaseLeasesRequest;
-import io.quorate.api.proto.MaintenanceGrpc;
 import io.quorate.api.proto.Member;
 import io.quorate.api.proto.MemberAddRequest;
 import io.quorate.api.proto.MemberPromoteRequest;
@@ -58,7 +56,7 @@ final class ClusterMembershipIT extends ClusterTestBase {
     @Tag("GS-13")
     @Tag("ER-55")
     void learnerJoinsIsPromotedAndRemoved() throws Exception {
-        EtcdServer first = bootstrap("a").getFirst();
+        LiveMember first = bootstrap("a").getFirst();
         put(first, "key", "value");
         MemberUrl url = reservePeerUrl("b");
         retryChange(() -> addLearner(first, url.text()));
@@ -68,48 +66,39 @@ final class ClusterMembershipIT extends ClusterTestBase {
                 "etcdserver: too many learner members in cluster",
                 Status.Code.FAILED_PRECONDITION,
                 () ->
-                        clusterStub(first)
-                                .memberAdd(
-                                        MemberAddRequest.newBuilder()
-                                                .addPeerURLs("http://127.0.0.1:1")
-                                                .setIsLearner(true)
-                                                .build()));
-        EtcdServer second = start(config("b", "b", true));
-        second.ready().get(60, TimeUnit.SECONDS);
+                        first.cluster.memberAdd(
+                                MemberAddRequest.newBuilder()
+                                        .addPeerURLs("http://127.0.0.1:1")
+                                        .setIsLearner(true)
+                                        .build()));
+        LiveMember second = start(config("b", "b", true)).awaitReady();
         assertTrue(second.node().maintenance().status().learner());
         assertLearnerRestrictions(second);
         retryChange(() ->
-                clusterStub(first)
-                        .memberPromote(
-                                MemberPromoteRequest.newBuilder()
-                                        .setID(addedMember.getID())
-                                        .build()));
+                first.cluster.memberPromote(
+                        MemberPromoteRequest.newBuilder().setID(addedMember.getID()).build()));
         assertEquals(2, members(first).size());
         Wait.until(() -> !second.node().cluster().isLearner());
         assertRejected(
                 "etcdserver: can only promote a learner member",
                 Status.Code.FAILED_PRECONDITION,
                 () ->
-                        clusterStub(second)
-                                .memberPromote(
-                                        MemberPromoteRequest.newBuilder()
-                                                .setID(addedMember.getID())
-                                                .build()));
+                        second.cluster.memberPromote(
+                                MemberPromoteRequest.newBuilder()
+                                        .setID(addedMember.getID())
+                                        .build()));
         put(second, "key", "other");
         assertEquals("other", get(first, "key"));
         // The removal is accepted only once the two members have been connected for five seconds.
         retryChange(() ->
-                clusterStub(first)
-                        .memberRemove(
-                                MemberRemoveRequest.newBuilder()
-                                        .setID(addedMember.getID())
-                                        .build()));
-        second.terminated().get(60, TimeUnit.SECONDS);
+                first.cluster.memberRemove(
+                        MemberRemoveRequest.newBuilder().setID(addedMember.getID()).build()));
+        second.terminated().get();
         put(first, "key", "alone");
         // Restarted on its old data, the member learns of its removal again and shuts down
         // gracefully.
-        EtcdServer restartedMember = start(config("b", "b", true));
-        restartedMember.terminated().get(60, TimeUnit.SECONDS);
+        LiveMember restartedMember = start(config("b", "b", true));
+        restartedMember.terminated().get();
     }
 
     /**
@@ -119,22 +108,23 @@ final class ClusterMembershipIT extends ClusterTestBase {
     @Test
     @Tag("T15")
     void reconfigurationUnderLoadNeverRestoresRemovedMember() throws Exception {
-        List<EtcdServer> servers = new ArrayList<>(bootstrap("a", "b", "c"));
-        EtcdServer leader = awaitLeader(servers);
+        shortTimeouts = true; // removing the leader causes an election
+        List<LiveMember> servers = new ArrayList<>(bootstrap("a", "b", "c"));
+        LiveMember leader = awaitLeader(servers, LiveMember::node);
         int leaderIndex = servers.indexOf(leader);
         String name = List.of("a", "b", "c").get(leaderIndex);
-        EtcdServer survivor = servers.get((leaderIndex + 1) % 3);
+        LiveMember survivor = servers.get((leaderIndex + 1) % 3);
         AtomicBoolean stopped = new AtomicBoolean();
-        var kv = KVGrpc.newBlockingStub(channel(survivor));
+
         CompletableFuture<Integer> writer =
-                CompletableFuture.supplyAsync(() -> writeUntilStopped(stopped, kv));
+                CompletableFuture.supplyAsync(() -> writeUntilStopped(stopped, survivor.kv));
 
         retryChange(() -> addLearner(survivor, "http://127.0.0.1:1"));
         long id = memberWithPeerUrl("http://127.0.0.1:1", survivor).getID();
         MemberUrl url = reservePeerUrl("d");
         MemberUpdateRequest update =
                 MemberUpdateRequest.newBuilder().setID(id).addPeerURLs(url.text()).build();
-        retryChange(() -> clusterStub(survivor).memberUpdate(update));
+        retryChange(() -> survivor.cluster.memberUpdate(update));
         Member updatedMember =
                 members(survivor).stream().filter(m -> m.getID() == id).findFirst().get();
         assertTrue(updatedMember.getIsLearner());
@@ -143,27 +133,25 @@ final class ClusterMembershipIT extends ClusterTestBase {
         assertRejected(
                 LEARNER_NOT_READY_ERROR,
                 Status.Code.FAILED_PRECONDITION,
-                () -> clusterStub(survivor).memberPromote(promotion));
-        EtcdServer joinedMember = start(config("d", "d", true));
-        joinedMember.ready().get(60, TimeUnit.SECONDS);
-        retryChange(() -> clusterStub(survivor).memberPromote(promotion));
+                () -> survivor.cluster.memberPromote(promotion));
+        LiveMember joinedMember = start(config("d", "d", true)).awaitReady();
+        retryChange(() -> survivor.cluster.memberPromote(promotion));
 
-        long removedId = leader.node().cluster().memberId();
+        long removedId = leader.id();
         MemberRemoveRequest removal = MemberRemoveRequest.newBuilder().setID(removedId).build();
-        retryChange(() -> clusterStub(survivor).memberRemove(removal));
-        leader.terminated().get(60, TimeUnit.SECONDS);
-        EtcdServer restartedRemovedMember = start(config(name, name, false));
-        restartedRemovedMember.terminated().get(60, TimeUnit.SECONDS);
+        retryChange(() -> survivor.cluster.memberRemove(removal));
+        leader.terminated().get();
+        LiveMember restartedRemovedMember = start(config(name, name, false));
+        restartedRemovedMember.terminated().get();
 
         retryChange(() -> addMember(survivor, peerUrlsByName.get(name).text()));
-        EtcdServer replacement = start(config(name, "new-data-dir", true));
-        replacement.ready().get(60, TimeUnit.SECONDS);
+        LiveMember replacement = start(config(name, "new-data-dir", true)).awaitReady();
         stopped.set(true);
         int writeCount = writer.get(60, TimeUnit.SECONDS);
 
         servers.set(leaderIndex, replacement);
         servers.add(joinedMember);
-        for (EtcdServer server : servers) {
+        for (LiveMember server : servers) {
             assertEquals("x", get(server, "w" + (writeCount - 1)));
             List<Member> members = members(server);
             assertEquals(4, members.size());
@@ -194,28 +182,26 @@ final class ClusterMembershipIT extends ClusterTestBase {
         return writeCount;
     }
 
-    private void assertLearnerRestrictions(EtcdServer learner) {
+    private void assertLearnerRestrictions(LiveMember learner) {
         RangeRequest serializableRange =
                 RangeRequest.newBuilder()
                         .setKey(ByteString.copyFromUtf8("key"))
                         .setSerializable(true)
                         .build();
-        var kv = KVGrpc.newBlockingStub(channel(learner)).withDeadlineAfter(60, TimeUnit.SECONDS);
+        var kv = learner.kv;
         assertEquals("value", kv.range(serializableRange).getKvs(0).getValue().toStringUtf8());
-        var maintenance =
-                MaintenanceGrpc.newBlockingStub(channel(learner))
-                        .withDeadlineAfter(60, TimeUnit.SECONDS);
+        var maintenance = learner.maintenance;
         assertTrue(maintenance.status(StatusRequest.getDefaultInstance()).getIsLearner());
         assertTrue(maintenance.snapshot(SnapshotRequest.getDefaultInstance()).hasNext());
-        for (Action call :
-                List.<Action>of(
+        for (Runnable call :
+                List.<Runnable>of(
                         () -> get(learner, "key"),
                         () -> put(learner, "key", "x"),
                         () -> kv.rangeStream(serializableRange).next(),
                         () -> members(learner),
                         () ->
-                                LeaseGrpc.newBlockingStub(channel(learner))
-                                        .leaseLeases(LeaseLeasesRequest.getDefaultInstance()))) {
+                                learner.leases.leaseLeases(
+                                        LeaseLeasesRequest.getDefaultInstance()))) {
             assertRejected(
                     "etcdserver: rpc not supported for learner",
                     Status.Code.FAILED_PRECONDITION,
@@ -232,7 +218,7 @@ final class ClusterMembershipIT extends ClusterTestBase {
     @Tag("ER-19")
     @Tag("ER-17")
     void unsafeChangesAreRejectedWithEtcdErrors() throws Exception {
-        EtcdServer first = bootstrap("a").getFirst();
+        LiveMember first = bootstrap("a").getFirst();
         for (String invalidUrl : List.of("127.0.0.1:1", "ftp://a:1", "http://a", "http://a:1/x")) {
             assertRejected(
                     "etcdserver: given member URLs are invalid",
@@ -247,12 +233,11 @@ final class ClusterMembershipIT extends ClusterTestBase {
                 "etcdserver: member not found",
                 Status.Code.NOT_FOUND,
                 () ->
-                        clusterStub(first)
-                                .memberUpdate(
-                                        MemberUpdateRequest.newBuilder()
-                                                .setID(7)
-                                                .addPeerURLs("http://127.0.0.1:1")
-                                                .build()));
+                        first.cluster.memberUpdate(
+                                MemberUpdateRequest.newBuilder()
+                                        .setID(7)
+                                        .addPeerURLs("http://127.0.0.1:1")
+                                        .build()));
         // A single-member cluster can add one member, but not another until that one has started.
         addMember(first, "http://127.0.0.1:1");
         assertRejected(
@@ -267,16 +252,14 @@ final class ClusterMembershipIT extends ClusterTestBase {
     @Tag("CL-13")
     @Tag("PE-02")
     void followerForwardsPromotionWithCallerToken() throws Exception {
-        List<EtcdServer> servers = bootstrap("a", "b", "c");
-        EtcdServer leader = awaitLeader(servers);
-        EtcdServer follower = servers.stream().filter(s -> s != leader).findFirst().orElseThrow();
+        List<LiveMember> servers = bootstrap("a", "b", "c");
+        LiveMember leader = awaitLeader(servers, LiveMember::node);
+        LiveMember follower = servers.stream().filter(s -> s != leader).findFirst().orElseThrow();
         MemberUrl url = reservePeerUrl("d");
         retryChange(() -> addLearner(follower, url.text()));
         long id = memberWithPeerUrl(url.text(), follower).getID();
-        EtcdServer learner = start(config("d", "d", true));
-        learner.ready().get(60, TimeUnit.SECONDS);
-        AuthGrpc.AuthBlockingStub auth =
-                AuthGrpc.newBlockingStub(channel(follower)).withDeadlineAfter(60, TimeUnit.SECONDS);
+        LiveMember learner = start(config("d", "d", true)).awaitReady();
+        AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(follower.channel);
         for (String user : List.of("root", "alice")) {
             AuthUserAddRequest addRequest =
                     AuthUserAddRequest.newBuilder().setName(user).setPassword("secret").build();
@@ -290,18 +273,17 @@ final class ClusterMembershipIT extends ClusterTestBase {
         assertRejected(
                 "etcdserver: user name is empty",
                 Status.Code.INVALID_ARGUMENT,
-                () -> clusterStub(follower).memberPromote(promoteRequest));
+                () -> follower.cluster.memberPromote(promoteRequest));
         assertRejected(
                 "etcdserver: permission denied",
                 Status.Code.PERMISSION_DENIED,
-                () -> asUser("alice", auth, clusterStub(follower)).memberPromote(promoteRequest));
-        retryChange(
-                () -> asUser("root", auth, clusterStub(follower)).memberPromote(promoteRequest));
+                () -> asUser("alice", auth, follower.cluster).memberPromote(promoteRequest));
+        retryChange(() -> asUser("root", auth, follower.cluster).memberPromote(promoteRequest));
         Wait.until(() -> !learner.node().cluster().isLearner());
         assertRejected(
                 "etcdserver: can only promote a learner member",
                 Status.Code.FAILED_PRECONDITION,
-                () -> asUser("root", auth, clusterStub(follower)).memberPromote(promoteRequest));
+                () -> asUser("root", auth, follower.cluster).memberPromote(promoteRequest));
     }
 
     private static ClusterGrpc.ClusterBlockingStub asUser(
@@ -322,18 +304,15 @@ final class ClusterMembershipIT extends ClusterTestBase {
     @Tag("CL-05")
     @Tag("ER-53")
     void addIsRejectedWhileMemberIsDown() throws Exception {
-        List<EtcdServer> servers = bootstrap("a", "b", "c");
-        EtcdServer first = servers.get(0);
-        EtcdServer stoppedMember = servers.get(2);
+        List<LiveMember> servers = bootstrap("a", "b", "c");
+        LiveMember first = servers.get(0);
+        LiveMember stoppedMember = servers.get(2);
         stoppedMember.close();
         // A stopped member counts as connected until a ping fails.
         String activePeerSample =
                 "\netcd_network_active_peers{Local=\"%x\",Remote=\"%x\"} 1\n"
-                        .formatted(
-                                first.node().cluster().memberId(),
-                                stoppedMember.node().cluster().memberId());
-        Wait.until(() ->
-                !httpGet(first.clientUrls().getFirst(), "/metrics").contains(activePeerSample));
+                        .formatted(first.id(), stoppedMember.id());
+        Wait.until(() -> !first.httpGet("/metrics").contains(activePeerSample));
         assertRejected(
                 "etcdserver: unhealthy cluster",
                 Status.Code.UNAVAILABLE,
@@ -347,7 +326,7 @@ final class ClusterMembershipIT extends ClusterTestBase {
     @Tag("SE-52")
     @Tag("FL-99")
     void learnerCountIsLimitedByMaxLearners() throws Exception {
-        EtcdServer first = bootstrap("a").get(0);
+        LiveMember first = bootstrap("a").get(0);
         retryChange(() -> addLearner(first, "http://127.0.0.1:1"));
         assertRejected(
                 "etcdserver: too many learner members in cluster",
@@ -355,8 +334,8 @@ final class ClusterMembershipIT extends ClusterTestBase {
                 () -> addLearner(first, "http://127.0.0.1:2"));
         first.close();
 
-        EtcdServer restartedMember = start(config("a", "a", false).with(MAX_LEARNERS, 2));
-        restartedMember.ready().get(60, TimeUnit.SECONDS);
+        LiveMember restartedMember =
+                start(config("a", "a", false).with(MAX_LEARNERS, 2)).awaitReady();
         retryChange(() -> addLearner(restartedMember, "http://127.0.0.1:2"));
         assertRejected(
                 "etcdserver: too many learner members in cluster",

@@ -8,21 +8,14 @@ import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import com.google.protobuf.ByteString;
-
-import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.quorate.api.common.MemberUrl;
-import io.quorate.api.proto.ClusterGrpc;
-import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.Member;
 import io.quorate.api.proto.MemberAddRequest;
 import io.quorate.api.proto.MemberListRequest;
 import io.quorate.api.proto.MemberRemoveRequest;
-import io.quorate.api.proto.PutRequest;
-import io.quorate.api.proto.RangeRequest;
+import io.quorate.engine.node.Node;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.testing.Wait;
 
@@ -31,16 +24,16 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** Base class for tests of in-process members that communicate over real sockets. */
@@ -65,6 +58,10 @@ public abstract class ClusterTestBase {
     public final Map<String, MemberUrl> peerUrlsByName =
             new TreeMap<>(); // includes members that have not started yet
     public String transport = ServerConfig.DEFAULT.get(TRANSPORT);
+
+    /** Whether to use {@link TestConfigs#withShortTimeouts}. */
+    public boolean shortTimeouts;
+
     public final List<AutoCloseable> resources =
             new ArrayList<>(); // closed after the test, in reverse order
 
@@ -78,47 +75,66 @@ public abstract class ClusterTestBase {
      * An attempt that timed out may have been applied, so an "already applied" error after it
      * counts as success.
      */
-    public static void retryChange(Action change) {
-        boolean maybeApplied = false;
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-        while (true) {
-            try {
-                change.run();
-                return;
-            } catch (StatusRuntimeException e) {
-                String errorMessage = e.getStatus().getDescription();
-                if (maybeApplied && ALREADY_APPLIED_ERRORS.contains(errorMessage)) return;
-                boolean unavailable = e.getStatus().getCode() == Status.Code.UNAVAILABLE;
-                boolean retryable = unavailable || LEARNER_NOT_READY_ERROR.equals(errorMessage);
-                if (!retryable || System.nanoTime() - deadline > 0) throw e;
-                maybeApplied |= unavailable;
-            }
+    public static void retryChange(Runnable change) {
+        var maybeApplied = new AtomicBoolean();
+        Predicate<Status> retryable =
+                status -> {
+                    boolean unavailable = status.getCode() == Status.Code.UNAVAILABLE;
+                    if (unavailable) maybeApplied.set(true);
+                    return unavailable || LEARNER_NOT_READY_ERROR.equals(status.getDescription());
+                };
+        try {
+            retry(change, retryable);
+        } catch (StatusRuntimeException e) {
+            String message = e.getStatus().getDescription();
+            if (!maybeApplied.get() || !ALREADY_APPLIED_ERRORS.contains(message)) throw e;
         }
     }
 
-    /** Waits until all members know a leader, and returns it. */
-    static EtcdServer awaitLeader(List<EtcdServer> servers) throws Exception {
+    /**
+     * Retries a call that fails with {@code UNAVAILABLE}, because an election can occur at any time
+     * on a loaded machine.
+     */
+    public static <T> T retryUnavailable(Supplier<T> call) {
+        var result = new AtomicReference<T>();
+        retry(() -> result.set(call.get()), status -> status.getCode() == Status.Code.UNAVAILABLE);
+        return result.get();
+    }
+
+    private static void retry(Runnable call, Predicate<Status> retryable) {
+        var lastFailure = new AtomicReference<Status>();
         Wait.until(
-                () -> servers.stream().allMatch(server -> server.node().cluster().leader() != 0));
-        long leader = servers.getFirst().node().cluster().leader();
-        return servers.stream()
-                .filter(s -> s.node().cluster().memberId() == leader)
+                () -> {
+                    try {
+                        call.run();
+                        return true;
+                    } catch (StatusRuntimeException e) {
+                        if (!retryable.test(e.getStatus())) throw e;
+                        lastFailure.set(e.getStatus());
+                        return false;
+                    }
+                },
+                () -> "; the last attempt failed with " + lastFailure);
+    }
+
+    /** Waits until all members know a leader, and returns it. */
+    static <T> T awaitLeader(List<T> members, Function<T, Node> nodeOf) {
+        Wait.until(
+                () -> members.stream().map(nodeOf).allMatch(node -> node.cluster().leader() != 0));
+        long leader = nodeOf.apply(members.getFirst()).cluster().leader();
+        return members.stream()
+                .filter(member -> nodeOf.apply(member).cluster().memberId() == leader)
                 .findFirst()
                 .orElseThrow();
     }
 
-    void addLearner(EtcdServer server, String url) {
-        clusterStub(server)
-                .memberAdd(
-                        MemberAddRequest.newBuilder().addPeerURLs(url).setIsLearner(true).build());
-    }
-
-    public interface Action {
-        void run();
+    void addLearner(LiveMember server, String url) {
+        server.cluster.memberAdd(
+                MemberAddRequest.newBuilder().addPeerURLs(url).setIsLearner(true).build());
     }
 
     /** Asserts that a call is rejected, retrying while the cluster is unavailable. */
-    static void assertRejected(String expectedMessage, Status.Code expectedCode, Action call) {
+    static void assertRejected(String expectedMessage, Status.Code expectedCode, Runnable call) {
         Status status =
                 retryUnavailable(() -> {
                     var failure = assertThrows(StatusRuntimeException.class, call::run);
@@ -129,20 +145,20 @@ public abstract class ClusterTestBase {
         assertEquals(expectedCode, status.getCode());
     }
 
-    public void addMember(EtcdServer server, String url) {
-        clusterStub(server).memberAdd(MemberAddRequest.newBuilder().addPeerURLs(url).build());
+    public void addMember(LiveMember server, String url) {
+        server.cluster.memberAdd(MemberAddRequest.newBuilder().addPeerURLs(url).build());
     }
 
-    public void removeMember(EtcdServer server, long id) {
-        clusterStub(server).memberRemove(MemberRemoveRequest.newBuilder().setID(id).build());
+    public void removeMember(LiveMember server, long id) {
+        server.cluster.memberRemove(MemberRemoveRequest.newBuilder().setID(id).build());
     }
 
     /** Starts the named members as a new cluster and waits until all of them are ready. */
-    public List<EtcdServer> bootstrap(String... names) throws Exception {
+    public List<LiveMember> bootstrap(String... names) throws Exception {
         for (String name : names) if (!peerUrlsByName.containsKey(name)) reservePeerUrl(name);
-        List<EtcdServer> servers = new ArrayList<>();
+        List<LiveMember> servers = new ArrayList<>();
         for (String name : names) servers.add(start(config(name, name, false)));
-        for (EtcdServer server : servers) server.ready().get(60, TimeUnit.SECONDS);
+        for (LiveMember server : servers) server.awaitReady();
         // A ready member has published its name, but the others may not have applied that yet.
         Wait.until(() ->
                 servers.stream()
@@ -151,9 +167,11 @@ public abstract class ClusterTestBase {
         return servers;
     }
 
-    public EtcdServer start(ServerConfig config) {
-        EtcdServer server = EtcdServer.start(config);
+    public LiveMember start(ServerConfig config) {
+        LiveMember server = LiveMember.start(config);
         resources.add(server);
+        // Runs first. A transfer to a member that has already stopped would have to time out.
+        resources.add(server.node()::skipLeadershipTransfer);
         return server;
     }
 
@@ -164,80 +182,32 @@ public abstract class ClusterTestBase {
     }
 
     public ServerConfig config(String name, String dataDirName, boolean joinExisting) {
-        return TestConfigs.member(name, directory.resolve(dataDirName), peerUrlsByName)
-                .with(INITIAL_CLUSTER_STATE, joinExisting ? "existing" : "new")
-                .with(HEARTBEAT_INTERVAL, 50)
-                .with(FEATURE_GATES, "LeaseCheckpoint=true")
-                .with(TRANSPORT, transport);
+        ServerConfig config =
+                TestConfigs.member(name, directory.resolve(dataDirName), peerUrlsByName)
+                        .with(INITIAL_CLUSTER_STATE, joinExisting ? "existing" : "new")
+                        .with(HEARTBEAT_INTERVAL, 50)
+                        .with(FEATURE_GATES, "LeaseCheckpoint=true")
+                        .with(TRANSPORT, transport);
+        return shortTimeouts ? TestConfigs.withShortTimeouts(config) : config;
     }
 
-    public ManagedChannel channel(EtcdServer server) {
-        MemberUrl url = server.clientUrls().getFirst();
-        ManagedChannel channel =
-                NettyChannelBuilder.forAddress(url.host(), url.port()).usePlaintext().build();
-        resources.add(channel::shutdownNow);
-        return channel;
-    }
-
-    ClusterGrpc.ClusterBlockingStub clusterStub(EtcdServer server) {
-        return ClusterGrpc.newBlockingStub(channel(server)).withDeadlineAfter(60, TimeUnit.SECONDS);
-    }
-
-    List<Member> members(EtcdServer server) {
+    List<Member> members(LiveMember server) {
         MemberListRequest request = MemberListRequest.newBuilder().setLinearizable(true).build();
-        return retryUnavailable(() -> clusterStub(server).memberList(request)).getMembersList();
+        return retryUnavailable(() -> server.cluster.memberList(request)).getMembersList();
     }
 
-    Member memberWithPeerUrl(String url, EtcdServer server) {
+    Member memberWithPeerUrl(String url, LiveMember server) {
         return members(server).stream()
                 .filter(member -> member.getPeerURLsList().contains(url))
                 .findFirst()
                 .orElseThrow();
     }
 
-    public void put(EtcdServer server, String key, String value) {
-        put(
-                server,
-                PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8(key))
-                        .setValue(ByteString.copyFromUtf8(value))
-                        .build());
+    public void put(LiveMember server, String key, String value) {
+        retryUnavailable(() -> server.put(key, value));
     }
 
-    void put(EtcdServer server, PutRequest put) {
-        KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel(server));
-        retryUnavailable(() -> kv.withDeadlineAfter(60, TimeUnit.SECONDS).put(put));
-    }
-
-    public String get(EtcdServer server, String key) {
-        KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel(server));
-        RangeRequest request =
-                RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
-        return retryUnavailable(() -> kv.withDeadlineAfter(60, TimeUnit.SECONDS).range(request))
-                .getKvs(0)
-                .getValue()
-                .toStringUtf8();
-    }
-
-    /**
-     * Retries a call that fails with {@code UNAVAILABLE}, because an election can occur at any time
-     * on a loaded machine.
-     */
-    public static <T> T retryUnavailable(Supplier<T> call) {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-        while (true) {
-            try {
-                return call.get();
-            } catch (StatusRuntimeException e) {
-                boolean retryable = e.getStatus().getCode() == Status.Code.UNAVAILABLE;
-                if (!retryable || System.nanoTime() - deadline > 0) throw e;
-            }
-        }
-    }
-
-    static String httpGet(MemberUrl url, String path) throws IOException {
-        try (InputStream in = URI.create(url.text() + path).toURL().openStream()) {
-            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-        }
+    public String get(LiveMember server, String key) {
+        return retryUnavailable(() -> server.get(key));
     }
 }

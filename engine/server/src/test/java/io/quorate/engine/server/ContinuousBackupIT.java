@@ -3,7 +3,6 @@ package io.quorate.engine.server;
 import static io.quorate.engine.node.settings.BackupSettings.BACKUP_SETTING;
 import static io.quorate.engine.node.settings.BackupSettings.BACKUP_URL;
 import static io.quorate.engine.node.settings.FeatureSettings.SNAPSHOT_CATCHUP_ENTRIES;
-import static io.quorate.engine.node.settings.MemberSettings.ELECTION_TIMEOUT;
 import static io.quorate.engine.node.settings.MemberSettings.SNAPSHOT_COUNT;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -16,7 +15,6 @@ import io.quorate.engine.backup.format.BackupReader;
 import io.quorate.engine.backup.format.LogPoint;
 import io.quorate.engine.backup.format.Segment;
 import io.quorate.engine.node.apply.Checkpointer;
-import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.BackupPlugins;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.spi.backup.BackupStore;
@@ -32,7 +30,6 @@ import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 
 /** Runs the uploader in a real member. Its decisions are tested by simulation in its module. */
 @Tag("ci")
@@ -43,7 +40,7 @@ class ContinuousBackupIT extends ClusterTestBase {
         reservePeerUrl("a");
         Path store = Files.createDirectory(directory.resolve("store"));
         Path backups = Files.createSymbolicLink(directory.resolve("backups"), store);
-        EtcdServer server = startWithBackup(backups);
+        LiveMember server = startWithBackup(backups);
         put(server, "key", "first");
         awaitBackup(server);
 
@@ -54,9 +51,10 @@ class ContinuousBackupIT extends ClusterTestBase {
         for (int i = 0; i < 3 * Checkpointer.MAX_SNAPSHOT_COUNT_FACTOR; i++) {
             put(server, "key", "v" + i);
         }
-        EtcdServer failing = server;
-        Wait.until(
-                () -> metric(failing, "failures_total") > 0 && metric(failing, "lag_seconds") > 0);
+        LiveMember failing = server;
+        Wait.until(() ->
+                failing.metric("quorate_backup_failures_total") > 0
+                        && failing.metric("quorate_backup_lag_seconds") > 0);
         server.close();
         Files.delete(backups);
         Files.createSymbolicLink(backups, store);
@@ -75,34 +73,20 @@ class ContinuousBackupIT extends ClusterTestBase {
         assertEquals(lastIndex, followLog(backups).index());
     }
 
-    private EtcdServer startWithBackup(Path backups) throws Exception {
-        ServerConfig base = config("a", "a", false);
-
-        EtcdServer server =
-                start(
-                        base.with(SNAPSHOT_COUNT, 1)
+    private LiveMember startWithBackup(Path backups) throws Exception {
+        return start(
+                        config("a", "a", false)
+                                .with(SNAPSHOT_COUNT, 1)
                                 .with(SNAPSHOT_CATCHUP_ENTRIES, 0)
-                                .with(ELECTION_TIMEOUT, 500)
                                 .with(BACKUP_URL, "file://" + backups)
-                                .with(BACKUP_SETTING, "file.min-free-bytes=0"));
-        server.ready().get(60, TimeUnit.SECONDS);
-        return server;
+                                .with(BACKUP_SETTING, "file.min-free-bytes=0"))
+                .awaitReady();
     }
 
-    private static void awaitBackup(EtcdServer server) throws Exception {
+    private static void awaitBackup(LiveMember server) throws Exception {
         Wait.until(() ->
-                metric(server, "last_revision") == server.node().state().revision()
-                        && metric(server, "lag_seconds") == 0);
-    }
-
-    private static double metric(EtcdServer server, String suffix) throws IOException {
-        String prefix = "quorate_backup_" + suffix + " ";
-        return httpGet(server.clientUrls().getFirst(), "/metrics")
-                .lines()
-                .filter(line -> line.startsWith(prefix))
-                .mapToDouble(line -> Double.parseDouble(line.substring(prefix.length())))
-                .findFirst()
-                .orElseThrow();
+                server.metric("quorate_backup_last_revision") == server.node().state().revision()
+                        && server.metric("quorate_backup_lag_seconds") == 0);
     }
 
     /** Asserts that there is one snapshot with an unbroken log, and returns its end. */

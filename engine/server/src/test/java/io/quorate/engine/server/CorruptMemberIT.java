@@ -32,7 +32,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 
 /** Tests the detection of a member whose data has diverged from the others'. */
 @Tag("ci")
@@ -43,9 +42,9 @@ final class CorruptMemberIT extends ClusterTestBase {
     @Tag("FL-29")
     @Tag("FL-100")
     void initialCorruptCheckPreventsDivergedMemberFromStarting() throws Exception {
-        List<EtcdServer> servers = bootstrap("a", "b", "c");
+        List<LiveMember> servers = bootstrap("a", "b", "c");
         put(servers.get(0), "key", "value");
-        long corruptId = servers.get(2).node().cluster().memberId();
+        long corruptId = servers.get(2).id();
         get(servers.get(2), "key");
         servers.get(2).close();
         corruptValue(directory.resolve("c"));
@@ -73,15 +72,15 @@ final class CorruptMemberIT extends ClusterTestBase {
     @Tag("FL-92")
     void periodicCheckRaisesAlarmForDivergedMember() throws Exception {
         for (String name : List.of("a", "b", "c")) reservePeerUrl(name);
-        List<EtcdServer> servers = new ArrayList<>();
+        List<LiveMember> servers = new ArrayList<>();
         CorruptCheck frequentCheck = new CorruptCheck(false, Duration.ofMillis(200), Duration.ZERO);
         for (String name : List.of("a", "b", "c")) {
             servers.add(start(withCorruptCheck(config(name, name, false), frequentCheck)));
         }
-        for (EtcdServer server : servers) server.ready().get(60, TimeUnit.SECONDS);
+        for (LiveMember server : servers) server.awaitReady();
         put(servers.get(0), "key", "value");
         get(servers.get(2), "key");
-        long corruptId = servers.get(2).node().cluster().memberId();
+        long corruptId = servers.get(2).id();
         servers.get(2).close();
         corruptValue(directory.resolve("c"));
         start(withCorruptCheck(config("c", "c", false), frequentCheck));

@@ -263,7 +263,7 @@ class EmbeddedMemberIT {
         try (var stack = new CloseStack()) {
             List<EtcdServer> servers = configs.stream().map(this::start).map(stack::add).toList();
             for (EtcdServer server : servers) put(server);
-            EtcdServer leader = ClusterTestBase.awaitLeader(servers);
+            EtcdServer leader = ClusterTestBase.awaitLeader(servers, EtcdServer::node);
             int index = servers.indexOf(leader);
             var acknowledged = new AtomicLong();
             try (Client client = connect(leader)) {

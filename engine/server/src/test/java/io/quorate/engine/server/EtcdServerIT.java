@@ -8,16 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.google.protobuf.ByteString;
-
-import io.grpc.ManagedChannel;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.server.HttpListener;
-import io.quorate.api.proto.KVGrpc;
-import io.quorate.api.proto.PutRequest;
-import io.quorate.api.proto.RangeRequest;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.testing.CapturedLog;
@@ -31,11 +24,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -53,13 +43,12 @@ class EtcdServerIT {
 
     @Test
     void servesGrpcAndHttpOnOnePort() throws Exception {
-        try (EtcdServer server = EtcdServer.start(config("memory", ANY_PORT))) {
-            server.ready().get(60, TimeUnit.SECONDS);
-            put(server, "a", "b");
-            assertEquals("b", get(server, "a"));
-            assertTrue(httpGet(server, "/version").startsWith("{\"etcdserver\":\"3.7."));
-            assertTrue(httpGet(server, "/health").contains("\"true\""));
-            assertTrue(httpGet(server, "/metrics").contains("etcd_server_has_leader 1"));
+        try (LiveMember server = new LiveMember(config("memory", ANY_PORT))) {
+            server.put("a", "b");
+            assertEquals("b", server.get("a"));
+            assertTrue(server.httpGet("/version").startsWith("{\"etcdserver\":\"3.7."));
+            assertTrue(server.httpGet("/health").contains("\"true\""));
+            assertTrue(server.httpGet("/metrics").contains("etcd_server_has_leader 1"));
         }
     }
 
@@ -68,9 +57,8 @@ class EtcdServerIT {
     @Tag("DD-03")
     void dataSurvivesRestartAndIsOwnerOnly(String backend) throws Exception {
         ServerConfig config = config(backend, ANY_PORT);
-        try (EtcdServer server = EtcdServer.start(config)) {
-            server.ready().get(60, TimeUnit.SECONDS);
-            put(server, "a", "b");
+        try (LiveMember server = new LiveMember(config)) {
+            server.put("a", "b");
         }
         try (var paths = Files.walk(config.dataDir())) {
             for (Path path : paths.toList()) {
@@ -80,20 +68,18 @@ class EtcdServerIT {
                         path::toString);
             }
         }
-        try (EtcdServer server = EtcdServer.start(config)) {
-            server.ready().get(60, TimeUnit.SECONDS);
-            assertEquals("b", get(server, "a"));
+        try (LiveMember server = new LiveMember(config)) {
+            assertEquals("b", server.get("a"));
         }
     }
 
     @Test
     void closeTerminatesMemberAndReleasesPorts() throws Exception {
-        EtcdServer server = EtcdServer.start(config("memory", ANY_PORT));
-        server.ready().get(60, TimeUnit.SECONDS);
-        MemberUrl url = server.clientUrls().getFirst();
+        LiveMember server = new LiveMember(config("memory", ANY_PORT));
+        MemberUrl url = server.clientUrl();
         server.close();
         server.close();
-        server.terminated().get(60, TimeUnit.SECONDS);
+        server.terminated().get();
         HttpListener.checkBindable(List.of(url), false);
     }
 
@@ -104,35 +90,31 @@ class EtcdServerIT {
     @Test
     @Tag("DD-08")
     void lockedDataDirectoryLogsWarningAndWaits() throws Exception {
-        EtcdServer first = EtcdServer.start(config("file", ANY_PORT));
+        LiveMember first = new LiveMember(config("file", ANY_PORT));
         try (first;
                 var log = new CapturedLog("io.quorate.engine")) {
-            first.ready().get(60, TimeUnit.SECONDS);
-            put(first, "key", "value");
-            CompletableFuture<EtcdServer> second = new CompletableFuture<>();
+            first.put("key", "value");
+            CompletableFuture<LiveMember> second = new CompletableFuture<>();
             Thread.ofVirtual()
-                    .start(() -> second.complete(EtcdServer.start(config("file", ANY_PORT))));
+                    .start(() -> second.complete(LiveMember.start(config("file", ANY_PORT))));
             Wait.until(() ->
                     log.contains("db file is flocked by another process, or taking too long"));
             assertFalse(second.isDone());
             first.close();
-            try (EtcdServer successor = second.get(60, TimeUnit.SECONDS)) {
-                successor.ready().get(60, TimeUnit.SECONDS);
-                assertEquals("value", get(successor, "key"));
+            try (LiveMember successor = second.get(60, TimeUnit.SECONDS)) {
+                successor.awaitReady();
+                assertEquals("value", successor.get("key"));
             }
         }
     }
 
     @Test
     void storageFailureTerminatesMember() throws Exception {
-        EtcdServer server = EtcdServer.start(config("memory", ANY_PORT));
+        LiveMember server = new LiveMember(config("memory", ANY_PORT));
         try (server) {
-            server.ready().get(60, TimeUnit.SECONDS);
             IllegalStateException injectedFailure = new IllegalStateException("disk");
             server.node().fail(injectedFailure);
-            Exception failure =
-                    assertThrows(
-                            Exception.class, () -> server.terminated().get(60, TimeUnit.SECONDS));
+            Exception failure = assertThrows(Exception.class, () -> server.terminated().get());
             assertEquals(injectedFailure, failure.getCause());
         }
     }
@@ -191,9 +173,7 @@ class EtcdServerIT {
 
     @Test
     void nonDurablePluginRejectsExistingData() throws Exception {
-        try (EtcdServer server = EtcdServer.start(config("file", ANY_PORT))) {
-            server.ready().get(60, TimeUnit.SECONDS);
-        }
+        new LiveMember(config("file", ANY_PORT)).close();
         assertTrue(
                 startError(config("memory", ANY_PORT))
                         .contains(
@@ -224,46 +204,5 @@ class EtcdServerIT {
 
     private static String startError(ServerConfig config) {
         return assertThrows(ConfigException.class, () -> EtcdServer.start(config)).getMessage();
-    }
-
-    private static void put(EtcdServer server, String key, String value) throws Exception {
-        ManagedChannel channel = channel(server);
-        try {
-            KVGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(30, TimeUnit.SECONDS)
-                    .put(
-                            PutRequest.newBuilder()
-                                    .setKey(ByteString.copyFromUtf8(key))
-                                    .setValue(ByteString.copyFromUtf8(value))
-                                    .build());
-        } finally {
-            channel.shutdownNow().awaitTermination(10, TimeUnit.SECONDS);
-        }
-    }
-
-    private static String get(EtcdServer server, String key) throws Exception {
-        ManagedChannel channel = channel(server);
-        try {
-            return KVGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(30, TimeUnit.SECONDS)
-                    .range(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build())
-                    .getKvs(0)
-                    .getValue()
-                    .toStringUtf8();
-        } finally {
-            channel.shutdownNow().awaitTermination(10, TimeUnit.SECONDS);
-        }
-    }
-
-    private static ManagedChannel channel(EtcdServer server) {
-        MemberUrl url = server.clientUrls().getFirst();
-        return NettyChannelBuilder.forAddress(url.host(), url.port()).usePlaintext().build();
-    }
-
-    private static String httpGet(EtcdServer server, String path) throws IOException {
-        URI uri = URI.create(server.clientUrls().getFirst() + path);
-        try (InputStream body = uri.toURL().openStream()) {
-            return new String(body.readAllBytes(), StandardCharsets.UTF_8);
-        }
     }
 }

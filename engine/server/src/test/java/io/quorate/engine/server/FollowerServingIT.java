@@ -1,5 +1,7 @@
 package io.quorate.engine.server;
 
+import static io.quorate.engine.server.LiveMember.httpGet;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -13,7 +15,6 @@ import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.client.HttpClient;
 import io.quorate.api.http.client.Request;
 import io.quorate.api.http.client.TlsLayer;
-import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.LeaseGrantRequest;
 import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.api.proto.LeaseKeepAliveRequest;
@@ -22,7 +23,6 @@ import io.quorate.api.proto.LeaseLeasesRequest;
 import io.quorate.api.proto.LeaseRevokeRequest;
 import io.quorate.api.proto.LeaseTimeToLiveRequest;
 import io.quorate.api.proto.LeaseTimeToLiveResponse;
-import io.quorate.api.proto.MaintenanceGrpc;
 import io.quorate.api.proto.MemberListRequest;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
@@ -60,18 +60,14 @@ final class FollowerServingIT extends ClusterTestBase {
     @Tag("LE-11")
     @Tag("SE-81")
     void leaseOperationsWorkOnAnyMember() throws Exception {
-        List<EtcdServer> servers = bootstrap("a", "b", "c");
-        EtcdServer leader = awaitLeader(servers);
-        List<EtcdServer> followers = servers.stream().filter(s -> s != leader).toList();
-        EtcdServer follower = followers.getFirst();
-        long id = retryUnavailable(() -> leaseStub(follower).leaseGrant(grantRequest(600))).getID();
-        put(
-                followers.getLast(),
-                PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8("leased"))
-                        .setLease(id)
-                        .build());
-        for (EtcdServer server : servers) {
+        List<LiveMember> servers = bootstrap("a", "b", "c");
+        LiveMember leader = awaitLeader(servers, LiveMember::node);
+        List<LiveMember> followers = servers.stream().filter(s -> s != leader).toList();
+        LiveMember follower = followers.getFirst();
+        long id = retryUnavailable(() -> follower.leases.leaseGrant(grantRequest(600))).getID();
+        var leased = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("leased")).setLease(id);
+        retryUnavailable(() -> followers.getLast().kv.put(leased.build()));
+        for (LiveMember server : servers) {
             assertEquals(600, keepAlive(server, id));
             LeaseTimeToLiveResponse response = timeToLive(server, id);
             assertEquals(600, response.getGrantedTTL());
@@ -81,10 +77,10 @@ final class FollowerServingIT extends ClusterTestBase {
             assertEquals(-1, timeToLive(server, 77).getTTL());
         }
         // A grant or revocation through one member is visible at once through the others.
-        for (EtcdServer server : servers) {
-            long otherId = leaseStub(follower).leaseGrant(grantRequest(60)).getID();
+        for (LiveMember server : servers) {
+            long otherId = follower.leases.leaseGrant(grantRequest(600)).getID();
             assertEquals(2, leaseCount(server));
-            leaseStub(follower).leaseRevoke(LeaseRevokeRequest.newBuilder().setID(otherId).build());
+            follower.leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(otherId).build());
             assertEquals(0, keepAlive(server, otherId));
             assertEquals(1, leaseCount(server));
         }
@@ -97,11 +93,10 @@ final class FollowerServingIT extends ClusterTestBase {
     @Test
     @Tag("LE-09")
     void jsonRenewalsThroughAFollowerAllGetResponsesInOrder() throws Exception {
-        List<EtcdServer> servers = bootstrap("a", "b");
-        EtcdServer leader = awaitLeader(servers);
-        EtcdServer follower = servers.stream().filter(s -> s != leader).findFirst().orElseThrow();
-        retryUnavailable(() ->
-                leaseStub(follower).leaseGrant(grantRequest(600).toBuilder().setID(7).build()));
+        LiveMember leader = bootstrap("a").getFirst();
+        LiveMember follower = addFollower(leader);
+        retryUnavailable(
+                () -> follower.leases.leaseGrant(grantRequest(600).toBuilder().setID(7).build()));
         // More renewals than a stream allows in flight; only one of the leases exists.
         List<Integer> ids = IntStream.rangeClosed(1, 3000).boxed().toList();
         String body = ids.stream().map(id -> "{\"ID\":" + id + "}").collect(Collectors.joining());
@@ -110,8 +105,7 @@ final class FollowerServingIT extends ClusterTestBase {
                 Request.of("POST", "/v3/lease/keepalive", timeout)
                         .withBody("application/json", body.getBytes(StandardCharsets.UTF_8));
         try (var client = new HttpClient(TlsLayer.DEFAULT, timeout, 1)) {
-            List<String> lines =
-                    client.send(follower.clientUrls().getFirst(), request).text().lines().toList();
+            List<String> lines = client.send(follower.clientUrl(), request).text().lines().toList();
             assertEquals(ids.size(), lines.size());
             for (int id : ids) {
                 String expectedSuffix =
@@ -121,31 +115,37 @@ final class FollowerServingIT extends ClusterTestBase {
         }
     }
 
-    private LeaseGrpc.LeaseBlockingStub leaseStub(EtcdServer server) {
-        return LeaseGrpc.newBlockingStub(channel(server)).withDeadlineAfter(60, TimeUnit.SECONDS);
+    /** Two initial members would instead wait for a full election timeout. */
+    private LiveMember addFollower(LiveMember leader) throws Exception {
+        addMember(leader, reservePeerUrl("b").text());
+        return start(config("b", "b", true)).awaitReady();
     }
 
-    private int leaseCount(EtcdServer server) {
-        return leaseStub(server)
-                .leaseLeases(LeaseLeasesRequest.getDefaultInstance())
-                .getLeasesCount();
+    /** After a leadership transfer, the follower would step down only after an election timeout. */
+    private static void stopLeader(LiveMember leader, LiveMember follower) {
+        leader.node().skipLeadershipTransfer();
+        leader.close();
+        Wait.until(() -> follower.node().cluster().leader() == 0);
+    }
+
+    private int leaseCount(LiveMember server) {
+        return server.leases.leaseLeases(LeaseLeasesRequest.getDefaultInstance()).getLeasesCount();
     }
 
     private static LeaseGrantRequest grantRequest(long ttlSeconds) {
         return LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).build();
     }
 
-    private LeaseTimeToLiveResponse timeToLive(EtcdServer server, long id) {
-        return leaseStub(server)
-                .leaseTimeToLive(
-                        LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(true).build());
+    private LeaseTimeToLiveResponse timeToLive(LiveMember server, long id) {
+        return server.leases.leaseTimeToLive(
+                LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(true).build());
     }
 
     /** Renews a lease once and returns the TTL in the response, in seconds. */
-    private long keepAlive(EtcdServer server, long id) throws Exception {
+    private long keepAlive(LiveMember server, long id) throws Exception {
         CompletableFuture<Long> ttl = new CompletableFuture<>();
         var requests =
-                LeaseGrpc.newStub(channel(server))
+                LeaseGrpc.newStub(server.channel)
                         .leaseKeepAlive(
                                 new StreamObserver<>() {
                                     @Override
@@ -171,23 +171,21 @@ final class FollowerServingIT extends ClusterTestBase {
     @Test
     @Tag("WA-32")
     void followerServesWatchesLocally() throws Exception {
-        List<EtcdServer> servers = bootstrap("a", "b");
-        EtcdServer leader = awaitLeader(servers);
-        EtcdServer follower = servers.stream().filter(s -> s != leader).findFirst().orElseThrow();
+        LiveMember leader = bootstrap("a").getFirst();
+        LiveMember follower = addFollower(leader);
         put(leader, "key", "before");
         get(follower, "key");
         BlockingQueue<WatchResponse> responses = new LinkedBlockingQueue<>();
-        var requests = WatchGrpc.newStub(channel(follower)).watch(enqueuingObserver(responses));
+        var requests = WatchGrpc.newStub(follower.channel).watch(enqueuingObserver(responses));
         requests.onNext(watchRequest("key", 1));
         assertTrue(responses.poll(60, TimeUnit.SECONDS).getCreated());
         assertEquals("before", nextEventValue(responses));
         put(leader, "key", "live");
         WatchResponse liveResponse = responses.poll(60, TimeUnit.SECONDS);
         assertEquals("live", liveResponse.getEvents(0).getKv().getValue().toStringUtf8());
-        assertEquals(follower.node().cluster().memberId(), liveResponse.getHeader().getMemberId());
+        assertEquals(follower.id(), liveResponse.getHeader().getMemberId());
         // Watches from a past revision are served even without a leader.
-        leader.close();
-        Wait.until(() -> follower.node().cluster().leader() == 0);
+        stopLeader(leader, follower);
         requests.onNext(watchRequest("key", 1));
         assertTrue(responses.poll(60, TimeUnit.SECONDS).getCreated());
         assertEquals("before", nextEventValue(responses));
@@ -234,12 +232,13 @@ final class FollowerServingIT extends ClusterTestBase {
     @Tag("ME-25")
     @Tag("ME-26")
     void leaderlessMemberIsUnhealthyButServesLocalReads() throws Exception {
-        List<EtcdServer> servers = bootstrap("a", "b");
-        EtcdServer survivor = servers.get(0);
-        MemberUrl url = survivor.clientUrls().getFirst();
+        shortTimeouts = true; // the member expects a leader for two election timeouts
+        LiveMember survivor = bootstrap("a").getFirst();
+        MemberUrl url = survivor.clientUrl();
         assertEquals("{\"health\":\"true\",\"reason\":\"\"}", httpGet(url, "/health"));
-        String peerId = Long.toHexString(servers.get(1).node().cluster().memberId());
-        String localId = Long.toHexString(survivor.node().cluster().memberId());
+        LiveMember peer = addFollower(survivor);
+        String peerId = Long.toHexString(peer.id());
+        String localId = Long.toHexString(survivor.id());
         String knownPeerFormat = "\netcd_network_known_peers{Local=\"%s\",Remote=\"%s\"} 1\n";
         String metrics = httpGet(url, "/metrics");
         assertTrue(metrics.contains(knownPeerFormat.formatted(localId, peerId)), metrics);
@@ -255,7 +254,7 @@ final class FollowerServingIT extends ClusterTestBase {
             Wait.until(() -> httpGet(url, "/metrics").contains(expected));
         }
 
-        servers.get(1).close();
+        peer.close();
         Wait.until(() -> !survivor.node().cluster().expectsLeader());
         HttpURLConnection healthConnection =
                 (HttpURLConnection) URI.create(url.text() + "/health").toURL().openConnection();
@@ -266,10 +265,7 @@ final class FollowerServingIT extends ClusterTestBase {
                         healthConnection.getErrorStream().readAllBytes(), StandardCharsets.UTF_8));
         assertEquals(
                 "{\"health\":\"true\",\"reason\":\"\"}", httpGet(url, "/health?serializable=true"));
-        StatusResponse status =
-                MaintenanceGrpc.newBlockingStub(channel(survivor))
-                        .withDeadlineAfter(60, TimeUnit.SECONDS)
-                        .status(StatusRequest.getDefaultInstance());
+        StatusResponse status = survivor.maintenance.status(StatusRequest.getDefaultInstance());
         assertEquals(0, status.getLeader());
         assertEquals(List.of("etcdserver: no leader"), status.getErrorsList());
     }
@@ -280,14 +276,14 @@ final class FollowerServingIT extends ClusterTestBase {
     @Tag("TX-22")
     @Tag("CL-09")
     void onlySerializableReadsAreServedWithoutQuorum() throws Exception {
-        List<EtcdServer> servers = bootstrap("a", "b");
-        EtcdServer survivor = servers.get(0);
+        shortTimeouts = true; // the unanswered reads delay the close by the request timeout
+        LiveMember leader = bootstrap("a").getFirst();
+        LiveMember survivor = addFollower(leader);
         put(survivor, "key", "value");
-        servers.get(1).close();
-        Wait.until(() -> survivor.node().cluster().leader() == 0);
+        stopLeader(leader, survivor);
 
-        var kv = KVGrpc.newBlockingStub(channel(survivor)).withDeadlineAfter(60, TimeUnit.SECONDS);
-        var cluster = clusterStub(survivor);
+        var kv = survivor.kv;
+        var cluster = survivor.cluster;
         RangeRequest range =
                 RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("key")).build();
         RangeRequest serializable = range.toBuilder().setSerializable(true).build();

@@ -7,7 +7,6 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 
 import io.grpc.CallOptions;
-import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.quorate.api.proto.KVGrpc;
@@ -20,7 +19,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 
 /** Tests what the gRPC transport of a member with default settings accepts and sends. */
 @Tag("ci")
@@ -28,15 +26,14 @@ final class GrpcTransportIT extends ClusterTestBase {
     private static final ByteString KEY = ByteString.copyFromUtf8("k");
     private static final RangeRequest GET = RangeRequest.newBuilder().setKey(KEY).build();
 
-    private EtcdServer server;
-    private ManagedChannel channel;
+    private LiveMember server;
+
     private KVGrpc.KVBlockingStub kv;
 
     @BeforeEach
     void connect() throws Exception {
         server = bootstrap("a").getFirst();
-        channel = channel(server);
-        kv = KVGrpc.newBlockingStub(channel).withDeadlineAfter(60, TimeUnit.SECONDS);
+        kv = server.kv;
     }
 
     @Test
@@ -92,7 +89,8 @@ final class GrpcTransportIT extends ClusterTestBase {
                 List.of("other.example:1", "#initially=[a:2379;b:2379]", "/run/etcd.sock")) {
             CallOptions options = kv.getCallOptions().withAuthority(authority);
             RangeResponse response =
-                    ClientCalls.blockingUnaryCall(channel, KVGrpc.getRangeMethod(), options, GET);
+                    ClientCalls.blockingUnaryCall(
+                            server.channel, KVGrpc.getRangeMethod(), options, GET);
             assertEquals(1, response.getCount(), authority);
         }
     }

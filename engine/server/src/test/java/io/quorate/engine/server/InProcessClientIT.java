@@ -3,6 +3,7 @@ package io.quorate.engine.server;
 import static io.quorate.engine.node.settings.SecuritySettings.ROOT_PASSWORD_FILE;
 import static io.quorate.engine.server.JavaClientIT.assertFails;
 import static io.quorate.engine.server.JavaClientIT.serializable;
+import static io.quorate.engine.server.TestConfigs.withShortTimeouts;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -68,7 +69,11 @@ final class InProcessClientIT {
     }
 
     private Client start(String storage) {
-        server = EtcdServer.start(config(storage));
+        return start(config(storage));
+    }
+
+    private Client start(ServerConfig config) {
+        server = EtcdServer.start(config);
         resources.add(server);
         return connect(ClientConfig.inProcess());
     }
@@ -119,7 +124,10 @@ final class InProcessClientIT {
                         });
         resources.add(server);
         resources.add(() -> gate.complete(null));
-        var asRoot = ClientConfig.inProcess().withCredentials("root", "secret");
+        var asRoot =
+                ClientConfig.inProcess()
+                        .withTimeouts(TIMEOUT, Duration.ZERO)
+                        .withCredentials("root", "secret");
         var anonymous = putAsync(connect(ClientConfig.inProcess()));
         var root = putAsync(connect(asRoot));
         Client closed = connect(asRoot.withTimeouts(TIMEOUT, TIMEOUT));
@@ -294,7 +302,8 @@ final class InProcessClientIT {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void callsFailOnceTheMemberHasStopped(boolean failure) throws Exception {
-        Client client = start("memory");
+        // The open keep-alive stream delays the close by the request timeout.
+        Client client = start(withShortTimeouts(config("memory")));
         Watch watch = client.watch("k");
         var renewed = new CountDownLatch(1);
         var keepAlive = client.leases().keepAlive(grant(client), _ -> renewed.countDown());

@@ -7,6 +7,7 @@ import static io.quorate.engine.node.settings.PolicySettings.AUDIT_LOG;
 import static io.quorate.engine.node.settings.PolicySettings.LIMITS;
 import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
 import static io.quorate.engine.node.settings.SecuritySettings.ROOT_PASSWORD_FILE;
+import static io.quorate.engine.server.TestConfigs.withShortTimeouts;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -91,7 +92,10 @@ final class JavaClientIT {
 
     private Client connect(EtcdServer server, UnaryOperator<ClientConfig> change) {
         var config =
-                change.apply(ClientConfig.inProcess().withRetries(10_000, Duration.ofMillis(20)));
+                change.apply(
+                        ClientConfig.inProcess()
+                                .withTimeouts(Duration.ofMinutes(1), Duration.ZERO)
+                                .withRetries(10_000, Duration.ofMillis(20)));
         if (!inProcess) {
             return Client.connect(config.withEndpoints(MemberUrl.toStrings(server.clientUrls())));
         }
@@ -380,7 +384,11 @@ final class JavaClientIT {
     @Test
     @Tag("LE-07")
     void leaseKeepAliveSurvivesRestart() throws Exception {
-        EtcdServer server = start();
+        // The open stream delays the close by the request timeout.
+        EtcdServer server =
+                start(
+                        withShortTimeouts(config())
+                                .with(LISTEN_CLIENT_URLS, "http://127.0.0.1:" + FreePorts.next()));
         List<MemberUrl> clientUrls = server.clientUrls();
         try (Client client = connect(server)) {
             long leaseId = client.leases().grant(60).getID();

@@ -1,8 +1,8 @@
 package io.quorate.engine.server;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
-
 import com.sun.management.HotSpotDiagnosticMXBean;
+
+import io.quorate.testing.Wait;
 
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -16,8 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -46,7 +45,7 @@ final class LeakDetector {
     }
 
     /** Checks the descriptors first, because a garbage collection would close leaked ones. */
-    void assertNoLeaks() throws Exception {
+    void assertNoLeaks() {
         awaitEmpty(() -> {
             Map<String, String> now = resources();
             now.keySet().removeAll(before.keySet());
@@ -59,13 +58,14 @@ final class LeakDetector {
         });
     }
 
-    private static void awaitEmpty(Callable<List<String>> leaks) throws Exception {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-        List<String> found = leaks.call();
-        for (; !found.isEmpty() && System.nanoTime() - deadline < 0; found = leaks.call()) {
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
-        }
-        assertEquals(List.of(), found);
+    private static void awaitEmpty(Callable<List<String>> leaks) {
+        var found = new AtomicReference<List<String>>();
+        Wait.until(
+                () -> {
+                    found.set(leaks.call());
+                    return found.get().isEmpty();
+                },
+                () -> "; leaked: " + found);
     }
 
     /** Returns descriptions by identity. Descriptors and mappings are listed only on Linux. */

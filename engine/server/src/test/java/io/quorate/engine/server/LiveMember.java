@@ -6,14 +6,18 @@ import com.google.protobuf.ByteString;
 
 import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.proto.ClusterGrpc;
 import io.quorate.api.proto.HashKVRequest;
 import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.api.proto.MaintenanceGrpc;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.SnapshotRequest;
 import io.quorate.api.proto.SnapshotResponse;
 import io.quorate.api.proto.mvcc.KeyValue;
+import io.quorate.engine.node.Node;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.storage.MemberLayout;
 
@@ -26,16 +30,18 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Iterator;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/** An in-process member with a gRPC client. */
+/** A whole server in this process, with a gRPC client. Only the test's timeout limits a call. */
 public final class LiveMember implements AutoCloseable {
     private final Path dataDir;
     public final EtcdServer server;
     public final ManagedChannel channel;
     public final KVGrpc.KVBlockingStub kv;
     final MaintenanceGrpc.MaintenanceBlockingStub maintenance;
+    public final ClusterGrpc.ClusterBlockingStub cluster;
+    public final LeaseGrpc.LeaseBlockingStub leases;
 
     /** Starts a member on a data directory and waits until it is ready. */
     public LiveMember(Path dataDir, String storagePlugin) throws Exception {
@@ -51,15 +57,44 @@ public final class LiveMember implements AutoCloseable {
     }
 
     public LiveMember(ServerConfig config) throws Exception {
+        this(config, EtcdServer.start(config));
+        awaitReady();
+    }
+
+    private LiveMember(ServerConfig config, EtcdServer server) {
         this.dataDir = MemberLayout.of(config).dataDir();
-        server = EtcdServer.start(config);
-        server.ready().get(60, TimeUnit.SECONDS);
-        channel =
-                NettyChannelBuilder.forTarget(server.clientUrls().getFirst().hostPort())
-                        .usePlaintext()
-                        .build();
+        this.server = server;
+        channel = NettyChannelBuilder.forTarget(clientUrl().hostPort()).usePlaintext().build();
         kv = KVGrpc.newBlockingStub(channel);
         maintenance = MaintenanceGrpc.newBlockingStub(channel);
+        cluster = ClusterGrpc.newBlockingStub(channel);
+        leases = LeaseGrpc.newBlockingStub(channel);
+    }
+
+    /** Starts a member without waiting until it is ready, which may need other members. */
+    public static LiveMember start(ServerConfig config) {
+        return new LiveMember(config, EtcdServer.start(config));
+    }
+
+    public LiveMember awaitReady() throws Exception {
+        server.ready().get();
+        return this;
+    }
+
+    public Node node() {
+        return server.node();
+    }
+
+    public long id() {
+        return node().cluster().memberId();
+    }
+
+    public CompletableFuture<Void> terminated() {
+        return server.terminated();
+    }
+
+    public MemberUrl clientUrl() {
+        return server.clientUrls().getFirst();
     }
 
     public long put(String key, String value) {
@@ -90,6 +125,26 @@ public final class LiveMember implements AutoCloseable {
         }
     }
 
+    public String httpGet(String path) throws IOException {
+        return httpGet(clientUrl(), path);
+    }
+
+    public static String httpGet(MemberUrl url, String path) throws IOException {
+        try (InputStream in = URI.create(url.text() + path).toURL().openStream()) {
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+        }
+    }
+
+    /** Returns the value of a series, which must exist. */
+    public double metric(String series) throws IOException {
+        return httpGet("/metrics")
+                .lines()
+                .filter(line -> line.startsWith(series + " "))
+                .mapToDouble(line -> Double.parseDouble(line.substring(series.length())))
+                .findFirst()
+                .orElseThrow();
+    }
+
     /**
      * Calls the v2 API.
      *
@@ -97,9 +152,7 @@ public final class LiveMember implements AutoCloseable {
      * @return the response body
      */
     public String v2Request(String key, String form) throws IOException {
-        URI url =
-                URI.create(
-                        "http://" + server.clientUrls().getFirst().hostPort() + "/v2/keys" + key);
+        URI url = URI.create(clientUrl().text() + "/v2/keys" + key);
         HttpURLConnection connection = (HttpURLConnection) url.toURL().openConnection();
         if (!form.isEmpty()) {
             connection.setRequestMethod("PUT");

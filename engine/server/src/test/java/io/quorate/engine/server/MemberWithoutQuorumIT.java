@@ -1,6 +1,7 @@
 package io.quorate.engine.server;
 
 import static io.quorate.engine.node.settings.ObservabilitySettings.LISTEN_METRICS_URLS;
+import static io.quorate.engine.server.LiveMember.httpGet;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -37,7 +38,7 @@ final class MemberWithoutQuorumIT extends ClusterTestBase {
     void metricsAndHealthAreServedWhileRequestsWait() throws Exception {
         for (String name : List.of("a", "b", "c")) reservePeerUrl(name);
         MemberUrl metricsUrl = MemberUrl.parse("http://127.0.0.1:" + FreePorts.next());
-        EtcdServer first = start(config("a", "a", false).with(LISTEN_METRICS_URLS, metricsUrl));
+        LiveMember first = start(config("a", "a", false).with(LISTEN_METRICS_URLS, metricsUrl));
         Future<PutResponse> pendingPut = startPut(first);
 
         assertTrue(httpGet(metricsUrl, "/metrics").contains("etcd_server_has_leader 0"));
@@ -45,7 +46,8 @@ final class MemberWithoutQuorumIT extends ClusterTestBase {
         assertEquals(503, httpStatus(metricsUrl, "/health"));
         assertFalse(pendingPut.isDone());
 
-        start(config("b", "b", false));
+        // With all three connected, the election does not wait for the full timeout.
+        for (String name : List.of("b", "c")) start(config(name, name, false));
         assertEquals(2, pendingPut.get(60, TimeUnit.SECONDS).getHeader().getRevision());
     }
 
@@ -63,14 +65,14 @@ final class MemberWithoutQuorumIT extends ClusterTestBase {
     @Test
     void waitingRequestsFailWhenMemberStops() throws Exception {
         for (String name : List.of("a", "b", "c")) reservePeerUrl(name);
-        EtcdServer first = start(config("a", "a", false));
+        LiveMember first = start(config("a", "a", false));
         Future<PutResponse> pendingPut = startPut(first);
-        first.close();
+        first.server.close();
         assertThrows(ExecutionException.class, () -> pendingPut.get(60, TimeUnit.SECONDS));
     }
 
-    private Future<PutResponse> startPut(EtcdServer server) {
-        return KVGrpc.newFutureStub(channel(server))
+    private Future<PutResponse> startPut(LiveMember server) {
+        return KVGrpc.newFutureStub(server.channel)
                 .put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("key")).build());
     }
 

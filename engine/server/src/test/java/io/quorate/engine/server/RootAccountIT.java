@@ -2,6 +2,7 @@ package io.quorate.engine.server;
 
 import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
 import static io.quorate.engine.node.settings.SecuritySettings.ROOT_PASSWORD_FILE;
+import static io.quorate.engine.server.LiveMember.httpGet;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -40,40 +41,36 @@ class RootAccountIT extends ClusterTestBase {
     void concurrentMembersServeOnlyOnceAuthIsEnabled() throws Exception {
         List<String> names = List.of("a", "b", "c");
         for (String name : names) reservePeerUrl(name);
-        List<EtcdServer> servers = new ArrayList<>();
+        List<LiveMember> servers = new ArrayList<>();
         List<CompletableFuture<Boolean>> enabledWhenReady = new ArrayList<>();
         for (String name : names) {
-            EtcdServer server = start(withPassword(config(name, name, false), "secret\n"));
+            LiveMember server = start(withPassword(config(name, name, false), "secret\n"));
             servers.add(server);
-            enabledWhenReady.add(server.ready().thenApply(_ -> isEnabled(server.node())));
+            enabledWhenReady.add(server.server.ready().thenApply(_ -> isEnabled(server.node())));
         }
 
         // These requests arrive before the members are ready.
-        EtcdServer last = servers.getLast();
+        LiveMember last = servers.getLast();
         assertRejected(
                 "etcdserver: user name is empty",
                 Status.Code.INVALID_ARGUMENT,
                 () -> put(last, "key", "value"));
-        var v2 =
-                assertThrows(
-                        IOException.class,
-                        () -> httpGet(last.clientUrls().getFirst(), "/v2/keys/"));
+        var v2 = assertThrows(IOException.class, () -> last.httpGet("/v2/keys/"));
         assertTrue(v2.toString().contains("response code: 401"), v2::toString);
 
         for (var enabled : enabledWhenReady) assertTrue(enabled.get());
-        for (EtcdServer server : servers) assertPassword("secret", server.node());
+        for (LiveMember server : servers) assertPassword("secret", server.node());
     }
 
     @Test
     void learnerEnablesAuthDespiteNoSpaceAlarm() throws Exception {
-        EtcdServer leader = bootstrap("a").getFirst();
-        var alarm = new Alarm(leader.node().cluster().memberId(), Alarm.NOSPACE);
+        LiveMember leader = bootstrap("a").getFirst();
+        var alarm = new Alarm(leader.id(), Alarm.NOSPACE);
         leader.node().kv().propose(new Command.RaiseAlarm(alarm)).get();
         MemberUrl url = reservePeerUrl("b");
         retryChange(() -> addLearner(leader, url.text()));
 
-        EtcdServer learner = start(withPassword(config("b", "b", true), "secret"));
-        learner.ready().get();
+        LiveMember learner = start(withPassword(config("b", "b", true), "secret")).awaitReady();
 
         assertTrue(learner.node().cluster().isLearner());
         assertEquals(List.of(alarm), learner.node().state().alarms());
@@ -128,7 +125,7 @@ class RootAccountIT extends ClusterTestBase {
 
     @Test
     void memberThatFailsBeforeItIsReadyServesNoClient() throws Exception {
-        EtcdServer server =
+        var server =
                 EtcdServer.start(
                         singleMember(),
                         _ -> {
@@ -143,8 +140,7 @@ class RootAccountIT extends ClusterTestBase {
     @Test
     void dropsOnlyOneLineTerminator() throws Exception {
         String password = " " + "x".repeat(70) + "\n";
-        EtcdServer server = start(withPassword(singleMember(), password + "\r\n"));
-        server.ready().get();
+        LiveMember server = start(withPassword(singleMember(), password + "\r\n")).awaitReady();
 
         assertPassword(password, server.node());
     }
@@ -182,9 +178,7 @@ class RootAccountIT extends ClusterTestBase {
     }
 
     private Node openNode() throws Exception {
-        EtcdServer server = start(singleMember());
-        server.ready().get();
-        return server.node();
+        return start(singleMember()).awaitReady().node();
     }
 
     private RootAccount account(String password) throws IOException {

@@ -24,6 +24,7 @@ import static io.quorate.engine.node.settings.SecuritySettings.CERT_FILE;
 import static io.quorate.engine.node.settings.SecuritySettings.HOST_WHITELIST;
 import static io.quorate.engine.node.settings.SecuritySettings.KEY_FILE;
 import static io.quorate.engine.node.settings.SecuritySettings.SELF_SIGNED_CERT_VALIDITY;
+import static io.quorate.engine.server.LiveMember.httpGet;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -40,7 +41,6 @@ import io.quorate.api.proto.AuthEnableRequest;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.AuthUserAddRequest;
 import io.quorate.api.proto.AuthUserGrantRoleRequest;
-import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RequestOp;
 import io.quorate.api.proto.TxnRequest;
@@ -69,7 +69,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 
 /** Tests that flags change the behavior of an in-process member. */
 @Tag("ci")
@@ -85,14 +84,15 @@ final class ServerFlagsIT extends ClusterTestBase {
     void memberListensOnItsListenUrlsAndPublishesItsAdvertisedUrls() throws Exception {
         MemberUrl peerUrl = reservePeerUrl("blue");
         MemberUrl clientUrl = MemberUrl.parse("http://127.0.0.1:" + FreePorts.next());
-        startAndAwaitReady(
-                singleMember()
-                        .with(NAME, "blue")
-                        .with(LISTEN_PEER_URLS, peerUrl)
-                        .with(LISTEN_CLIENT_URLS, clientUrl)
-                        .with(INITIAL_ADVERTISE_PEER_URLS, "http://127.0.0.1:1")
-                        .with(ADVERTISE_CLIENT_URLS, "http://127.0.0.1:2")
-                        .with(INITIAL_CLUSTER_TOKEN, "token"));
+        start(
+                        singleMember()
+                                .with(NAME, "blue")
+                                .with(LISTEN_PEER_URLS, peerUrl)
+                                .with(LISTEN_CLIENT_URLS, clientUrl)
+                                .with(INITIAL_ADVERTISE_PEER_URLS, "http://127.0.0.1:1")
+                                .with(ADVERTISE_CLIENT_URLS, "http://127.0.0.1:2")
+                                .with(INITIAL_CLUSTER_TOKEN, "token"))
+                .awaitReady();
 
         long id = MemberIds.memberId(List.of("http://127.0.0.1:1"), "token");
         String response = sendGet(peerUrl, "/members", "localhost");
@@ -116,7 +116,7 @@ final class ServerFlagsIT extends ClusterTestBase {
     void walDirHoldsTheLogAndDataDirTheState() throws Exception {
         Path dataDir = directory.resolve("data");
         Path walDir = directory.resolve("wal");
-        startAndAwaitReady(TestConfigs.singleMember(dataDir, "file").with(WAL_DIR, walDir));
+        start(TestConfigs.singleMember(dataDir, "file").with(WAL_DIR, walDir)).awaitReady();
         assertTrue(Files.exists(dataDir.resolve("member/state/STAMP")));
         assertTrue(Files.exists(walDir.resolve("STAMP")));
         assertFalse(Files.exists(dataDir.resolve("member/log")));
@@ -128,7 +128,7 @@ final class ServerFlagsIT extends ClusterTestBase {
         Path dataDir = Files.createDirectory(directory.resolve("data"));
         Files.setPosixFilePermissions(dataDir, PosixFilePermissions.fromString("rwxr-xr-x"));
         try (var log = new CapturedLog("io.quorate.engine")) {
-            startAndAwaitReady(TestConfigs.singleMember(dataDir, "file"));
+            start(TestConfigs.singleMember(dataDir, "file")).awaitReady();
             assertTrue(log.contains("check file permission"));
         }
     }
@@ -137,16 +137,16 @@ final class ServerFlagsIT extends ClusterTestBase {
     @Tag("FL-18")
     @Tag("FL-19")
     void requestsAboveTheConfiguredLimitsAreRejected() throws Exception {
-        EtcdServer server =
-                startAndAwaitReady(
-                        singleMember().with(MAX_TXN_OPS, 2).with(MAX_REQUEST_BYTES, 1000));
+        LiveMember server =
+                start(singleMember().with(MAX_TXN_OPS, 2).with(MAX_REQUEST_BYTES, 1000))
+                        .awaitReady();
         put(server, "k", "x".repeat(900));
         assertRejected(
                 "etcdserver: request is too large",
                 Status.Code.INVALID_ARGUMENT,
                 () -> put(server, "k", "x".repeat(1000)));
 
-        var kv = KVGrpc.newBlockingStub(channel(server));
+        var kv = server.kv;
         var read =
                 RequestOp.newBuilder()
                         .setRequestRange(
@@ -165,7 +165,7 @@ final class ServerFlagsIT extends ClusterTestBase {
     void maxConcurrentStreamsIsAnnounced() throws Exception {
         try (var client =
                 new FrameClient(
-                        startAndAwaitReady(singleMember().with(MAX_CONCURRENT_STREAMS, 7)))) {
+                        start(singleMember().with(MAX_CONCURRENT_STREAMS, 7)).awaitReady())) {
             ByteBuffer payload = client.readUntil(Http2Frames.SETTINGS).payload();
             Map<Integer, Integer> settings = new HashMap<>();
             while (payload.hasRemaining()) settings.put((int) payload.getShort(), payload.getInt());
@@ -179,8 +179,8 @@ final class ServerFlagsIT extends ClusterTestBase {
     void keepaliveMinTimeLimitsClientPings(String minTime, boolean allowed) throws Exception {
         try (var client =
                 new FrameClient(
-                        startAndAwaitReady(
-                                singleMember().with(GRPC_KEEPALIVE_MIN_TIME, minTime)))) {
+                        start(singleMember().with(GRPC_KEEPALIVE_MIN_TIME, minTime))
+                                .awaitReady())) {
             client.openWatch();
             boolean acknowledged = true;
             for (int i = 0; i < 10 && acknowledged; i++) {
@@ -199,7 +199,7 @@ final class ServerFlagsIT extends ClusterTestBase {
                 singleMember()
                         .with(GRPC_KEEPALIVE_INTERVAL, "100ms")
                         .with(GRPC_KEEPALIVE_TIMEOUT, "500ms");
-        try (var client = new FrameClient(startAndAwaitReady(config))) {
+        try (var client = new FrameClient(start(config).awaitReady())) {
             assertEquals(Http2Frames.PING, client.readUntil(Http2Frames.PING).type());
             // Just below the default timeout.
             client.socket.setSoTimeout(19_000);
@@ -211,7 +211,7 @@ final class ServerFlagsIT extends ClusterTestBase {
     @Tag("FX-01")
     @CsvSource({"true, 200", "false, 404"})
     void enableV2ControlsTheV2Api(boolean enabled, int status) throws Exception {
-        EtcdServer server = startAndAwaitReady(singleMember().with(ENABLE_V2, enabled));
+        LiveMember server = start(singleMember().with(ENABLE_V2, enabled)).awaitReady();
         assertEquals(status, statusOf(server, "/v2/keys", "localhost"));
     }
 
@@ -221,7 +221,7 @@ final class ServerFlagsIT extends ClusterTestBase {
             throws Exception {
         ServerConfig config = singleMember().with(ENABLE_GRPC_GATEWAY, false);
         if (explicit) config = config.with(ENABLE_V2, true);
-        EtcdServer server = startAndAwaitReady(config);
+        LiveMember server = start(config).awaitReady();
 
         assertEquals(status, statusOf(server, "/v2/keys", "localhost"));
         assertEquals(status, statusOf(server, "/v2/members", "localhost"));
@@ -232,7 +232,7 @@ final class ServerFlagsIT extends ClusterTestBase {
     @Tag("FL-74")
     @Tag("HT-20")
     void hostWhitelistAppliesToAllHttpApis() throws Exception {
-        EtcdServer server = startAndAwaitReady(singleMember().with(HOST_WHITELIST, "db.example"));
+        LiveMember server = start(singleMember().with(HOST_WHITELIST, "db.example")).awaitReady();
         assertEquals(200, statusOf(server, "/version", "db.example"));
         for (String path : List.of("/version", "/v2/keys", "/v3/kv/range")) {
             assertEquals(421, statusOf(server, path, "other.example"), path);
@@ -247,7 +247,7 @@ final class ServerFlagsIT extends ClusterTestBase {
                         .with(LISTEN_CLIENT_URLS, "https://127.0.0.1:0")
                         .with(AUTO_TLS, true)
                         .with(SELF_SIGNED_CERT_VALIDITY, 3);
-        startAndAwaitReady(config);
+        start(config).awaitReady();
         X509Certificate certificate =
                 Pem.certificates(config.dataDir().resolve("fixtures/client/cert.pem")).getFirst();
         assertEquals(
@@ -263,11 +263,12 @@ final class ServerFlagsIT extends ClusterTestBase {
         var files =
                 SelfSignedCertificates.loadOrGenerate(directory.resolve("keys"), List.of("a"), 1);
         try (var log = new CapturedLog("io.quorate.engine")) {
-            EtcdServer server =
-                    startAndAwaitReady(
-                            singleMember()
-                                    .with(CERT_FILE, files.certificate())
-                                    .with(KEY_FILE, files.key()));
+            LiveMember server =
+                    start(
+                                    singleMember()
+                                            .with(CERT_FILE, files.certificate())
+                                            .with(KEY_FILE, files.key()))
+                            .awaitReady();
             assertEquals(200, statusOf(server, "/version", "localhost"));
             assertTrue(
                     log.contains(
@@ -279,8 +280,8 @@ final class ServerFlagsIT extends ClusterTestBase {
     @Test
     @Tag("FL-77")
     void passwordsAreHashedWithTheConfiguredCost() throws Exception {
-        EtcdServer server = startAndAwaitReady(singleMember().with(BCRYPT_COST, 5));
-        var auth = AuthGrpc.newBlockingStub(channel(server));
+        LiveMember server = start(singleMember().with(BCRYPT_COST, 5)).awaitReady();
+        var auth = AuthGrpc.newBlockingStub(server.channel);
         auth.userAdd(AuthUserAddRequest.newBuilder().setName("root").setPassword("p").build());
         auth.userGrantRole(
                 AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build());
@@ -294,9 +295,9 @@ final class ServerFlagsIT extends ClusterTestBase {
     @Tag("FL-80")
     @CsvSource({"basic, false", "extensive, true"})
     void extensiveMetricsIncludeLatencyHistograms(String level, boolean included) throws Exception {
-        EtcdServer server = startAndAwaitReady(singleMember().with(METRICS, level));
+        LiveMember server = start(singleMember().with(METRICS, level)).awaitReady();
         put(server, "k", "v");
-        String metrics = httpGet(server.clientUrls().getFirst(), "/metrics");
+        String metrics = server.httpGet("/metrics");
         assertEquals(included, metrics.contains("\ngrpc_server_handling_seconds_bucket{"));
     }
 
@@ -304,11 +305,12 @@ final class ServerFlagsIT extends ClusterTestBase {
     @Tag("FL-88")
     @Tag("FL-97")
     void requestsAboveTheWarningDurationsAreLogged() throws Exception {
-        EtcdServer server =
-                startAndAwaitReady(
-                        singleMember()
-                                .with(WARNING_UNARY_REQUEST_DURATION, "1ns")
-                                .with(WARNING_APPLY_DURATION, "1ns"));
+        LiveMember server =
+                start(
+                                singleMember()
+                                        .with(WARNING_UNARY_REQUEST_DURATION, "1ns")
+                                        .with(WARNING_APPLY_DURATION, "1ns"))
+                        .awaitReady();
         // The first request may exceed even the default durations.
         put(server, "k", "v");
         try (var log = new CapturedLog("io.quorate.engine")) {
@@ -325,14 +327,8 @@ final class ServerFlagsIT extends ClusterTestBase {
         return TestConfigs.singleMember(directory.resolve("data"), "memory");
     }
 
-    private EtcdServer startAndAwaitReady(ServerConfig config) throws Exception {
-        EtcdServer server = start(config);
-        server.ready().get(60, TimeUnit.SECONDS);
-        return server;
-    }
-
-    private static int statusOf(EtcdServer server, String path, String host) throws IOException {
-        return Integer.parseInt(sendGet(server.clientUrls().getFirst(), path, host).split(" ")[1]);
+    private static int statusOf(LiveMember server, String path, String host) throws IOException {
+        return Integer.parseInt(sendGet(server.clientUrl(), path, host).split(" ")[1]);
     }
 
     /** Returns the whole response. The JDK's HTTP clients cannot set the {@code Host} header. */
@@ -352,8 +348,8 @@ final class ServerFlagsIT extends ClusterTestBase {
         private final Socket socket;
         private final DataInputStream in;
 
-        FrameClient(EtcdServer server) throws IOException {
-            MemberUrl url = server.clientUrls().getFirst();
+        FrameClient(LiveMember server) throws IOException {
+            MemberUrl url = server.clientUrl();
             socket = new Socket(url.host(), url.port());
             socket.setSoTimeout(60_000);
             in = new DataInputStream(socket.getInputStream());

@@ -2,6 +2,7 @@ package io.quorate.engine.server;
 
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_HTTP_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
+import static io.quorate.engine.server.TestConfigs.withShortTimeouts;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -16,7 +17,6 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.LeaseGrantRequest;
 import io.quorate.api.proto.LeaseGrpc;
@@ -59,19 +59,16 @@ final class ShutdownIT extends ClusterTestBase {
         int httpPort = FreePorts.next();
         Path socketFile = directory.resolve("s");
         Path dataDir = directory.resolve("data");
-        EtcdServer server =
-                start(
-                        TestConfigs.singleMember(dataDir, "file")
-                                .with(
-                                        LISTEN_CLIENT_URLS,
-                                        "http://127.0.0.1:" + grpcPort + ",unix://" + socketFile)
-                                .with(LISTEN_CLIENT_HTTP_URLS, "http://127.0.0.1:" + httpPort));
-        server.ready().get();
-        channel = NettyChannelBuilder.forAddress("127.0.0.1", grpcPort).usePlaintext().build();
-        resources.add(channel::shutdownNow);
+        String grpcUrls = "http://127.0.0.1:" + grpcPort + ",unix://" + socketFile;
+        var config =
+                TestConfigs.singleMember(dataDir, "file")
+                        .with(LISTEN_CLIENT_URLS, grpcUrls)
+                        .with(LISTEN_CLIENT_HTTP_URLS, "http://127.0.0.1:" + httpPort);
+        // The test waits for the end of the grace period, which is the request timeout.
+        LiveMember member = start(withShortTimeouts(config)).awaitReady();
+        channel = member.channel;
         for (long id = 1; id <= 4; id++) {
-            LeaseGrpc.newBlockingStub(channel)
-                    .leaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(600).build());
+            member.leases.leaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(600).build());
         }
         assertEquals(Status.Code.OK, lock("held", 1).status.get());
         assertEquals(Status.Code.OK, lock("released", 1).status.get());
@@ -101,7 +98,7 @@ final class ShutdownIT extends ClusterTestBase {
         Wait.until(() -> keys(channel).size() == 6);
         assertTrue(Files.exists(socketFile));
 
-        Thread stopping = Thread.ofPlatform().start(server::close);
+        Thread stopping = Thread.ofPlatform().start(member.server::close);
 
         assertEquals(Status.Code.UNAVAILABLE, watch.status.get());
         assertEquals(Status.Code.UNAVAILABLE, observer.status.get());
@@ -112,7 +109,7 @@ final class ShutdownIT extends ClusterTestBase {
 
         // During the grace period, a lock can still be acquired.
         byte[] holder = "released/1".getBytes(StandardCharsets.UTF_8);
-        server.node().kv().propose(new Command.DeleteRange(holder, new byte[0])).get();
+        member.node().kv().propose(new Command.DeleteRange(holder, new byte[0])).get();
         assertEquals(Status.Code.OK, successor.status.get());
 
         for (Call call : List.of(waiter, candidate, keepAlive)) {

@@ -5,6 +5,7 @@ import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTI
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER;
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
 import static io.quorate.engine.node.settings.MemberSettings.DATA_DIR;
+import static io.quorate.engine.node.settings.MemberSettings.ELECTION_TIMEOUT;
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
@@ -26,7 +27,11 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/** Configurations for tests: etcd's defaults, except for what a test names. */
+/**
+ * Configurations for tests: etcd's defaults, except for the timeouts and what a test names. The
+ * election timeout is long enough for a loaded machine. The request timeout is 5 seconds plus two
+ * election timeouts.
+ */
 public final class TestConfigs {
     private static final String ANY_PORT = "http://127.0.0.1:0";
     private static final String ADVERTISED_URL = "http://127.0.0.1:2380";
@@ -37,6 +42,8 @@ public final class TestConfigs {
     public static ServerConfig singleMember(Path dataDir, String storagePlugin) {
         return ServerConfig.DEFAULT
                 .with(NAME, "a")
+                // A single member does not wait for an election.
+                .with(ELECTION_TIMEOUT, 20_000)
                 .with(DATA_DIR, dataDir)
                 .with(LISTEN_PEER_URLS, ANY_PORT)
                 .with(LISTEN_CLIENT_URLS, ANY_PORT)
@@ -52,10 +59,19 @@ public final class TestConfigs {
             String name, Path dataDir, Map<String, MemberUrl> peerUrlsByName) {
         return singleMember(dataDir, "file")
                 .with(NAME, name)
+                .with(ELECTION_TIMEOUT, 5_000)
                 .with(LISTEN_PEER_URLS, peerUrlsByName.get(name))
                 .with(INITIAL_ADVERTISE_PEER_URLS, peerUrlsByName.get(name))
                 .with(ADVERTISE_CLIENT_URLS, ANY_PORT)
                 .with(INITIAL_CLUSTER, List.copyOf(peerUrlsByName.entrySet()));
+    }
+
+    /**
+     * Restores etcd's election timeout of one second, for a test that waits for a timeout to
+     * expire. Such a test must tolerate an election at any time.
+     */
+    public static ServerConfig withShortTimeouts(ServerConfig config) {
+        return config.with(ELECTION_TIMEOUT, 1_000);
     }
 
     public static ServerConfig withStorage(ServerConfig config, ServerConfig.Storage storage) {

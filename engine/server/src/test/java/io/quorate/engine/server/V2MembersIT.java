@@ -23,7 +23,7 @@ final class V2MembersIT extends ClusterTestBase {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @AutoClose private final HttpClient client = new HttpClient(TlsLayer.DEFAULT, TIMEOUT, 1);
-    private EtcdServer leader;
+    private LiveMember leader;
     private String learnerId;
 
     @BeforeEach
@@ -68,13 +68,13 @@ final class V2MembersIT extends ClusterTestBase {
                 "standardDeviation":0.0,"minimum":0.0,"maximum":0.0},\
                 "counts":{"fail":N,"success":0}}}}\
                 """
-                        .formatted(leader.node().cluster().memberId(), learnerId),
+                        .formatted(leader.id(), learnerId),
                 send("GET", "/v2/stats/leader", "").text().replaceFirst("(?<=\"fail\":)\\d+", "N"));
     }
 
     private Response send(String method, String path, String body) throws Exception {
         return client.send(
-                leader.clientUrls().getFirst(),
+                leader.clientUrl(),
                 Request.of(method, path, TIMEOUT)
                         .withBody("application/json", body.getBytes(StandardCharsets.UTF_8)));
     }

@@ -16,7 +16,7 @@ import io.quorate.api.dns.testing.FakeNameServer;
 import io.quorate.api.dns.testing.FakeNameServer.Service;
 import io.quorate.engine.node.membership.MemberIds;
 import io.quorate.engine.server.ClusterTestBase;
-import io.quorate.engine.server.EtcdServer;
+import io.quorate.engine.server.LiveMember;
 import io.quorate.engine.server.TestConfigs;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.testing.Wait;
@@ -57,7 +57,7 @@ final class DiscoveredClusterIT extends ClusterTestBase {
                     Map.of("srv", "example.com", "name-server", nameServer.url());
             nameServer.serve(srvName, records.toArray(Service[]::new)).rotateRecords();
             Bootstrap bootstrap = new Bootstrap("dns", settings, "srv-token");
-            List<EtcdServer> servers = startAll(bootstrap);
+            List<LiveMember> servers = startAll(bootstrap);
             assertOneCluster(servers);
             assertEquals(
                     MemberIds.memberId(
@@ -67,7 +67,7 @@ final class DiscoveredClusterIT extends ClusterTestBase {
                                             .text()
                                             .replace("127.0.0.1", "localhost")),
                             "srv-token"),
-                    servers.getFirst().node().cluster().memberId());
+                    servers.getFirst().id());
 
             // With the state "existing", the records are those of the cluster to join.
             int port = reservePeerUrl("d").port();
@@ -75,12 +75,12 @@ final class DiscoveredClusterIT extends ClusterTestBase {
             retryChange(() -> addMember(servers.getFirst(), url));
             records.add(new Service(0, 0, port, "localhost"));
             nameServer.serve(srvName, records.toArray(Service[]::new));
-            EtcdServer joinedMember =
+            LiveMember joinedMember =
                     start(
-                            config("d", bootstrap)
-                                    .with(INITIAL_CLUSTER_STATE, "existing")
-                                    .with(INITIAL_ADVERTISE_PEER_URLS, url));
-            joinedMember.ready().get(60, TimeUnit.SECONDS);
+                                    config("d", bootstrap)
+                                            .with(INITIAL_CLUSTER_STATE, "existing")
+                                            .with(INITIAL_ADVERTISE_PEER_URLS, url))
+                            .awaitReady();
             assertEquals("value", get(joinedMember, "key"));
         }
     }
@@ -90,45 +90,43 @@ final class DiscoveredClusterIT extends ClusterTestBase {
     @Tag("FL-38")
     @Tag("D3-04")
     void bootstrapsFromDiscoveryToken() throws Exception {
-        EtcdServer discoveryService = bootstrap("service").getFirst();
-        String endpoint = discoveryService.clientUrls().getFirst().text();
+        LiveMember discoveryService = bootstrap("service").getFirst();
+        String endpoint = discoveryService.clientUrl().text();
         try (Client client = Client.connect(ClientConfig.of(endpoint))) {
             client.kv().put("/_etcd/registry/t/_config/size", "3");
         }
         for (String name : MEMBER_NAMES) reservePeerUrl(name);
         Map<String, String> settings = Map.of("token", "t", "endpoints", endpoint);
         Bootstrap bootstrap = new Bootstrap("token", settings, "unused");
-        List<EtcdServer> servers = startAll(bootstrap);
+        List<LiveMember> servers = startAll(bootstrap);
         assertOneCluster(servers);
 
         reservePeerUrl("d");
         ServerConfig extraMemberConfig = config("d", bootstrap);
         String message =
-                assertThrows(ConfigException.class, () -> EtcdServer.start(extraMemberConfig))
-                        .getMessage();
+                assertThrows(ConfigException.class, () -> start(extraMemberConfig)).getMessage();
         assertTrue(message.contains("(discovery: cluster is full)"), message);
 
         // A member with data restarts without the discovery service.
         discoveryService.close();
         servers.getFirst().close();
-        EtcdServer restartedMember = start(config("a", bootstrap));
-        restartedMember.ready().get(60, TimeUnit.SECONDS);
+        LiveMember restartedMember = start(config("a", bootstrap)).awaitReady();
         assertEquals("value", get(restartedMember, "key"));
     }
 
     /**
      * Starts all members concurrently, because each start blocks until the others have registered.
      */
-    private List<EtcdServer> startAll(Bootstrap bootstrap) throws Exception {
-        List<CompletableFuture<EtcdServer>> startFutures = new ArrayList<>();
+    private List<LiveMember> startAll(Bootstrap bootstrap) throws Exception {
+        List<CompletableFuture<LiveMember>> startFutures = new ArrayList<>();
         for (String name : MEMBER_NAMES) {
             ServerConfig config = config(name, bootstrap);
             startFutures.add(
                     CompletableFuture.supplyAsync(
-                            () -> EtcdServer.start(config),
+                            () -> LiveMember.start(config),
                             task -> Thread.ofPlatform().name("start-" + name).start(task)));
         }
-        List<EtcdServer> servers = new ArrayList<>();
+        List<LiveMember> servers = new ArrayList<>();
         for (var future : startFutures) servers.add(future.get(60, TimeUnit.SECONDS));
         resources.addAll(servers);
         return servers;
@@ -141,10 +139,10 @@ final class DiscoveredClusterIT extends ClusterTestBase {
                 .with(STRICT_RECONFIG_CHECK, false);
     }
 
-    private void assertOneCluster(List<EtcdServer> servers) throws Exception {
+    private void assertOneCluster(List<LiveMember> servers) throws Exception {
         Set<Long> clusterIds = new HashSet<>();
-        for (EtcdServer server : servers) {
-            server.ready().get(60, TimeUnit.SECONDS);
+        for (LiveMember server : servers) {
+            server.awaitReady();
             clusterIds.add(server.node().cluster().clusterId());
         }
         assertEquals(1, clusterIds.size());
@@ -153,7 +151,7 @@ final class DiscoveredClusterIT extends ClusterTestBase {
         assertEquals("value", get(servers.getLast(), "key"));
     }
 
-    private static Set<String> memberNames(EtcdServer server) {
+    private static Set<String> memberNames(LiveMember server) {
         Set<String> names = new TreeSet<>();
         server.node().state().membership().members().forEach(member -> names.add(member.name()));
         return names;

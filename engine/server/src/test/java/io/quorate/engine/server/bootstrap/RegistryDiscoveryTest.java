@@ -1,6 +1,7 @@
 package io.quorate.engine.server.bootstrap;
 
 import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_SERVICE_PATH;
+import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -13,7 +14,7 @@ import io.quorate.api.proto.AuthEnableRequest;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.AuthUserAddRequest;
 import io.quorate.api.proto.AuthUserGrantRoleRequest;
-import io.quorate.engine.server.EtcdServer;
+import io.quorate.engine.server.LiveMember;
 import io.quorate.engine.server.TestConfigs;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.service.discovery.TokenLimits;
@@ -30,7 +31,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.HttpURLConnection;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -39,26 +39,24 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 
 /** Runs the discovery TCK for the {@code url} plugin against the built-in discovery registry. */
 class RegistryDiscoveryTest extends DiscoveryContract {
     @TempDir static Path directory;
 
-    private static EtcdServer service;
+    private static LiveMember service;
 
     @AutoClose
     private final FaultyLink link =
-            FaultyLink.to(
-                    new InetSocketAddress("127.0.0.1", service.clientUrls().getFirst().port()));
+            FaultyLink.to(new InetSocketAddress("127.0.0.1", service.clientUrl().port()));
 
     @BeforeAll
     static void startDiscoveryService() throws Exception {
         service =
-                EtcdServer.start(
+                new LiveMember(
                         TestConfigs.singleMember(directory, "memory")
+                                .with(BCRYPT_COST, 4)
                                 .with(DISCOVERY_SERVICE_PATH, "/registry"));
-        service.ready().get(60, TimeUnit.SECONDS);
     }
 
     @AfterAll
@@ -66,16 +64,9 @@ class RegistryDiscoveryTest extends DiscoveryContract {
         service.close();
     }
 
-    private static String httpGet(String path) throws IOException {
-        String url = service.clientUrls().getFirst().text() + path;
-        try (InputStream in = URI.create(url).toURL().openStream()) {
-            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-        }
-    }
-
     private static String createTokenUrl(int size) {
         try {
-            return httpGet("/registry/new?size=" + size);
+            return service.httpGet("/registry/new?size=" + size);
         } catch (IOException e) {
             throw new AssertionError(e);
         }
@@ -112,7 +103,7 @@ class RegistryDiscoveryTest extends DiscoveryContract {
                         "token",
                         url.substring(url.lastIndexOf('/') + 1),
                         "endpoints",
-                        service.clientUrls().getFirst().text());
+                        service.clientUrl().text());
         TestDiscoveryEnv env =
                 TestDiscoveryEnv.of("a", List.of("http://a:1"), discoveryPlugin("token"), settings);
         assertEquals("a=http://a:1", discoveryPlugin("token").discover(env).toString());
@@ -126,7 +117,7 @@ class RegistryDiscoveryTest extends DiscoveryContract {
     @Tag("DS-01")
     @Tag("DS-09")
     void discoveryWorksWithPlainV2Directory() throws IOException {
-        String url = service.clientUrls().getFirst().text() + "/v2/keys/discovery/cluster-1";
+        String url = service.clientUrl().text() + "/v2/keys/discovery/cluster-1";
         HttpURLConnection putSizeConnection =
                 (HttpURLConnection) URI.create(url + "/_config/size").toURL().openConnection();
         putSizeConnection.setRequestMethod("PUT");
@@ -142,7 +133,7 @@ class RegistryDiscoveryTest extends DiscoveryContract {
     /** The registry can write its own keys regardless of the cluster's permissions. */
     @Test
     void registryWorksWithAuthEnabled() {
-        ClientConfig anonymousConfig = ClientConfig.of(service.clientUrls().getFirst().text());
+        ClientConfig anonymousConfig = ClientConfig.of(service.clientUrl().text());
         try (Client client = Client.connect(anonymousConfig);
                 Client rootClient = Client.connect(anonymousConfig.withCredentials("root", "pw"))) {
             client.call(
@@ -174,7 +165,7 @@ class RegistryDiscoveryTest extends DiscoveryContract {
     @Test
     @Tag("DS-12")
     void registryDoesNotShadowOtherEndpoints() throws Exception {
-        assertEquals("OK", httpGet("/registry/health"));
-        assertTrue(httpGet("/health").startsWith("{\"health\":\"true\""));
+        assertEquals("OK", service.httpGet("/registry/health"));
+        assertTrue(service.httpGet("/health").startsWith("{\"health\":\"true\""));
     }
 }

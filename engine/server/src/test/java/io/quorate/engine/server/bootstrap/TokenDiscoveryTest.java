@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.client.Client;
 import io.quorate.api.client.connection.ClientConfig;
-import io.quorate.engine.server.EtcdServer;
+import io.quorate.engine.server.LiveMember;
 import io.quorate.engine.server.TestConfigs;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.spi.discovery.DiscoveryException;
@@ -29,7 +29,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Runs the discovery TCK for the {@code token} plugin, with an in-process member as the discovery
@@ -38,19 +37,17 @@ import java.util.concurrent.TimeUnit;
 class TokenDiscoveryTest extends DiscoveryContract {
     @TempDir static Path directory;
 
-    private static EtcdServer service;
+    private static LiveMember service;
     private static Client client;
 
     @AutoClose
     private final FaultyLink link =
-            FaultyLink.to(
-                    new InetSocketAddress("127.0.0.1", service.clientUrls().getFirst().port()));
+            FaultyLink.to(new InetSocketAddress("127.0.0.1", service.clientUrl().port()));
 
     @BeforeAll
     static void startDiscoveryService() throws Exception {
-        service = EtcdServer.start(TestConfigs.singleMember(directory, "memory"));
-        service.ready().get(60, TimeUnit.SECONDS);
-        client = Client.connect(ClientConfig.of(service.clientUrls().getFirst().text()));
+        service = new LiveMember(TestConfigs.singleMember(directory, "memory"));
+        client = Client.connect(ClientConfig.of(service.clientUrl().text()));
     }
 
     @AfterAll

@@ -6,13 +6,14 @@ import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_HTTP_
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
 import static io.quorate.engine.node.settings.ObservabilitySettings.LISTEN_METRICS_URLS;
+import static io.quorate.engine.server.LiveMember.httpGet;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.common.MemberUrl;
-import io.quorate.engine.server.EtcdServer;
 import io.quorate.engine.server.FreePorts;
+import io.quorate.engine.server.LiveMember;
 import io.quorate.engine.server.TestConfigs;
 import io.quorate.engine.server.config.ServerConfig;
 
@@ -23,16 +24,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.HttpURLConnection;
-import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -58,8 +55,7 @@ final class ListeningSocketsTest {
                         .with(LISTEN_METRICS_URLS, urls.get(3))
                         .with(INITIAL_ADVERTISE_PEER_URLS, urls.get(0))
                         .with(ADVERTISE_CLIENT_URLS, urls.get(1));
-        try (EtcdServer server = EtcdServer.start(config)) {
-            server.ready().get(60, TimeUnit.SECONDS);
+        try (var _ = new LiveMember(config)) {
             String membersJson = httpGet(urls.get(0), "/members");
             assertTrue(membersJson.contains("\"name\":\"a\""), membersJson);
             Set<Integer> openedPorts = listeningPorts();
@@ -77,14 +73,6 @@ final class ListeningSocketsTest {
             return MemberUrl.parse("http://127.0.0.1:" + FreePorts.next());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
-        }
-    }
-
-    private static String httpGet(MemberUrl url, String path) throws IOException {
-        HttpURLConnection connection =
-                (HttpURLConnection) URI.create(url.text() + path).toURL().openConnection();
-        try (var in = connection.getInputStream()) {
-            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         }
     }
 

@@ -20,15 +20,13 @@ import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.tls.ChannelSocket;
 import io.quorate.engine.server.ClusterTestBase;
-import io.quorate.engine.server.EtcdServer;
 import io.quorate.engine.server.FreePorts;
+import io.quorate.engine.server.LiveMember;
 import io.quorate.engine.server.TestConfigs;
 import io.quorate.engine.server.config.ServerConfig;
 
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -45,27 +43,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLSocket;
 
 /** Tests members with TLS on their client and peer listeners. */
-@Timeout(180)
 @Tag("ci")
-final class ServerTlsIT {
-
-    @TempDir Path directory;
-
-    private final Map<String, MemberUrl> peerUrlsByName = new TreeMap<>();
-    private final List<EtcdServer> servers = new ArrayList<>();
-
-    @AfterEach
-    void closeAll() {
-        servers.reversed().forEach(EtcdServer::close);
-    }
+final class ServerTlsIT extends ClusterTestBase {
+    private final List<LiveMember> servers = new ArrayList<>();
 
     @ParameterizedTest
     @ValueSource(strings = {"tcp", "http2"})
@@ -79,23 +65,22 @@ final class ServerTlsIT {
     void autoTlsClusterBootstrapsAndAcceptsNewMember(String transport) throws Exception {
         for (String name : List.of("a", "b", "c")) peerUrlsByName.put(name, reserveUrl("https"));
         for (String name : List.copyOf(peerUrlsByName.keySet())) start(name, false, transport);
-        for (EtcdServer server : servers) server.ready().get(60, TimeUnit.SECONDS);
+        for (LiveMember server : servers) server.awaitReady();
         try (Client client = connect("a", servers.get(0))) {
-            ClusterTestBase.retryChange(() -> client.kv().put("key", "value"));
+            retryChange(() -> client.kv().put("key", "value"));
             peerUrlsByName.put("d", reserveUrl("https"));
             List<String> urls = List.of(peerUrlsByName.get("d").text());
-            ClusterTestBase.retryChange(() -> client.cluster().add(urls, true));
+            retryChange(() -> client.cluster().add(urls, true));
         }
         // The joining member also fetches the member list over TLS.
-        EtcdServer joinedMember = start("d", true, transport);
-        joinedMember.ready().get(60, TimeUnit.SECONDS);
-        promoteViaFollower(joinedMember.node().cluster().memberId());
+        LiveMember joinedMember = start("d", true, transport).awaitReady();
+        promoteViaFollower(joinedMember.id());
         try (Client client = connect("d", joinedMember)) {
             // The linearizable read ensures that this member has applied its promotion.
             assertEquals("value", client.kv().get("key").get().getValue().toStringUtf8());
             assertFalse(joinedMember.node().maintenance().status().learner());
         }
-        String body = httpsGet("a", servers.get(0).clientUrls().getFirst(), "/version");
+        String body = httpsGet("a", servers.get(0).clientUrl(), "/version");
         assertTrue(body.startsWith("{\"etcdserver\":\""), body);
         for (String file :
                 List.of("peer/cert.pem", "peer/key.pem", "client/cert.pem", "client/key.pem")) {
@@ -112,10 +97,8 @@ final class ServerTlsIT {
         peerUrlsByName.put("a", reserveUrl("https"));
         Path file = socketDir.resolve("a");
         String urls = "https://127.0.0.1:0,unixs://" + file;
-        EtcdServer server = EtcdServer.start(config("a", false, "tcp", urls, true));
-        servers.add(server);
-        server.ready().get(60, TimeUnit.SECONDS);
-        MemberUrl url = server.clientUrls().getFirst();
+        LiveMember server = start(config("a", false, "tcp", urls, true)).awaitReady();
+        MemberUrl url = server.clientUrl();
         Path trustedCertFile = directory.resolve("a/fixtures/client/cert.pem");
         // The server starts the timeout when it accepts a connection.
         long start = System.nanoTime();
@@ -174,7 +157,7 @@ final class ServerTlsIT {
         ConfigException peerError =
                 assertThrows(
                         ConfigException.class,
-                        () -> EtcdServer.start(config("a", false, "tcp", "http", false)));
+                        () -> start(config("a", false, "tcp", "http", false)));
         assertTrue(
                 peerError
                         .getMessage()
@@ -187,7 +170,7 @@ final class ServerTlsIT {
         ConfigException clientError =
                 assertThrows(
                         ConfigException.class,
-                        () -> EtcdServer.start(config("a", false, "tcp", "https", false)));
+                        () -> start(config("a", false, "tcp", "https", false)));
         assertEquals(
                 "TLS key/cert (--cert-file, --key-file) must be provided for client url"
                         + " https://127.0.0.1:0 with HTTPS scheme",
@@ -197,26 +180,22 @@ final class ServerTlsIT {
     /** Promotes a learner through a follower, which forwards the request to the leader over TLS. */
     private void promoteViaFollower(long learnerId) {
         List<String> names = List.of("a", "b", "c");
-        int followerIndex =
-                servers.get(0).node().cluster().leader()
-                                == servers.get(0).node().cluster().memberId()
-                        ? 1
-                        : 0;
+        int followerIndex = servers.get(0).node().cluster().leader() == servers.get(0).id() ? 1 : 0;
         try (Client client = connect(names.get(followerIndex), servers.get(followerIndex))) {
-            ClusterTestBase.retryChange(() -> client.cluster().promote(learnerId));
+            retryChange(() -> client.cluster().promote(learnerId));
         }
     }
 
-    private EtcdServer start(String name, boolean joinExisting, String transport) {
-        EtcdServer server = EtcdServer.start(config(name, joinExisting, transport, "https", true));
+    private LiveMember start(String name, boolean joinExisting, String transport) {
+        LiveMember server = start(config(name, joinExisting, transport, "https", true));
         servers.add(server);
         return server;
     }
 
-    private Client connect(String name, EtcdServer server) {
+    private Client connect(String name, LiveMember server) {
         Path trustedCertFile = directory.resolve(name + "/fixtures/client/cert.pem");
         return Client.connect(
-                ClientConfig.of(server.clientUrls().getFirst().text())
+                ClientConfig.of(server.clientUrl().text())
                         .withTls(ClientTlsConfig.forCaFile(trustedCertFile)));
     }
 

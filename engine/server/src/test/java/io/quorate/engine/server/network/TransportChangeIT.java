@@ -2,11 +2,8 @@ package io.quorate.engine.server.network;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.quorate.api.http.client.HttpClient;
-import io.quorate.api.http.client.Request;
-import io.quorate.api.http.client.TlsLayer;
 import io.quorate.engine.server.ClusterTestBase;
-import io.quorate.engine.server.EtcdServer;
+import io.quorate.engine.server.LiveMember;
 import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
@@ -17,35 +14,34 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 
 /** Tests clusters whose members prefer different transports. */
 @Tag("ci")
 final class TransportChangeIT extends ClusterTestBase {
     private static final long UNKNOWN_MEMBER_ID = 0xabc;
 
-    private final Map<String, EtcdServer> servers = new TreeMap<>();
+    private final Map<String, LiveMember> servers = new TreeMap<>();
 
     /** Each write needs the member that has just been changed, because the next one is down. */
     @Test
     void quorumSurvivesRollingChanges() throws Exception {
+        shortTimeouts = true; // a stopping leader may fail to transfer its leadership
         startCluster("tcp", "tcp", "tcp");
         for (String target : List.of("http2", "rafthttp", "tcp")) {
             for (String name : List.of("a", "b", "c")) {
                 servers.remove(name).close();
                 String value = target + " on " + name;
                 put(servers.values().iterator().next(), "key", value);
-                start(name, target).ready().get(60, TimeUnit.SECONDS);
+                start(name, target).awaitReady();
                 assertEquals(value, get(servers.get(name), "key"));
             }
         }
 
-        for (EtcdServer server : servers.values()) Wait.until(() -> fallbackPeers(server) == 0);
-        assertEquals(503, requestStream("c", servers.get("a").node().cluster().memberId()));
+        for (LiveMember server : servers.values()) Wait.until(() -> fallbackPeers(server) == 0);
+        assertEquals(503, requestStream("c", servers.get("a").id()));
         put(servers.get("a"), "key", "done");
         assertEquals("done", get(servers.get("c"), "key"));
     }
@@ -53,17 +49,15 @@ final class TransportChangeIT extends ClusterTestBase {
     @Test
     void fallbackIsUsedOnlyForPeersWithAnotherTransport() throws Exception {
         startCluster("tcp", "tcp", "http2");
-        EtcdServer a = servers.get("a");
-        EtcdServer c = servers.get("c");
+        LiveMember a = servers.get("a");
+        LiveMember c = servers.get("c");
         Wait.until(() -> fallbackPeers(a) == 1 && fallbackPeers(c) == 2);
 
-        Wait.until(() -> requestStream("a", servers.get("b").node().cluster().memberId()) == 503);
+        Wait.until(() -> requestStream("a", servers.get("b").id()) == 503);
         Wait.until(() -> requestStream("a", UNKNOWN_MEMBER_ID) == 503);
-        Wait.until(() ->
-                requestStream("a", c.node().cluster().memberId(), peerUrlsByName.get("c").text())
-                        == 200);
+        Wait.until(() -> requestStream("a", c.id(), peerUrlsByName.get("c").text()) == 200);
 
-        long removedId = c.node().cluster().memberId();
+        long removedId = c.id();
         servers.remove("c").close();
         retryChange(() -> removeMember(a, removedId));
         Wait.until(() -> fallbackPeers(a) == 0);
@@ -85,12 +79,12 @@ final class TransportChangeIT extends ClusterTestBase {
         start("a", first);
         start("b", second);
         start("c", third);
-        for (EtcdServer server : servers.values()) server.ready().get(60, TimeUnit.SECONDS);
+        for (LiveMember server : servers.values()) server.awaitReady();
     }
 
-    private EtcdServer start(String name, String transportPlugin) {
+    private LiveMember start(String name, String transportPlugin) {
         transport = transportPlugin;
-        EtcdServer server = start(config(name, name, false));
+        LiveMember server = start(config(name, name, false));
         servers.put(name, server);
         return server;
     }
@@ -125,18 +119,7 @@ final class TransportChangeIT extends ClusterTestBase {
         }
     }
 
-    private static int fallbackPeers(EtcdServer server) throws IOException {
-        Duration timeout = Duration.ofSeconds(60);
-        String prefix = "quorate_network_fallback_peers ";
-        try (var client = new HttpClient(TlsLayer.DEFAULT, timeout, 1)) {
-            Request request = Request.of("GET", "/metrics", timeout);
-            byte[] body = client.send(server.clientUrls().getFirst(), request).body();
-            return new String(body, StandardCharsets.UTF_8)
-                    .lines()
-                    .filter(line -> line.startsWith(prefix))
-                    .mapToInt(line -> Integer.parseInt(line.substring(prefix.length())))
-                    .findAny()
-                    .orElseThrow();
-        }
+    private static double fallbackPeers(LiveMember server) throws IOException {
+        return server.metric("quorate_network_fallback_peers");
     }
 }

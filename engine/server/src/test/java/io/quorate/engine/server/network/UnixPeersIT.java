@@ -11,10 +11,9 @@ import io.quorate.api.http.client.HttpClient;
 import io.quorate.api.http.client.Request;
 import io.quorate.api.http.client.TlsLayer;
 import io.quorate.api.proto.LeaseGrantRequest;
-import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.api.proto.LeaseTimeToLiveRequest;
 import io.quorate.engine.server.ClusterTestBase;
-import io.quorate.engine.server.EtcdServer;
+import io.quorate.engine.server.LiveMember;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,7 +23,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 
 import javax.net.ssl.SSLException;
 
@@ -41,25 +39,23 @@ final class UnixPeersIT extends ClusterTestBase {
         transport = firstTransport;
         Path firstSocketFile = directory.resolve("localhost:1");
         peerUrlsByName.put("a", MemberUrl.parse(scheme + "://" + firstSocketFile));
-        EtcdServer first = startAndAwaitReady("a", false);
+        LiveMember first = startAndAwaitReady("a", false);
         long leaseId =
-                LeaseGrpc.newBlockingStub(channel(first))
-                        .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(600).build())
-                        .getID();
+                first.leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(600).build()).getID();
         peerUrlsByName.put("b", MemberUrl.parse(scheme + "://" + directory.resolve("localhost:2")));
         retryChange(() -> addMember(first, peerUrlsByName.get("b").text()));
 
         transport = secondTransport;
-        EtcdServer second = startAndAwaitReady("b", true);
+        LiveMember second = startAndAwaitReady("b", true);
         put(second, "k", "v");
 
         assertEquals("v", get(first, "k"));
         var request = LeaseTimeToLiveRequest.newBuilder().setID(leaseId).build();
-        for (EtcdServer server : List.of(first, second)) {
-            var leaseStub = LeaseGrpc.newBlockingStub(channel(server));
+        for (LiveMember server : List.of(first, second)) {
+
             assertEquals(
                     600,
-                    retryUnavailable(() -> leaseStub.leaseTimeToLive(request)).getGrantedTTL());
+                    retryUnavailable(() -> server.leases.leaseTimeToLive(request)).getGrantedTTL());
         }
         try (var untrustedClient = new HttpClient(TlsLayer.DEFAULT, Duration.ofSeconds(60), 1)) {
             Request versionRequest = Request.of("GET", "/version", Duration.ofSeconds(60));
@@ -77,12 +73,10 @@ final class UnixPeersIT extends ClusterTestBase {
         assertFalse(Files.exists(firstSocketFile));
     }
 
-    private EtcdServer startAndAwaitReady(String name, boolean joinExisting) throws Exception {
-        EtcdServer server =
-                start(
+    private LiveMember startAndAwaitReady(String name, boolean joinExisting) throws Exception {
+        return start(
                         config(name, name, joinExisting)
-                                .with(PEER_AUTO_TLS, peerUrlsByName.get(name).isSecure()));
-        server.ready().get(60, TimeUnit.SECONDS);
-        return server;
+                                .with(PEER_AUTO_TLS, peerUrlsByName.get(name).isSecure()))
+                .awaitReady();
     }
 }

@@ -10,7 +10,6 @@ import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.common.ConfigException;
-import io.quorate.api.proto.ClusterGrpc;
 import io.quorate.api.proto.CompactionRequest;
 import io.quorate.api.proto.DeleteRangeRequest;
 import io.quorate.api.proto.Member;
@@ -72,7 +71,8 @@ class SnapshotRestoreIT {
             assertEquals("value8", restoredMember.get("key8"));
             assertEquals("", restoredMember.get("key7"));
             Member self =
-                    ClusterGrpc.newBlockingStub(restoredMember.channel)
+                    restoredMember
+                            .cluster
                             .memberList(MemberListRequest.getDefaultInstance())
                             .getMembers(0);
             assertEquals("a", self.getName());
