@@ -112,16 +112,12 @@ class QuorateServerIT {
     @Test
     void blockedCallbacksDelayNeitherRequestsNorClose() {
         var released = new CompletableFuture<Void>();
-        String cluster = "m0=%s,m1=%s".formatted(peerUrls.toArray());
-        QuorateServer server =
-                start(
-                        member(0)
-                                .set("initial-cluster", cluster)
-                                .onLeaderChange(_ -> released.join()));
+        QuorateServer server = start(clusterMember(0).onLeaderChange(_ -> released.join()));
         // There is no quorum yet, so these do not run on this thread.
         server.ready().thenRun(released::join);
         server.terminated().thenRun(released::join);
-        start(member(1).set("initial-cluster", cluster));
+        start(clusterMember(1));
+        start(clusterMember(2));
 
         put(server, "value");
         server.close();
@@ -207,6 +203,7 @@ class QuorateServerIT {
             "--name=m" + index,
             "--data-dir=" + directory.resolve("m" + index),
             "--listen-client-urls=none",
+            "--election-timeout=5000",
             "--listen-peer-urls=" + peerUrls.get(index),
             "--initial-advertise-peer-urls=" + peerUrls.get(index)
         };

@@ -70,7 +70,11 @@ class EmbeddedOptionsIT {
 
     @Test
     void flagsSelectTlsAndBackend(@TempDir Path directory) {
-        var options = EmbeddedOptions.DEFAULT.with("auto-tls", true).with("storage-state", "xodus");
+        var options =
+                EmbeddedOptions.DEFAULT
+                        .with("auto-tls", true)
+                        .with("storage-state", "xodus")
+                        .with("election-timeout", 20_000);
         var tls = ClientTlsConfig.forCaFile(directory.resolve("fixtures/client/cert.pem"));
         try (var server = EmbeddedServer.onDisk(directory, options);
                 Client client = Client.connect(config(server).withTls(tls))) {
