@@ -69,9 +69,12 @@ public final class Member {
 
     /**
      * JVM options of Quorate's programs. Most run for seconds, too short for C2 and its profiling
-     * to pay off. {@code -Dmember.jvm=} runs them with the launcher's options only.
+     * to pay off, or for C1 on methods that are called only a few hundred times. {@code
+     * -Dmember.jvm=} runs them with the launcher's options only.
      */
-    static final String JVM_OPTIONS = System.getProperty("member.jvm", "-XX:TieredStopAtLevel=1");
+    static final String JVM_OPTIONS =
+            System.getProperty(
+                    "member.jvm", "-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5");
 
     private static final int START_TIMEOUT_SECONDS = 120;
     private static final int STOP_TIMEOUT_SECONDS = 60;
