@@ -41,6 +41,7 @@ public final class TcpProxy implements AutoCloseable {
     private final Function<Socket, Optional<Route>> router;
     private volatile IntSupplier responseLimit = () -> Integer.MAX_VALUE;
     private volatile ServerSocket listener;
+    private volatile Thread acceptor;
 
     /**
      * Starts a proxy on a free port. All its connections use {@link #requests} and {@link
@@ -106,8 +107,12 @@ public final class TcpProxy implements AutoCloseable {
     public void refuse() {
         try {
             listener.close();
+            // The kernel accepts connections for as long as a thread is blocked on the socket.
+            acceptor.join();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
         }
     }
 
@@ -120,7 +125,7 @@ public final class TcpProxy implements AutoCloseable {
         try {
             ServerSocket server = new ServerSocket(port, 50, LOOPBACK);
             listener = server;
-            start(() -> acceptConnections(server));
+            acceptor = start(() -> acceptConnections(server));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -133,8 +138,7 @@ public final class TcpProxy implements AutoCloseable {
                 sockets.add(client);
                 acceptedConnections.incrementAndGet();
                 int limit = responseLimit.getAsInt();
-                if (server.isClosed()) reset(client);
-                else start(() -> connect(client, limit));
+                start(() -> connect(client, limit));
             }
         } catch (IOException closed) {
             // The proxy refuses connections from now on.
@@ -211,7 +215,7 @@ public final class TcpProxy implements AutoCloseable {
         }
     }
 
-    private void start(Runnable task) {
+    private Thread start(Runnable task) {
         Runnable tracked =
                 () -> {
                     task.run();
@@ -220,6 +224,7 @@ public final class TcpProxy implements AutoCloseable {
         Thread thread = Thread.ofPlatform().daemon().name("tcp-proxy").unstarted(tracked);
         threads.add(thread);
         thread.start();
+        return thread;
     }
 
     private void reset(Socket socket) {
