@@ -81,7 +81,9 @@ final class DeploymentScriptsIT {
                 ReleaseArtifacts.sh(directory, use, member.endpoint()));
     }
 
+    /** {@link JavaMonitoringIT} checks the same on a JDK. */
     @Test
+    @Tag("nightly")
     void bundledRuntimeSupportsJavaMonitoring() throws IOException {
         unpackTarball();
         ReleaseArtifacts.sh(directory, "cp unpacked/etcd* bin/");

@@ -101,14 +101,22 @@ class VendorDistributionIT {
                 </project>
                 """
                         .formatted(modules));
+        runMaven("package -DskipTests");
+    }
+
+    private static void runMaven(String arguments) throws Exception {
         VendorGuideIT.runScript(
-                "mvn -B -ntp -T2 package",
+                "mvn -B -ntp -T2 " + arguments,
                 directory,
                 release.environment(SHARED.newDirectory("maven")));
     }
 
+    /** The earlier tiers run the same TCKs on Quorate's own plugins. */
     @Test
-    void examplesPassTheirTcks() throws IOException {
+    @Tag("nightly")
+    @Timeout(900)
+    void examplesPassTheirTcks() throws Exception {
+        runMaven("test");
         for (Example example : EXAMPLES) {
             String reports =
                     ReleaseArtifacts.sh(example.target(), "cat surefire-reports/TEST-*.xml");
