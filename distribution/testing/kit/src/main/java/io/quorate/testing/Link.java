@@ -20,7 +20,10 @@ public final class Link {
     private long transferredBytes;
     private long nextFreeNanos = System.nanoTime();
 
-    /** Delays the data that is sent from now on. The delay does not limit the throughput. */
+    /**
+     * Delays the data that is sent from now on. The delay does not limit the throughput, and zero
+     * ends it.
+     */
     public synchronized void delay(Duration oneWay) {
         delay = oneWay;
     }
@@ -37,7 +40,8 @@ public final class Link {
 
     /**
      * Discards all data until {@link #heal}. A connection that has lost data stays open, but never
-     * delivers anything in this direction again.
+     * delivers anything in this direction again. {@link TcpProxy#resetConnections} makes the
+     * clients reconnect.
      */
     public synchronized void drop() {
         state = State.DROPPING;

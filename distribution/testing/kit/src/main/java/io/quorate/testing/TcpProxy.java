@@ -8,6 +8,7 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
@@ -158,7 +159,8 @@ public final class TcpProxy implements AutoCloseable {
     }
 
     /**
-     * Copies one direction of a connection. It keeps reading while earlier data is delayed.
+     * Copies one direction of a connection. It keeps reading while earlier data is delayed. The end
+     * of the stream passes the link like data, and then closes both sockets.
      *
      * @param limit the bytes after which the connection is reset; the maximum means never
      */
@@ -169,8 +171,7 @@ public final class TcpProxy implements AutoCloseable {
         long remaining = limit == Integer.MAX_VALUE ? Long.MAX_VALUE : limit;
         boolean open = true;
         boolean lostData = false;
-        try (from;
-                to) {
+        try {
             // Otherwise a one-way stream waits for each ACK.
             to.setTcpNoDelay(true);
             while (open || !inFlight.isEmpty()) {
@@ -193,25 +194,29 @@ public final class TcpProxy implements AutoCloseable {
                 }
                 open = length >= 0 && remaining > 0;
             }
-            if (remaining == 0) {
-                reset(to);
-                reset(from);
+            if (lostData || !link.admit(0)) return;
+            for (Socket socket : List.of(to, from)) {
+                if (remaining == 0) reset(socket);
+                else if (sockets.remove(socket)) socket.close();
             }
-        } catch (IOException | InterruptedException closed) {
-            // One side has disconnected, or the proxy is closed.
-        } finally {
-            sockets.remove(from);
-            sockets.remove(to);
+        } catch (IOException e) {
+            // The receiver has disconnected, which the opposite direction passes on.
+        } catch (InterruptedException e) {
+            // The proxy is closed.
         }
     }
 
-    /** Returns 0 after the timeout, which is infinite if zero, and -1 at the end of the stream. */
-    private static int read(Socket from, byte[] buffer, long timeoutNanos) throws IOException {
-        from.setSoTimeout((int) Math.ceilDiv(timeoutNanos, 1_000_000));
+    /**
+     * Returns 0 after the timeout, which is infinite if zero, and -1 if the connection has ended.
+     */
+    private static int read(Socket from, byte[] buffer, long timeoutNanos) {
         try {
+            from.setSoTimeout((int) Math.ceilDiv(timeoutNanos, 1_000_000));
             return from.getInputStream().read(buffer);
         } catch (SocketTimeoutException e) {
             return 0;
+        } catch (IOException e) {
+            return -1;
         }
     }
 

@@ -41,20 +41,34 @@ final class TcpProxyTest {
         server.getOutputStream().write(1);
         client.getOutputStream().write(2);
         assertEquals(2, server.getInputStream().read());
-        client.setSoTimeout(100);
-        assertThrows(SocketTimeoutException.class, client.getInputStream()::read);
+        assertNothingArrives();
 
         proxy.responses().heal();
-        client.setSoTimeout(0);
         assertEquals(1, client.getInputStream().read());
     }
 
     @Test
-    void droppedResponseNeverArrives() throws IOException {
+    void blockedCloseArrivesAfterHealing() throws IOException {
+        proxy.responses().block();
+        server.close();
+        assertNothingArrives();
+
+        proxy.responses().heal();
+        assertEquals(-1, client.getInputStream().read());
+    }
+
+    @Test
+    void droppedResponseAndCloseNeverArrive() throws IOException {
         proxy.responses().drop();
         server.getOutputStream().write(1);
         server.close();
-        assertEquals(-1, client.getInputStream().read());
+        assertNothingArrives();
+    }
+
+    private void assertNothingArrives() throws IOException {
+        client.setSoTimeout(100);
+        assertThrows(SocketTimeoutException.class, client.getInputStream()::read);
+        client.setSoTimeout(0);
     }
 
     @Test
