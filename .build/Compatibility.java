@@ -24,6 +24,7 @@ public final class Compatibility {
     private static final Pattern FEATURE_ID = Pattern.compile("[A-Z][A-Z0-9]-\\d+|T\\d+");
     private static final Pattern TAG = Pattern.compile("@Tag\\(\\s*\"([^\"]+)\"\\s*\\)");
     private static final Pattern TYPE_DECLARATION = Pattern.compile("\\b(class|interface) ");
+    private static final List<String> TIER_TAGS = List.of("ci", "nightly", "scaled", "timing");
     private static final int MAX_TAGS_PER_METHOD = 12;
     private static final Pattern SESSION_TAG =
             Pattern.compile("^# covers: (.*)$", Pattern.MULTILINE);
@@ -56,6 +57,7 @@ public final class Compatibility {
         List<Path> testFiles = testFiles(base);
         List<String> misplaced = new ArrayList<>();
         for (Path file : testFiles) misplaced.addAll(misplacedTags(file));
+        for (Path file : testFiles) misplaced.addAll(invalidTierTags(file));
         if (!misplaced.isEmpty()) {
             misplaced.forEach(System.err::println);
             System.exit(1);
@@ -117,6 +119,28 @@ public final class Compatibility {
             }
         }
         return testFiles;
+    }
+
+    /** Returns an error for each tag that would silently run a test in the wrong way. */
+    private static List<String> invalidTierTags(Path file) throws IOException {
+        List<String> tags =
+                TAG.matcher(Files.readString(file)).results().map(tag -> tag.group(1)).toList();
+        List<String> errors = new ArrayList<>();
+        for (String tag : tags) {
+            if (TIER_TAGS.contains(tag) || FEATURE_ID.matcher(tag).matches()) continue;
+            errors.add(
+                    "%s: unknown tag \"%s\"; use a feature ID or one of %s"
+                            .formatted(file, tag, TIER_TAGS));
+        }
+        boolean runsAlone =
+                file.toString().contains("distribution/testing/e2e/")
+                        && (tags.contains("ci") || tags.contains("nightly"));
+        if (tags.contains("timing") && !runsAlone) {
+            errors.add(
+                    file
+                            + ": use the tag timing only in the end-to-end module, with ci or nightly");
+        }
+        return errors;
     }
 
     /**
