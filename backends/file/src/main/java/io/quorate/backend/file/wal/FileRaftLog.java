@@ -409,6 +409,10 @@ public final class FileRaftLog implements RaftLog {
         try {
             WalEntryReader.read(locations, entries);
         } catch (StorageException.FatalException | StorageException.CorruptionException e) {
+            synchronized (lock) {
+                // A close does not wait for readers, and may have closed the file.
+                requireUsable();
+            }
             throw markFailed(e);
         } finally {
             for (WalEntryReader.EntryLocation location : locations) location.segment().release();

@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 
@@ -25,6 +26,7 @@ final class WalSegment {
     long maxIndex;
     // The following are guarded by this.
     private FileIo.@Nullable Channel readChannel;
+    private boolean closed;
     private int readerCount;
     private @Nullable Runnable onLastRelease;
 
@@ -104,6 +106,7 @@ final class WalSegment {
     }
 
     private synchronized FileIo.Channel readChannel() throws IOException {
+        if (closed) throw new ClosedChannelException();
         if (readChannel == null) readChannel = io.open(path, FileIo.Mode.READ);
         return readChannel;
     }
@@ -113,6 +116,7 @@ final class WalSegment {
             writeChannel.close();
         } finally {
             synchronized (this) {
+                closed = true;
                 if (readChannel != null) readChannel.close();
             }
         }
