@@ -6,6 +6,8 @@ import org.jspecify.annotations.Nullable;
 
 import java.time.Duration;
 import java.util.concurrent.Future;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * Detects dead peers. After an idle interval it sends a PING, and it closes the connection if no
@@ -33,6 +35,11 @@ public final class KeepAliveManager {
     private final Deadline.Ticker ticker;
     private final long intervalNanos;
     private final long timeoutNanos;
+
+    /** Not a monitor, because waiting for the scheduler's lock would pin a carrier on Java 21. */
+    private final Lock lock = new ReentrantLock();
+
+    // Guarded by lock.
     private @Nullable Future<?> timer;
     private boolean stopped;
 
@@ -44,22 +51,32 @@ public final class KeepAliveManager {
         this.timeoutNanos = timeout.toNanos();
     }
 
-    public synchronized void start() {
+    public void start() {
         if (intervalNanos > 0) {
             schedule(this::checkIdle, intervalNanos);
         }
     }
 
-    public synchronized void stop() {
-        stopped = true;
-        if (timer != null) {
-            timer.cancel(false);
+    public void stop() {
+        lock.lock();
+        try {
+            stopped = true;
+            if (timer != null) {
+                timer.cancel(false);
+            }
+        } finally {
+            lock.unlock();
         }
     }
 
-    private synchronized void schedule(Runnable task, long nanos) {
-        if (!stopped) {
-            timer = connection.schedule(task, nanos);
+    private void schedule(Runnable task, long nanos) {
+        lock.lock();
+        try {
+            if (!stopped) {
+                timer = connection.schedule(task, nanos);
+            }
+        } finally {
+            lock.unlock();
         }
     }
 

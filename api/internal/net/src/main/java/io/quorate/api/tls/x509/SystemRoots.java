@@ -19,6 +19,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
 
 import javax.net.ssl.TrustManager;
@@ -45,19 +47,28 @@ final class SystemRoots {
                     "/etc/ssl/cert.pem");
     private static final List<String> DIRECTORIES = List.of("/etc/ssl/certs", "/etc/pki/tls/certs");
 
+    /** Not a monitor, because each thread that waits for one pins a carrier on Java 21. */
+    private static final Lock LOCK = new ReentrantLock();
+
+    // Guarded by LOCK.
     private static @Nullable List<X509Certificate> cachedRoots;
 
     private SystemRoots() {}
 
     /** Returns the roots of this process, which are read on first use. Thread-safe. */
-    static synchronized List<X509Certificate> get() throws GeneralSecurityException {
-        if (cachedRoots == null) {
-            cachedRoots =
-                    System.getProperty("javax.net.ssl.trustStore") != null
-                            ? jvmRoots()
-                            : load(System.getenv(), BUNDLES, DIRECTORIES);
+    static List<X509Certificate> get() throws GeneralSecurityException {
+        LOCK.lock();
+        try {
+            if (cachedRoots == null) {
+                cachedRoots =
+                        System.getProperty("javax.net.ssl.trustStore") != null
+                                ? jvmRoots()
+                                : load(System.getenv(), BUNDLES, DIRECTORIES);
+            }
+            return cachedRoots;
+        } finally {
+            LOCK.unlock();
         }
-        return cachedRoots;
     }
 
     /** Reads the roots. Unreadable files and invalid certificates are skipped, as in Go. */

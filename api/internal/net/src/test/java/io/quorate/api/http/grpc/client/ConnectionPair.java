@@ -18,6 +18,8 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -33,6 +35,10 @@ public final class ConnectionPair {
     final Pipe toServer = new Pipe();
     final Pipe toClient = new Pipe();
     final List<String> clientConnectionEvents = new ArrayList<>();
+
+    /** Runs before the client gives a task to its executor or to its scheduler. */
+    Runnable onClientTask = () -> {};
+
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
     private final Random random;
 
@@ -56,8 +62,8 @@ public final class ConnectionPair {
                         clientSettings,
                         "test:1",
                         false,
-                        tasks::add,
-                        scheduler,
+                        this::executeClientTask,
+                        new ClientScheduler(),
                         scheduler.ticker(),
                         new GrpcClientConnection.Listener() {
                             @Override
@@ -75,6 +81,23 @@ public final class ConnectionPair {
                                 clientConnectionEvents.add("closed " + reason.getCode());
                             }
                         });
+    }
+
+    private void executeClientTask(Runnable task) {
+        onClientTask.run();
+        tasks.add(task);
+    }
+
+    private final class ClientScheduler extends ScheduledThreadPoolExecutor {
+        ClientScheduler() {
+            super(0);
+        }
+
+        @Override
+        public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
+            onClientTask.run();
+            return scheduler.schedule(task, delay, unit);
+        }
     }
 
     /** The bytes that one side has written and the other has not read yet. */

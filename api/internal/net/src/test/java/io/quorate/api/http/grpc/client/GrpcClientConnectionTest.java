@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.CallOptions;
+import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -21,12 +22,14 @@ import io.quorate.api.http.http2.frame.Http2Frames;
 
 import org.junit.jupiter.api.Test;
 
+import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * Tests the client against the server, without sockets or threads. Replay with {@code -Dseed=N}.
@@ -523,6 +526,44 @@ final class GrpcClientConnectionTest {
         assertEquals(
                 "keepalive ping failed to receive ACK within timeout",
                 call.status.getDescription());
+    }
+
+    /** All three can park a virtual thread, which keeps its carrier on Java 21 under a monitor. */
+    @Test
+    void socketExecutorAndSchedulerAreCalledWithoutMonitors() {
+        var clientSettings =
+                GrpcClientSettings.DEFAULTS.withKeepAlive(
+                        Duration.ofSeconds(10), Duration.ofSeconds(3), false);
+        var pair = newConnectionPair(GrpcServerSettings.DEFAULTS, clientSettings);
+        List<String> monitors = new ArrayList<>();
+        pair.onClientTask = () -> monitors.addAll(heldMonitors());
+        pair.toServer.onWrite = pair.onClientTask;
+
+        var deadline = Deadline.after(1, TimeUnit.SECONDS, pair.scheduler.ticker());
+        var expired =
+                pair.startCall(STREAM, CallOptions.DEFAULT.withDeadline(deadline), new Metadata());
+        var large = pair.startCall(ECHO).sendUnaryRequest(pseudoRandomBytes(1 << 20));
+        var cancelled = pair.startCall(STREAM);
+        pair.runUntilIdle();
+        pair.advanceTime(10, TimeUnit.SECONDS);
+        pair.advanceTime(4, TimeUnit.SECONDS);
+        cancelled.call.cancel("test", null);
+        pair.clientConnection.shutdown();
+        pair.runUntilIdle();
+
+        assertEquals(Status.Code.DEADLINE_EXCEEDED, expired.status.getCode());
+        assertEquals(Status.Code.OK, large.status.getCode());
+        assertEquals(Status.Code.CANCELLED, cancelled.status.getCode());
+        assertEquals(List.of(), monitors);
+    }
+
+    /** Returns the methods that have locked the monitors of the current thread. */
+    private static List<String> heldMonitors() {
+        long[] threadIds = {Thread.currentThread().threadId()};
+        var thread = ManagementFactory.getThreadMXBean().getThreadInfo(threadIds, true, false)[0];
+        return Stream.of(thread.getLockedMonitors())
+                .map(monitor -> String.valueOf(monitor.getLockedStackFrame()))
+                .toList();
     }
 
     @Test
