@@ -50,7 +50,7 @@ public final class TcpProxy implements AutoCloseable {
      */
     public TcpProxy(int targetPort) {
         this.targetPort = targetPort;
-        this.router = _ -> Optional.of(defaultRoute);
+        this.router = unused -> Optional.of(defaultRoute);
         listen(0);
     }
 

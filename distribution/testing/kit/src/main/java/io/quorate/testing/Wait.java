@@ -76,7 +76,8 @@ public final class Wait {
     }
 
     private static boolean accepts(int port) {
-        try (var _ = new Socket(InetAddress.getLoopbackAddress(), port)) {
+        try {
+            new Socket(InetAddress.getLoopbackAddress(), port).close();
             return true;
         } catch (IOException e) {
             return false;
@@ -93,7 +94,7 @@ public final class Wait {
                     .pollInSameThread()
                     .dontCatchUncaughtExceptions()
                     .pollDelay(Duration.ZERO)
-                    .pollInterval((polls, _) -> pause(polls, lastNanos.get()))
+                    .pollInterval((polls, previous) -> pause(polls, lastNanos.get()))
                     .atMost(Duration.ofMillis(Math.max(1, timeout.toMillis())))
                     .until(() -> {
                         long start = System.nanoTime();

@@ -104,7 +104,7 @@ public final class RevocationLists {
 
     private static boolean isCertificate(byte[] der) {
         try {
-            var _ = Pem.certificate(der);
+            var unused = Pem.certificate(der);
             return true;
         } catch (GeneralSecurityException e) {
             return false;

@@ -87,11 +87,11 @@ public final class CommonName {
 
     private static String decode(Der.Field value) throws CharacterCodingException {
         return switch (value.tag()) {
-            case UTF8_STRING -> decode(value, UTF_8, _ -> true);
+            case UTF8_STRING -> decode(value, UTF_8, c -> true);
             case NUMERIC_STRING -> decode(value, US_ASCII, c -> c == ' ' || Character.isDigit(c));
             case PRINTABLE_STRING -> decode(value, US_ASCII, CommonName::isPrintable);
-            case T61_STRING -> decode(value, ISO_8859_1, _ -> true);
-            case IA5_STRING -> decode(value, US_ASCII, _ -> true);
+            case T61_STRING -> decode(value, ISO_8859_1, c -> true);
+            case IA5_STRING -> decode(value, US_ASCII, c -> true);
             case BMP_STRING -> withoutTerminator(decode(value, UTF_16BE, CommonName::isUcs2));
             default -> throw new CharacterCodingException();
         };
