@@ -136,7 +136,7 @@ final class ClientFailureTest {
             cluster.renewalCountsByLease.put(2L, new AtomicInteger());
         }
         var renewed = new LinkedBlockingQueue<Long>();
-        var _ =
+        var first =
                 client.leases()
                         .keepAlive(
                                 1,
@@ -146,7 +146,7 @@ final class ClientFailureTest {
                                 });
         assertEquals(1, renewed.take());
 
-        var _ = client.leases().keepAlive(2, response -> renewed.add(response.getID()));
+        var second = client.leases().keepAlive(2, response -> renewed.add(response.getID()));
 
         assertEquals(2, renewed.take());
     }

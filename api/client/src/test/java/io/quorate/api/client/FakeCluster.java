@@ -136,7 +136,8 @@ public final class FakeCluster implements AutoCloseable {
                             timer,
                             Deadline.getSystemTicker());
             var local =
-                    new InProcessServer(grpc, (_, request, _) -> request instanceof RangeRequest);
+                    new InProcessServer(
+                            grpc, (method, request, headers) -> request instanceof RangeRequest);
             channelsByEndpoint.put(
                     endpoint(), new InProcessChannel(() -> Optional.of(local), () -> false));
         }
