@@ -5,7 +5,6 @@ import org.jspecify.annotations.NullMarked;
 module io.quorate.packager {
     requires static transitive org.jspecify;
     requires io.quorate.api.common;
-    requires io.quorate.api.proto;
     requires io.quorate.cli;
     requires io.quorate.spi.plugin;
     requires org.snakeyaml.engine;

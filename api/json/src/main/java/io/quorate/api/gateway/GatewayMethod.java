@@ -15,7 +15,7 @@ import io.quorate.api.http.BufferedBody;
 import io.quorate.api.json.GatewayJson;
 import io.quorate.api.json.JsonException;
 import io.quorate.api.json.JsonValueScanner;
-import io.quorate.api.proto.ParsedSize;
+import io.quorate.api.proto.memory.ParsedSize;
 
 import java.util.function.LongPredicate;
 

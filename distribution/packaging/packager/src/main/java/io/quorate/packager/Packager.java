@@ -4,7 +4,7 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.quorate.api.common.DurableFiles;
-import io.quorate.api.proto.EtcdRelease;
+import io.quorate.api.common.EtcdRelease;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;

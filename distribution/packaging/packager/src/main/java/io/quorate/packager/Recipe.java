@@ -2,7 +2,7 @@ package io.quorate.packager;
 
 import static java.util.Objects.requireNonNull;
 
-import io.quorate.api.proto.EtcdRelease;
+import io.quorate.api.common.EtcdRelease;
 import io.quorate.cli.system.DistributionConfig;
 
 import org.jspecify.annotations.Nullable;

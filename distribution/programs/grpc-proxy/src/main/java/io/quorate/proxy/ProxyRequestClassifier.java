@@ -6,7 +6,7 @@ import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServiceDescriptor;
 import io.quorate.api.http.memory.ServerMemory;
-import io.quorate.api.proto.ParsedSize;
+import io.quorate.api.proto.memory.ParsedSize;
 
 import java.util.HashMap;
 import java.util.Map;

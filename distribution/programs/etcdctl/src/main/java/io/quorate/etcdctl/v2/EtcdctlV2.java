@@ -1,6 +1,6 @@
 package io.quorate.etcdctl.v2;
 
-import io.quorate.api.proto.EtcdRelease;
+import io.quorate.api.common.EtcdRelease;
 import io.quorate.cli.Command;
 import io.quorate.cli.flag.Flag;
 import io.quorate.cli.flag.FlagType;

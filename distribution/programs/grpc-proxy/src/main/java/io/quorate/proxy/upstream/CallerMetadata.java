@@ -1,7 +1,7 @@
 package io.quorate.proxy.upstream;
 
 import io.grpc.Metadata;
-import io.quorate.api.proto.EtcdRelease;
+import io.quorate.api.common.EtcdRelease;
 
 /**
  * The metadata of a client's RPC that is forwarded to members.

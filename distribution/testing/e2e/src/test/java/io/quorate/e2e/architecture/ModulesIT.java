@@ -105,6 +105,28 @@ class ModulesIT {
         }
     }
 
+    /**
+     * The modules in subdirectories of {@code lib} are loaded in child layers. The compiler honors
+     * a qualified export to such a module, but the JVM ignores it.
+     */
+    @Test
+    void noQualifiedExportTargetsAChildLayer() throws IOException {
+        ModuleFinder childLayers;
+        try (Stream<Path> files = Files.list(Binaries.home().resolve("lib"))) {
+            childLayers = ModuleFinder.of(files.filter(Files::isDirectory).toArray(Path[]::new));
+        }
+        assertFalse(childLayers.findAll().isEmpty());
+        for (ModuleDescriptor module : quorateModules()) {
+            for (ModuleDescriptor.Exports exports : module.exports()) {
+                for (String target : exports.targets()) {
+                    assertTrue(
+                            childLayers.find(target).isEmpty(),
+                            exports.source() + " is not accessible to " + target + " at run time");
+                }
+            }
+        }
+    }
+
     @Test
     void noPackageIsSplitAcrossJars() throws Exception {
         Process process =

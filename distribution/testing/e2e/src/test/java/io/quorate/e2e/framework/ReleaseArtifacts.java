@@ -3,8 +3,8 @@ package io.quorate.e2e.framework;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.api.common.EtcdRelease;
 import io.quorate.api.common.JsonReader;
-import io.quorate.api.proto.EtcdRelease;
 
 import java.io.IOException;
 import java.nio.file.Files;

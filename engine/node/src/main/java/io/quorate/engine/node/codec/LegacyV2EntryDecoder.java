@@ -3,9 +3,9 @@ package io.quorate.engine.node.codec;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 
-import io.quorate.api.proto.ParsedSize;
 import io.quorate.api.proto.datadir.V2Request;
 import io.quorate.api.proto.internal.Request;
+import io.quorate.api.proto.memory.ParsedSize;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.compat.UnsupportedEntryException;
 import io.quorate.engine.state.membership.MemberJson;

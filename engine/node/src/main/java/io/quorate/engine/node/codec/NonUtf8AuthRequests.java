@@ -6,9 +6,9 @@ import com.google.protobuf.Empty;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
 
-import io.quorate.api.proto.ParsedSize;
 import io.quorate.api.proto.internal.InternalRaftRequest;
 import io.quorate.api.proto.internal.RequestHeader;
+import io.quorate.api.proto.memory.ParsedSize;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.compat.UnsupportedEntryException;
 import io.quorate.engine.state.model.Caller;

@@ -1,6 +1,6 @@
 package io.quorate.engine.node.config;
 
-import io.quorate.api.proto.EtcdRelease;
+import io.quorate.api.common.EtcdRelease;
 
 import java.io.IOException;
 import java.io.InputStream;

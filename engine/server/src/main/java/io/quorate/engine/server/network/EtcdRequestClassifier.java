@@ -4,7 +4,7 @@ import com.google.protobuf.Message;
 
 import io.grpc.MethodDescriptor;
 import io.quorate.api.http.memory.ServerMemory;
-import io.quorate.api.proto.ParsedSize;
+import io.quorate.api.proto.memory.ParsedSize;
 
 import java.util.Set;
 

@@ -2,12 +2,12 @@ package io.quorate.etcdctl.command.check;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.api.common.EtcdRelease;
 import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.AuthStatusRequest;
 import io.quorate.api.proto.ClusterGrpc;
-import io.quorate.api.proto.EtcdRelease;
 import io.quorate.api.proto.HashKVRequest;
 import io.quorate.api.proto.HashKVResponse;
 import io.quorate.api.proto.KVGrpc;

@@ -1,6 +1,6 @@
 package io.quorate.etcdctl.command.utility;
 
-import io.quorate.api.proto.EtcdRelease;
+import io.quorate.api.common.EtcdRelease;
 import io.quorate.cli.Command;
 import io.quorate.cli.CompletionScript;
 import io.quorate.cli.Program;

@@ -3,8 +3,8 @@ package io.quorate.etcdctl.command.check;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.api.common.EtcdRelease;
 import io.quorate.api.proto.DowngradeInfo;
-import io.quorate.api.proto.EtcdRelease;
 import io.quorate.api.proto.StatusResponse;
 
 import org.junit.jupiter.api.Test;

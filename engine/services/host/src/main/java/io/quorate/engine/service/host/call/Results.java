@@ -5,7 +5,7 @@ import com.google.protobuf.Message;
 import io.grpc.Drainable;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.quorate.api.proto.ParsedSize;
+import io.quorate.engine.service.extension.MessageSizes;
 import io.quorate.engine.service.host.memory.Charge;
 import io.quorate.spi.service.KeyValue;
 
@@ -46,7 +46,7 @@ final class Results {
             else serialized.transferTo(buffer);
             byte[] bytes = buffer.toByteArray();
             if (size > FREE_BYTES) {
-                reserve(charge, 2 * ParsedSize.estimate(prototype.getDescriptorForType(), bytes));
+                reserve(charge, 2 * MessageSizes.parsed(prototype, bytes));
             }
             return (T) prototype.getParserForType().parseFrom(bytes);
         } catch (IOException e) {

@@ -12,7 +12,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.quorate.api.common.PluginFailureException;
 import io.quorate.api.http.GrpcTimeout;
-import io.quorate.api.proto.ParsedSize;
+import io.quorate.engine.service.extension.MessageSizes;
 import io.quorate.engine.service.host.call.CallScope;
 import io.quorate.engine.service.host.call.MemberAccess;
 import io.quorate.engine.service.host.call.PluginRunner;
@@ -300,7 +300,7 @@ final class PluginCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
             return message.length;
         }
         return marshaller.getMessagePrototype() instanceof Message prototype
-                ? ParsedSize.estimate(prototype.getDescriptorForType(), message)
+                ? MessageSizes.parsed(prototype, message)
                 : LITE_MESSAGE_EXPANSION * message.length;
     }
 

@@ -1,4 +1,4 @@
-package io.quorate.api.proto;
+package io.quorate.api.proto.memory;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -7,6 +7,12 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.DescriptorProtos.FileOptions;
 import com.google.protobuf.Message;
+
+import io.quorate.api.proto.Compare;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RequestOp;
+import io.quorate.api.proto.StatusRequest;
+import io.quorate.api.proto.TxnRequest;
 
 import org.junit.jupiter.api.Test;
 

@@ -1,4 +1,4 @@
-package io.quorate.api.proto;
+package io.quorate.api.common;
 
 /** The etcd release whose API, behavior and output the server and the tools reproduce. */
 public final class EtcdRelease {

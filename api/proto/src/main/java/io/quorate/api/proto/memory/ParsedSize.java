@@ -1,9 +1,11 @@
-package io.quorate.api.proto;
+package io.quorate.api.proto.memory;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.WireFormat;
+
+import io.quorate.api.proto.RequestOp;
 
 import java.io.IOException;
 
