@@ -5,10 +5,9 @@ import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.common.ConfigException;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.server.LibraryVersions;
-import io.quorate.engine.server.ManagedServer;
-import io.quorate.engine.server.Server;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.server.config.ConfigLoader;
+import io.quorate.server.internal.RunningServer;
 import io.quorate.spi.storage.StorageException;
 
 import org.jspecify.annotations.Nullable;
@@ -18,7 +17,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
 import java.util.function.Consumer;
 
 /**
@@ -41,42 +39,25 @@ import java.util.function.Consumer;
  * they may block, throw or close the member.
  */
 public final class QuorateServer implements AutoCloseable {
-    private final CompletableFuture<Void> ready;
-
-    private final CompletableFuture<Void> terminated = new CompletableFuture<>();
     private final LeadershipEvents events;
-    private final Server server;
+    private final RunningServer server;
 
     /** The node that was last ready. Automatic membership can replace it. */
     private volatile @Nullable Node node;
 
-    private volatile boolean stopping;
-
-    private QuorateServer(
-            ServerConfig config, Consumer<Node> beforeServing, LeadershipEvents events) {
-        this.events = events;
-        this.server = ManagedServer.start(config, beforeServing.andThen(this::observe));
-        this.ready = server.ready();
-        Thread.ofPlatform()
-                .daemon(false)
-                .name("quorate-member")
-                .start(() -> awaitTermination(config.launch().embedded()));
+    /** Starts a member. Tests use {@code beforeServing} to reach its node. */
+    QuorateServer(
+            ServerConfig config,
+            Consumer<Node> beforeServing,
+            List<Consumer<Leadership>> listeners) {
+        this.events = new LeadershipEvents(listeners);
+        this.server =
+                RunningServer.start(config, beforeServing.andThen(this::observe), events::close);
     }
 
     /** Returns a builder with etcd's defaults. */
     public static Builder builder() {
         return new Builder();
-    }
-
-    /**
-     * Starts the member of {@code bin/etcd}, which also has environment variables and an
-     * installation to load its configuration from. Internal, like the types of its parameters.
-     *
-     * @hidden
-     */
-    @SuppressWarnings("exports")
-    public static QuorateServer start(ServerConfig config, Consumer<Node> beforeServing) {
-        return new QuorateServer(config, beforeServing, new LeadershipEvents(List.of()));
     }
 
     private void observe(Node readyNode) {
@@ -87,25 +68,12 @@ public final class QuorateServer implements AutoCloseable {
                 .onLeaderChange(leaderId -> events.publish(new Leadership(memberId, leaderId)));
     }
 
-    private void awaitTermination(boolean embedded) {
-        Throwable failure = server.terminated().handle((_, thrown) -> thrown).join();
-        stopping = true;
-        try (events) {
-            // bin/etcd halts instead.
-            if (embedded) server.close();
-        } catch (RuntimeException | Error e) {
-            if (failure == null) failure = e;
-        }
-        if (failure == null) terminated.complete(null);
-        else terminated.completeExceptionally(failure);
-    }
-
     /**
      * Returns a new future that completes when the member first serves requests, which requires a
      * quorum. It fails if the member stops before that.
      */
     public CompletableFuture<Void> ready() {
-        return isolate(ready);
+        return server.ready();
     }
 
     /**
@@ -114,18 +82,7 @@ public final class QuorateServer implements AutoCloseable {
      * the cluster. After a fatal error, such as a disk failure, it fails with that error.
      */
     public CompletableFuture<Void> terminated() {
-        return isolate(terminated);
-    }
-
-    /**
-     * Returns a copy whose stages delay neither the completing thread nor those of other copies.
-     */
-    private static CompletableFuture<Void> isolate(CompletableFuture<Void> future) {
-        return future.isDone()
-                ? future.copy()
-                : future.whenCompleteAsync(
-                        (_, _) -> {},
-                        Thread.ofPlatform().daemon(false).name("quorate-callback")::start);
+        return server.terminated();
     }
 
     /**
@@ -133,7 +90,7 @@ public final class QuorateServer implements AutoCloseable {
      * blocks.
      */
     public boolean isServing() {
-        return ready.state() == Future.State.SUCCESS && leadership().leaderId() != 0 && !stopping;
+        return server.isRunning() && leadership().leaderId() != 0;
     }
 
     /** Returns the member's current view of the leader. Never blocks. */
@@ -164,9 +121,7 @@ public final class QuorateServer implements AutoCloseable {
      */
     @Override
     public void close() {
-        stopping = true;
         server.close();
-        terminated.exceptionally(_ -> null).join();
     }
 
     /**
@@ -238,7 +193,7 @@ public final class QuorateServer implements AutoCloseable {
         public QuorateServer start() {
             try {
                 LibraryVersions.check();
-                return new QuorateServer(loadConfig(), _ -> {}, new LeadershipEvents(listeners));
+                return new QuorateServer(loadConfig(), _ -> {}, listeners);
             } catch (ConfigException | StorageException e) {
                 throw new IllegalStateException(e.getMessage(), e);
             }

@@ -58,7 +58,8 @@ class HeapExhaustionIT {
     static void main(String[] flags) {
         var started = new CompletableFuture<Node>();
         var server =
-                QuorateServer.start(ConfigLoader.loadEmbedded(List.of(flags)), started::complete);
+                new QuorateServer(
+                        ConfigLoader.loadEmbedded(List.of(flags)), started::complete, List.of());
         try (Client client = server.client()) {
             client.kv().put("key", "value");
         }

@@ -142,7 +142,8 @@ class QuorateServerIT {
     void failedMemberReleasesItsDirectoryAndPortBeforeItReportsTheError() {
         var node = new CompletableFuture<Node>();
         var server =
-                QuorateServer.start(ConfigLoader.loadEmbedded(List.of(flags(0))), node::complete);
+                new QuorateServer(
+                        ConfigLoader.loadEmbedded(List.of(flags(0))), node::complete, List.of());
         put(server, "value");
 
         node.join().fail(new OutOfMemoryError("thrown by the test"));

@@ -30,12 +30,12 @@ import io.quorate.engine.server.storage.Ownership;
 import io.quorate.etcd.flags.HelpText;
 import io.quorate.etcd.logging.Log;
 import io.quorate.plugins.PluginsCommand;
-import io.quorate.server.QuorateServer;
 import io.quorate.server.config.CommandLine;
 import io.quorate.server.config.CommandLine.Arguments;
 import io.quorate.server.config.ConfigLoader;
 import io.quorate.server.config.DistributionDefaults;
 import io.quorate.server.config.EnvironmentVariables.ShadowedVariableException;
+import io.quorate.server.internal.RunningServer;
 import io.quorate.spi.storage.StorageException;
 
 import java.io.IOException;
@@ -219,10 +219,10 @@ public final class Launcher {
         JavaMonitoring.logIgnoredOptions(environment, log);
         if (!checkOwnership(MemberLayout.of(config))) return EXIT_FAILURE;
         var hookAdded = new CompletableFuture<Void>();
-        QuorateServer server;
+        RunningServer server;
         try {
             server =
-                    QuorateServer.start(
+                    RunningServer.start(
                             config,
                             node -> {
                                 HeapSizer.trim(node);
@@ -314,7 +314,7 @@ public final class Launcher {
      * Shutdown hook: stops the server gracefully, then terminates the process with the signal that
      * it received.
      */
-    private void stopOnSignal(QuorateServer server) {
+    private void stopOnSignal(RunningServer server) {
         if (server.terminated().isDone()) return;
         log.info("received signal; shutting down");
         server.close();

@@ -10,9 +10,9 @@ import io.quorate.cli.flag.UsageException;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.etcd.logging.JulConfig;
 import io.quorate.etcd.logging.Log;
-import io.quorate.server.QuorateServer;
 import io.quorate.server.config.CommandLine;
 import io.quorate.server.config.ConfigLoader;
+import io.quorate.server.internal.RunningServer;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -54,13 +54,13 @@ public final class AotWarmup {
     public static void main(String[] args) throws Exception {
         JulConfig.install();
         Path directory = Files.createTempDirectory("quorate-warmup");
-        List<QuorateServer> servers = new ArrayList<>();
+        List<RunningServer> servers = new ArrayList<>();
         try {
             Optional<CertificateFiles> certificateFiles = createCertificate(directory);
             List<Member> members = allocateMembers();
             for (Member member : members) {
                 servers.add(
-                        QuorateServer.start(
+                        RunningServer.start(
                                 serverConfig(member, members, certificateFiles, directory),
                                 _ -> {}));
             }
@@ -71,7 +71,7 @@ public final class AotWarmup {
             // yields a useful cache.
             Log.process().warn("AOT training run ended early", "error", e);
         } finally {
-            servers.forEach(QuorateServer::close);
+            servers.forEach(RunningServer::close);
             deleteTree(directory);
         }
     }
