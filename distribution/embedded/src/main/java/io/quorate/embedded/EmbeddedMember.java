@@ -22,12 +22,12 @@ import java.util.stream.Collectors;
 final class EmbeddedMember {
     private final String name;
     private final String endpoint;
-    private final List<String> flags;
+    private final List<Map.Entry<String, Object>> flags;
 
     /** Null while the member is stopped. */
     private @Nullable RunningMember server;
 
-    private EmbeddedMember(String name, String endpoint, List<String> flags) {
+    private EmbeddedMember(String name, String endpoint, List<Map.Entry<String, Object>> flags) {
         this.name = name;
         this.endpoint = endpoint;
         this.flags = flags;
@@ -41,7 +41,7 @@ final class EmbeddedMember {
      */
     static List<EmbeddedMember> initialMembers(
             int size, String storage, Path directory, EmbeddedOptions options, Path pluginsDir) {
-        List<String> userFlags = options.install(pluginsDir);
+        List<Map.Entry<String, Object>> userFlags = options.install(pluginsDir);
         Map<String, String> peerUrlsByName = new LinkedHashMap<>();
         for (int i = 0; i < size; i++) {
             peerUrlsByName.put("member-" + i, freeUrl(options.scheme("peer-")));
@@ -56,19 +56,19 @@ final class EmbeddedMember {
         peerUrlsByName.forEach((name, peerUrl) -> {
             String clientUrl = freeUrl(options.scheme(""));
             Path dataDir = size == 1 ? directory : directory.resolve(name);
-            List<String> flags =
+            List<Map.Entry<String, Object>> flags =
                     new ArrayList<>(
                             List.of(
-                                    "--name=" + name,
-                                    "--data-dir=" + dataDir,
-                                    "--listen-peer-urls=" + peerUrl,
-                                    "--initial-advertise-peer-urls=" + peerUrl,
-                                    "--listen-client-urls=" + clientUrl,
-                                    "--advertise-client-urls=" + clientUrl,
-                                    "--initial-cluster=" + initialCluster,
-                                    "--initial-cluster-token=" + token,
-                                    "--storage-log=" + storage,
-                                    "--storage-state=" + storage));
+                                    Map.entry("name", name),
+                                    Map.entry("data-dir", dataDir),
+                                    Map.entry("listen-peer-urls", peerUrl),
+                                    Map.entry("initial-advertise-peer-urls", peerUrl),
+                                    Map.entry("listen-client-urls", clientUrl),
+                                    Map.entry("advertise-client-urls", clientUrl),
+                                    Map.entry("initial-cluster", initialCluster),
+                                    Map.entry("initial-cluster-token", token),
+                                    Map.entry("storage-log", storage),
+                                    Map.entry("storage-state", storage)));
             flags.addAll(userFlags);
             members.add(new EmbeddedMember(name, clientUrl, flags));
         });

@@ -6,6 +6,7 @@ import java.net.URI;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -26,10 +27,10 @@ public final class EmbeddedOptions {
                     "initial-advertise-peer-urls",
                     "initial-cluster");
 
-    private final List<String> flags;
+    private final List<Map.Entry<String, Object>> flags;
     private final List<List<Path>> plugins;
 
-    private EmbeddedOptions(List<String> flags, List<List<Path>> plugins) {
+    private EmbeddedOptions(List<Map.Entry<String, Object>> flags, List<List<Path>> plugins) {
         this.flags = flags;
         this.plugins = plugins;
     }
@@ -40,16 +41,54 @@ public final class EmbeddedOptions {
      * peers.
      *
      * @param flag the name without leading dashes, such as {@code max-txn-ops}
-     * @param value an object whose {@code toString} has the flag's syntax
+     * @param value the text that would follow the flag on a command line
      * @throws IllegalArgumentException for a flag that sets a member's name, directory or ports
      */
-    public EmbeddedOptions with(String flag, Object value) {
+    public EmbeddedOptions with(String flag, String value) {
+        return withValue(flag, value);
+    }
+
+    /** Like {@link #with(String, String)}, for a number in the flag's own unit. */
+    public EmbeddedOptions with(String flag, long value) {
+        return with(flag, Long.toString(value));
+    }
+
+    /** Like {@link #with(String, String)}, for {@code true} or {@code false}. */
+    public EmbeddedOptions with(String flag, boolean value) {
+        return with(flag, Boolean.toString(value));
+    }
+
+    /**
+     * Like {@link #with(String, String)}, for a duration. If the flag takes a number of
+     * milliseconds or seconds, as {@code election-timeout} does, the value is converted and must be
+     * a whole number of that unit.
+     */
+    public EmbeddedOptions with(String flag, Duration value) {
+        return withValue(flag, value);
+    }
+
+    /** Like {@link #with(String, String)}, for a path of the default file system. */
+    public EmbeddedOptions with(String flag, Path value) {
+        return withValue(flag, value);
+    }
+
+    /**
+     * Like {@link #with(String, String)}, for a list. The elements are joined with commas, and must
+     * not contain any. A flag for plugin settings, such as {@code storage-setting}, is repeated for
+     * each element instead.
+     */
+    public EmbeddedOptions with(String flag, List<String> values) {
+        return withValue(flag, List.copyOf(values));
+    }
+
+    /** Keeps the value as it is, because only the server knows the syntax of each flag. */
+    private EmbeddedOptions withValue(String flag, Object value) {
         if (ASSIGNED_FLAGS.contains(flag)) {
             throw new IllegalArgumentException(
                     "the embedded server assigns --" + flag + "; remove it, or use QuorateServer");
         }
         return new EmbeddedOptions(
-                append(flags, "--" + flag + "=" + Objects.requireNonNull(value, flag)), plugins);
+                append(flags, Map.entry(flag, Objects.requireNonNull(value, flag))), plugins);
     }
 
     /**
@@ -84,12 +123,15 @@ public final class EmbeddedOptions {
 
     /** Returns the URL scheme for the TLS flags that begin with a prefix. */
     String scheme(String prefix) {
-        String tlsFlag = "--" + prefix + "(cert-file=.+|auto-tls=(?i:true|t|1))";
-        return flags.stream().anyMatch(flag -> flag.matches(tlsFlag)) ? "https" : "http";
+        String tlsFlag = prefix + "(cert-file=.+|auto-tls=(?i:true|t|1))";
+        boolean secure =
+                flags.stream()
+                        .anyMatch(flag -> (flag.getKey() + "=" + flag.getValue()).matches(tlsFlag));
+        return secure ? "https" : "http";
     }
 
     /** Copies the plugins to an empty directory, and returns the flags of a member. */
-    List<String> install(Path pluginsDir) {
+    List<Map.Entry<String, Object>> install(Path pluginsDir) {
         try {
             for (List<Path> plugin : plugins) {
                 Path directory = Files.createTempDirectory(pluginsDir, "plugin");
@@ -104,7 +146,7 @@ public final class EmbeddedOptions {
         } catch (IOException e) {
             throw new UncheckedIOException("cannot install a plugin: " + e, e);
         }
-        return plugins.isEmpty() ? flags : append(flags, "--plugins-dir=" + pluginsDir);
+        return plugins.isEmpty() ? flags : append(flags, Map.entry("plugins-dir", pluginsDir));
     }
 
     private static void pack(Path classes, Path jar) throws IOException {

@@ -13,6 +13,7 @@ import io.quorate.spi.storage.StorageException;
 import org.jspecify.annotations.Nullable;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -147,12 +148,57 @@ public final class QuorateServer implements AutoCloseable {
 
         /**
          * Sets a flag. With {@code none} for {@code listen-client-urls}, no client port is opened.
+         * {@link #start} rejects an unknown flag and an invalid value.
          *
          * @param flag the name without leading dashes, such as {@code data-dir}
-         * @param value an object whose {@code toString} has the flag's syntax, such as a path
+         * @param value the text that would follow the flag on a command line
          */
-        public Builder set(String flag, Object value) {
+        public Builder set(String flag, String value) {
+            Objects.requireNonNull(flag, "flag");
             return flags("--" + flag + "=" + Objects.requireNonNull(value, flag));
+        }
+
+        /** Sets a flag to a number in the flag's own unit, such as bytes or milliseconds. */
+        public Builder set(String flag, long value) {
+            return set(flag, Long.toString(value));
+        }
+
+        /** Sets a flag to {@code true} or {@code false}. */
+        public Builder set(String flag, boolean value) {
+            return set(flag, Boolean.toString(value));
+        }
+
+        /**
+         * Sets a flag to a duration. It is converted to milliseconds for {@code heartbeat-interval}
+         * and {@code election-timeout}, and to seconds for {@code auth-token-ttl}. For {@code
+         * auto-compaction-retention}, use a duration only in the {@code periodic} mode.
+         *
+         * @throws IllegalArgumentException if the flag does not take a duration, or the value is
+         *     not a whole number of the flag's unit or exceeds 292 years
+         */
+        public Builder set(String flag, Duration value) {
+            return set(flag, FlagValues.format(flag, value));
+        }
+
+        /**
+         * Sets a flag to a file or directory.
+         *
+         * @throws IllegalArgumentException if the path is not of the default file system
+         */
+        public Builder set(String flag, Path value) {
+            return set(flag, FlagValues.format(flag, value));
+        }
+
+        /**
+         * Sets a flag to a list, whose elements are joined with commas. A flag for plugin settings,
+         * such as {@code storage-setting}, is repeated for each element instead. An empty list for
+         * {@code listen-client-urls} opens no client port.
+         *
+         * @throws IllegalArgumentException if an element that would be joined contains a comma
+         */
+        public Builder set(String flag, List<String> values) {
+            FlagValues.format(flag, List.copyOf(values)).forEach(text -> set(flag, text));
+            return this;
         }
 
         /** Adds command-line arguments, such as {@code --name=a}. */
@@ -199,7 +245,8 @@ public final class QuorateServer implements AutoCloseable {
             }
         }
 
-        private ServerConfig loadConfig() {
+        /** Parses and validates the flags. */
+        ServerConfig loadConfig() {
             try {
                 return ConfigLoader.loadEmbedded(arguments);
             } catch (ConfigException e) {

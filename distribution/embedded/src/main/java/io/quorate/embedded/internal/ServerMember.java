@@ -2,7 +2,10 @@ package io.quorate.embedded.internal;
 
 import io.quorate.server.QuorateServer;
 
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Future;
 
 /**
@@ -13,10 +16,25 @@ public final class ServerMember implements RunningMember {
     private final QuorateServer server;
     private final Future<?> terminated;
 
-    /** Starts a member with these command-line arguments. */
-    public ServerMember(List<String> flags) {
-        this.server = QuorateServer.builder().flags(flags.toArray(String[]::new)).start();
+    /**
+     * Starts a member.
+     *
+     * @param flags the names and values, which are strings, durations, paths or lists of strings
+     */
+    public ServerMember(List<Map.Entry<String, Object>> flags) {
+        QuorateServer.Builder builder = QuorateServer.builder();
+        flags.forEach(flag -> set(builder, flag.getKey(), flag.getValue()));
+        this.server = builder.start();
         this.terminated = server.terminated();
+    }
+
+    private static void set(QuorateServer.Builder builder, String flag, Object value) {
+        switch (value) {
+            case Duration duration -> builder.set(flag, duration);
+            case Path path -> builder.set(flag, path);
+            case List<?> list -> builder.set(flag, list.stream().map(String.class::cast).toList());
+            default -> builder.set(flag, (String) value);
+        }
     }
 
     @Override

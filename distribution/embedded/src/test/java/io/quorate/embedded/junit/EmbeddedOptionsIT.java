@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 
 @Tag("ci")
 class EmbeddedOptionsIT {
@@ -74,13 +75,24 @@ class EmbeddedOptionsIT {
                 EmbeddedOptions.DEFAULT
                         .with("auto-tls", true)
                         .with("storage-state", "xodus")
-                        .with("election-timeout", 20_000);
+                        .with("max-txn-ops", 16)
+                        .with("election-timeout", Duration.ofSeconds(20))
+                        .with("cors", List.of("http://a.example", "http://b.example"));
         var tls = ClientTlsConfig.forCaFile(directory.resolve("fixtures/client/cert.pem"));
         try (var server = EmbeddedServer.onDisk(directory, options);
                 Client client = Client.connect(config(server).withTls(tls))) {
             assertTrue(server.endpoint().startsWith("https://"));
             assertEquals(2, client.kv().put("a", "b").getHeader().getRevision());
         }
+    }
+
+    @Test
+    void durationIsCheckedAgainstTheUnitOfItsFlag() {
+        var options = EmbeddedOptions.DEFAULT.with("auth-token-ttl", Duration.ofMillis(1500));
+        var e =
+                assertThrows(
+                        IllegalArgumentException.class, () -> EmbeddedServer.inMemory(options));
+        assertTrue(e.getMessage().contains("multiple of 1s"), e::toString);
     }
 
     @Test
