@@ -39,6 +39,7 @@ module io.quorate.api.proto {
             io.quorate.engine.formats,
             io.quorate.engine.node;
 
+    // The service host is in a child layer, and uses this package through the engine.
     exports io.quorate.api.proto.memory to
             io.quorate.api.json,
             io.quorate.engine.node,
