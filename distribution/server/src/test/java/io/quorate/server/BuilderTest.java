@@ -98,8 +98,8 @@ class BuilderTest {
 
     @Test
     void listIsJoinedWithCommas() {
-        builder.set("host-whitelist", List.of("a", "b"));
-        assertEquals(List.of("a", "b"), valueOf("host-whitelist"));
+        builder.set("peer-cert-allowed-cn", List.of("a", "b"));
+        assertEquals(List.of("a", "b"), valueOf("peer-cert-allowed-cn"));
     }
 
     @Test

@@ -77,7 +77,7 @@ class EmbeddedOptionsIT {
                         .with("storage-state", "xodus")
                         .with("max-txn-ops", 16)
                         .with("election-timeout", Duration.ofSeconds(20))
-                        .with("cors", List.of("http://a.example", "http://b.example"));
+                        .with("cors", List.of("http://a:80", "http://b:80"));
         var tls = ClientTlsConfig.forCaFile(directory.resolve("fixtures/client/cert.pem"));
         try (var server = EmbeddedServer.onDisk(directory, options);
                 Client client = Client.connect(config(server).withTls(tls))) {
