@@ -28,7 +28,9 @@ final class InProcessGet {
                         .with(LISTEN_CLIENT_URLS, url)
                         .with(ADVERTISE_CLIENT_URLS, url);
         try (var server = EtcdServer.start(config);
-                var local = Client.connect(ClientConfig.inProcess(), server.channel());
+                var local =
+                        Clients.over(
+                                new RpcClient(ClientConfig.builder().build(), server.channel()));
                 var remote =
                         Client.connect(ClientConfig.of(server.clientUrls().getFirst().text()))) {
             local.kv().put("key", "x".repeat(256));

@@ -16,7 +16,7 @@ import java.util.Optional;
  */
 public final class TokenDiscoveryProvider extends RegistryDiscoveryProvider {
     private static final Duration MAX_TIMEOUT = Duration.ofHours(1);
-    private static final Duration RETRY_BACKOFF = Duration.ofMillis(500);
+    private static final Duration GRPC_KEEP_ALIVE_TIMEOUT = Duration.ofSeconds(20);
 
     @Override
     public String name() {
@@ -60,19 +60,25 @@ public final class TokenDiscoveryProvider extends RegistryDiscoveryProvider {
         String user = settings.getSecret("user");
         String password = settings.getSecret("password");
         try {
-            ClientConfig config = ClientConfig.of("127.0.0.1:2379");
-            if (tls.isPresent()) config = config.withTls(tls.get());
+            ClientConfig.Builder config =
+                    ClientConfig.builder()
+                            .endpoints(endpoints)
+                            .connectTimeout(dialTimeout)
+                            .callTimeout(requestTimeout)
+                            .retryTimeout(requestTimeout)
+                            .keepAlive(
+                                    keepAliveTime,
+                                    keepAliveTimeout.isZero()
+                                            ? GRPC_KEEP_ALIVE_TIMEOUT
+                                            : keepAliveTimeout);
+            tls.ifPresent(config::tls);
             int colon = password.isEmpty() ? user.indexOf(':') : -1;
             if (!user.isEmpty()) {
-                config =
-                        config.withCredentials(
-                                colon < 0 ? user : user.substring(0, colon),
-                                colon < 0 ? password : user.substring(colon + 1));
+                config.credentials(
+                        colon < 0 ? user : user.substring(0, colon),
+                        colon < 0 ? password : user.substring(colon + 1));
             }
-            return config.withEndpoints(endpoints)
-                    .withTimeouts(dialTimeout, requestTimeout)
-                    .withKeepAlive(keepAliveTime, keepAliveTimeout)
-                    .withRetries(Integer.MAX_VALUE, RETRY_BACKOFF);
+            return config.build();
         } catch (IllegalArgumentException e) {
             throw new DiscoveryException("--discovery-endpoints: " + e.getMessage(), e);
         }
@@ -95,8 +101,13 @@ public final class TokenDiscoveryProvider extends RegistryDiscoveryProvider {
         boolean useTls = cert.isPresent() || caFile.isPresent() || !insecureTransport || skipVerify;
         return useTls
                 ? Optional.of(
-                        new ClientTlsConfig(
-                                caFile, cert, key, skipVerify, Optional.empty(), passphraseFile))
+                        ClientTlsConfig.builder()
+                                .trustedCa(caFile.orElse(null))
+                                .certificate(cert.orElse(null))
+                                .key(key.orElse(null))
+                                .insecureSkipVerify(skipVerify)
+                                .keyPassphraseFile(passphraseFile.orElse(null))
+                                .build())
                 : Optional.empty();
     }
 

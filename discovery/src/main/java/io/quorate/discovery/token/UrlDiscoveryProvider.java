@@ -74,10 +74,10 @@ public final class UrlDiscoveryProvider extends RegistryDiscoveryProvider {
      * @param caFile the CA file for verifying the server; empty for the system roots
      */
     private static TlsLayer tlsLayer(String caFile) {
-        Optional<Path> file = caFile.isEmpty() ? Optional.empty() : Optional.of(Path.of(caFile));
-        ClientTlsConfig tls =
-                new ClientTlsConfig(
-                        file, Optional.empty(), Optional.empty(), false, Optional.empty());
+        var tls =
+                ClientTlsConfig.builder()
+                        .trustedCa(caFile.isEmpty() ? null : Path.of(caFile))
+                        .build();
         try {
             return TlsLayer.of(tls.context().getSocketFactory());
         } catch (IOException | GeneralSecurityException e) {

@@ -5,9 +5,12 @@ import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Client;
+import io.quorate.api.client.CompactedException;
 import io.quorate.api.client.Watch;
 import io.quorate.api.client.WatchCanceledException;
 import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.client.internal.Clients;
+import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RangeRequest.SortOrder;
 import io.quorate.api.proto.RangeRequest.SortTarget;
@@ -34,7 +37,7 @@ final class V3DiscoveryRegistry implements DiscoveryRegistry {
     private final String membersPrefix;
 
     V3DiscoveryRegistry(ClientConfig config, String token) {
-        this.client = Client.connect(config);
+        this.client = Clients.over(new RpcClient(config, RpcClient.Profile.TOOL));
         this.sizeKey = "/_etcd/registry/" + token + "/_config/size";
         this.membersPrefix = "/_etcd/registry/" + token + "/members/";
     }
@@ -90,7 +93,7 @@ final class V3DiscoveryRegistry implements DiscoveryRegistry {
         callAndTranslateErrors(() -> {
             try (Watch watch = client.watch(request)) {
                 return watch.next();
-            } catch (WatchCanceledException e) {
+            } catch (CompactedException | WatchCanceledException e) {
                 // Most likely the revision was compacted after a change, so the caller must read
                 // again.
                 return Optional.empty();

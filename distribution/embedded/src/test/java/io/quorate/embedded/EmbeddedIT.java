@@ -41,7 +41,12 @@ import java.util.function.Supplier;
 class EmbeddedIT {
     private static Client connect(String endpoint) {
         Duration timeout = Duration.ofMinutes(1);
-        return Client.connect(ClientConfig.of(endpoint).withTimeouts(timeout, timeout));
+        return Client.connect(
+                ClientConfig.builder()
+                        .endpoints(endpoint)
+                        .connectTimeout(timeout)
+                        .callTimeout(timeout)
+                        .build());
     }
 
     /** Puts a value, retrying if the request fails because of a leader election. */

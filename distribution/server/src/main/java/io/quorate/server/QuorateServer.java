@@ -2,6 +2,8 @@ package io.quorate.server;
 
 import io.quorate.api.client.Client;
 import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.client.internal.Clients;
+import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.common.ConfigException;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.server.LibraryVersions;
@@ -101,7 +103,7 @@ public final class QuorateServer implements AutoCloseable {
 
     /** Creates a client without credentials; see {@link #client(ClientConfig)}. */
     public Client client() {
-        return client(ClientConfig.inProcess());
+        return client(ClientConfig.builder().build());
     }
 
     /**
@@ -109,10 +111,11 @@ public final class QuorateServer implements AutoCloseable {
      * it among threads, and close it when done. Its requests wait until the member is ready, and
      * pass the same authorization, admission, audit and limits as any other.
      *
-     * @param config credentials and timeouts, added to {@link ClientConfig#inProcess}
+     * @param config credentials, timeouts and size limits; its endpoints and TLS settings are
+     *     ignored
      */
     public Client client(ClientConfig config) {
-        return Client.connect(config, server.channel());
+        return Clients.over(new RpcClient(config, server.channel()));
     }
 
     /**

@@ -36,7 +36,10 @@ import java.util.stream.Stream;
 /** Runs members without client ports, on the only backend and transport among the dependencies. */
 class QuorateServerIT {
     private static final ClientConfig CLIENT =
-            ClientConfig.inProcess().withTimeouts(Duration.ofMinutes(1), Duration.ofMinutes(1));
+            ClientConfig.builder()
+                    .connectTimeout(Duration.ofMinutes(1))
+                    .callTimeout(Duration.ofMinutes(1))
+                    .build();
 
     /** Below the ephemeral range, and those of the tests of other modules. */
     private static int nextPort = 9200;
@@ -76,7 +79,8 @@ class QuorateServerIT {
         QuorateServer server = start(member(0).configFile(file));
 
         assertFails(StatusRuntimeException.class, "user name is empty", () -> put(server, "value"));
-        try (Client root = server.client(CLIENT.withCredentials("root", "secret"))) {
+        try (Client root =
+                server.client(CLIENT.toBuilder().credentials("root", "secret").build())) {
             var listed = root.cluster().list(true).getMembers(0);
             assertEquals("m0", listed.getName());
             assertEquals(List.of(), listed.getClientURLsList());

@@ -24,15 +24,11 @@ public final class AuthClient {
     public AuthenticateResponse authenticate(String user, String password) {
         return client.call(
                 AuthGrpc.getAuthenticateMethod(),
-                AuthenticateRequest.newBuilder().setName(user).setPassword(password).build(),
-                RetryPolicy.NON_IDEMPOTENT);
+                AuthenticateRequest.newBuilder().setName(user).setPassword(password).build());
     }
 
     /** Returns whether authentication is enabled, and the revision of the auth store. */
     public AuthStatusResponse status() {
-        return client.call(
-                AuthGrpc.getAuthStatusMethod(),
-                AuthStatusRequest.getDefaultInstance(),
-                RetryPolicy.NON_IDEMPOTENT);
+        return client.call(AuthGrpc.getAuthStatusMethod(), AuthStatusRequest.getDefaultInstance());
     }
 }

@@ -36,8 +36,7 @@ public final class ClusterClient {
     public MemberListResponse list(boolean linearizable) {
         return client.call(
                 ClusterGrpc.getMemberListMethod(),
-                MemberListRequest.newBuilder().setLinearizable(linearizable).build(),
-                RetryPolicy.IDEMPOTENT);
+                MemberListRequest.newBuilder().setLinearizable(linearizable).build());
     }
 
     /**
@@ -51,32 +50,28 @@ public final class ClusterClient {
                 MemberAddRequest.newBuilder()
                         .addAllPeerURLs(peerUrls)
                         .setIsLearner(isLearner)
-                        .build(),
-                RetryPolicy.NON_IDEMPOTENT);
+                        .build());
     }
 
     /** Removes the member with the given ID. */
     public MemberRemoveResponse remove(long id) {
         return client.call(
                 ClusterGrpc.getMemberRemoveMethod(),
-                MemberRemoveRequest.newBuilder().setID(id).build(),
-                RetryPolicy.NON_IDEMPOTENT);
+                MemberRemoveRequest.newBuilder().setID(id).build());
     }
 
     /** Replaces the peer URLs of the member with the given ID. */
     public MemberUpdateResponse update(long id, List<String> peerUrls) {
         return client.call(
                 ClusterGrpc.getMemberUpdateMethod(),
-                MemberUpdateRequest.newBuilder().setID(id).addAllPeerURLs(peerUrls).build(),
-                RetryPolicy.NON_IDEMPOTENT);
+                MemberUpdateRequest.newBuilder().setID(id).addAllPeerURLs(peerUrls).build());
     }
 
     /** Promotes a learner to a voting member. */
     public MemberPromoteResponse promote(long id) {
         return client.call(
                 ClusterGrpc.getMemberPromoteMethod(),
-                MemberPromoteRequest.newBuilder().setID(id).build(),
-                RetryPolicy.NON_IDEMPOTENT);
+                MemberPromoteRequest.newBuilder().setID(id).build());
     }
 
     /** Replaces the client's endpoints with the client URLs of all started voting members. */

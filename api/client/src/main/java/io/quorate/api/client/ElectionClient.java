@@ -2,7 +2,6 @@ package io.quorate.api.client;
 
 import com.google.protobuf.ByteString;
 
-import io.quorate.api.proto.election.CampaignRequest;
 import io.quorate.api.proto.election.CampaignResponse;
 import io.quorate.api.proto.election.ElectionGrpc;
 import io.quorate.api.proto.election.LeaderKey;
@@ -10,14 +9,13 @@ import io.quorate.api.proto.election.LeaderRequest;
 import io.quorate.api.proto.election.LeaderResponse;
 import io.quorate.api.proto.election.ProclaimRequest;
 import io.quorate.api.proto.election.ProclaimResponse;
-import io.quorate.api.proto.election.ResignRequest;
 import io.quorate.api.proto.election.ResignResponse;
 
 import java.time.Duration;
 
 /**
- * Client for the server-side Election service. Thread-safe. See {@link Client} for blocking and
- * error handling.
+ * Elections on leases that the caller manages. They use the keys of etcd's Election service.
+ * Thread-safe. See {@link Client} for blocking and error handling.
  */
 public final class ElectionClient {
     private final Client client;
@@ -27,8 +25,8 @@ public final class ElectionClient {
     }
 
     /**
-     * Campaigns in an election and blocks until this candidate is the leader. There is no timeout;
-     * interrupt the thread to withdraw.
+     * Campaigns in an election and blocks until this candidate is the leader. It waits, fails and
+     * withdraws like {@link LockClient#lock}.
      *
      * @param name the name of the election
      * @param leaseId the ID of the lease whose expiry or revocation ends the leadership
@@ -36,33 +34,35 @@ public final class ElectionClient {
      * @return a response with the leader key, which {@link #proclaim} and {@link #resign} require
      */
     public CampaignResponse campaign(ByteString name, long leaseId, ByteString value) {
-        return client.callWithoutDeadline(
-                ElectionGrpc.getCampaignMethod(),
-                CampaignRequest.newBuilder()
-                        .setName(name)
-                        .setLease(leaseId)
-                        .setValue(value)
-                        .build());
+        long lease = LockClient.leaseOrDefault(client, leaseId);
+        LockQueue.Entry entry = client.lockQueue().join(name, lease, value);
+        return CampaignResponse.newBuilder()
+                .setHeader(entry.awaitTurn())
+                .setLeader(
+                        LeaderKey.newBuilder()
+                                .setName(name)
+                                .setKey(entry.key())
+                                .setRev(entry.createRevision())
+                                .setLease(lease))
+                .build();
     }
 
     /** Updates the leader's value without a new election. */
     public ProclaimResponse proclaim(LeaderKey leaderKey, ByteString value) {
         return client.call(
                 ElectionGrpc.getProclaimMethod(),
-                ProclaimRequest.newBuilder().setLeader(leaderKey).setValue(value).build(),
-                RetryPolicy.NON_IDEMPOTENT);
+                ProclaimRequest.newBuilder().setLeader(leaderKey).setValue(value).build());
     }
 
     /** Returns the current leader. */
     public LeaderResponse leader(ByteString name) {
         return client.call(
-                ElectionGrpc.getLeaderMethod(),
-                LeaderRequest.newBuilder().setName(name).build(),
-                RetryPolicy.IDEMPOTENT);
+                ElectionGrpc.getLeaderMethod(), LeaderRequest.newBuilder().setName(name).build());
     }
 
     /**
-     * Streams the current leader and every later one. The stream is not resumed after a failure.
+     * Streams the current leader and every later one. If its member fails, freezes or loses the
+     * Raft leader, the stream fails with UNAVAILABLE. Call this method again to continue.
      */
     public ResponseStream<LeaderResponse> observe(ByteString name) {
         return client.stream(
@@ -71,11 +71,16 @@ public final class ElectionClient {
                 Duration.ZERO);
     }
 
-    /** Gives up leadership, so that the next candidate is elected. */
+    /**
+     * Gives up leadership, so that the next candidate is elected. Like {@link LockClient#unlock},
+     * it ignores interrupts. It does nothing if that leadership has already ended.
+     */
     public ResignResponse resign(LeaderKey leaderKey) {
-        return client.call(
-                ElectionGrpc.getResignMethod(),
-                ResignRequest.newBuilder().setLeader(leaderKey).build(),
-                RetryPolicy.NON_IDEMPOTENT);
+        if (leaderKey.getRev() <= 0)
+            throw new IllegalArgumentException("use the leader key that campaign returned");
+        var release = client.lockQueue().release(leaderKey.getKey(), leaderKey.getRev());
+        return ResignResponse.newBuilder()
+                .setHeader(Futures.awaitRelease(release, client.rpc()))
+                .build();
     }
 }

@@ -53,7 +53,7 @@ public final class KvClient {
 
     /** Reads a key or a range of keys. */
     public RangeResponse range(RangeRequest request) {
-        return client.call(KVGrpc.getRangeMethod(), request, RetryPolicy.IDEMPOTENT);
+        return client.call(KVGrpc.getRangeMethod(), request);
     }
 
     /**
@@ -72,7 +72,7 @@ public final class KvClient {
     }
 
     public PutResponse put(PutRequest request) {
-        return client.call(KVGrpc.getPutMethod(), request, RetryPolicy.NON_IDEMPOTENT);
+        return client.call(KVGrpc.getPutMethod(), request);
     }
 
     /**
@@ -86,12 +86,12 @@ public final class KvClient {
     }
 
     public DeleteRangeResponse delete(DeleteRangeRequest request) {
-        return client.call(KVGrpc.getDeleteRangeMethod(), request, RetryPolicy.NON_IDEMPOTENT);
+        return client.call(KVGrpc.getDeleteRangeMethod(), request);
     }
 
     /** Executes a transaction atomically. */
     public TxnResponse txn(TxnRequest request) {
-        return client.call(KVGrpc.getTxnMethod(), request, RetryPolicy.NON_IDEMPOTENT);
+        return client.call(KVGrpc.getTxnMethod(), request);
     }
 
     /**
@@ -102,7 +102,6 @@ public final class KvClient {
     public CompactionResponse compact(long revision, boolean physical) {
         return client.call(
                 KVGrpc.getCompactMethod(),
-                CompactionRequest.newBuilder().setRevision(revision).setPhysical(physical).build(),
-                RetryPolicy.NON_IDEMPOTENT);
+                CompactionRequest.newBuilder().setRevision(revision).setPhysical(physical).build());
     }
 }

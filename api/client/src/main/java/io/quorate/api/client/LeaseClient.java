@@ -1,6 +1,10 @@
 package io.quorate.api.client;
 
+import static java.util.Objects.requireNonNull;
+
 import io.grpc.Status;
+import io.quorate.api.client.rpc.RetryPolicy;
+import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.proto.LeaseGrantRequest;
 import io.quorate.api.proto.LeaseGrantResponse;
 import io.quorate.api.proto.LeaseGrpc;
@@ -13,6 +17,7 @@ import io.quorate.api.proto.LeaseRevokeResponse;
 import io.quorate.api.proto.LeaseTimeToLiveRequest;
 import io.quorate.api.proto.LeaseTimeToLiveResponse;
 
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
@@ -40,16 +45,33 @@ public final class LeaseClient {
     public LeaseGrantResponse grant(long ttlSeconds, long id) {
         return client.call(
                 LeaseGrpc.getLeaseGrantMethod(),
-                LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).setID(id).build(),
-                RetryPolicy.IDEMPOTENT);
+                LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).setID(id).build());
     }
 
-    /** Revokes a lease and deletes the keys attached to it. */
+    /**
+     * Revokes a lease and deletes the keys attached to it. Its keep-alives in this client report
+     * the loss first. An interrupt does not stop it, so it works in a {@code finally} block.
+     *
+     * @throws LeaseNotFoundException if the lease was gone already
+     * @throws OutcomeUnknownException if no member confirms it in time. The client keeps trying
+     *     until it is closed
+     */
     public LeaseRevokeResponse revoke(long id) {
-        return client.call(
-                LeaseGrpc.getLeaseRevokeMethod(),
-                LeaseRevokeRequest.newBuilder().setID(id).build(),
-                RetryPolicy.IDEMPOTENT);
+        renewer.onRevoke(id);
+        RpcClient rpc = client.rpc();
+        var request = LeaseRevokeRequest.newBuilder().setID(id).build();
+        var call = rpc.newCall(LeaseGrpc.getLeaseRevokeMethod(), request, RetryPolicy.PERSISTENT);
+        try {
+            // On another thread, because an interrupt can close the socket of a virtual thread.
+            return Futures.awaitRelease(
+                    CompletableFuture.supplyAsync(call::start, rpc.executor())
+                            .thenCompose(started -> started),
+                    rpc);
+        } catch (LeaseNotFoundException e) {
+            // The retry may have found the work of the first attempt.
+            if (call.hasLostAttempt()) return LeaseRevokeResponse.getDefaultInstance();
+            throw e;
+        }
     }
 
     /**
@@ -60,57 +82,57 @@ public final class LeaseClient {
     public LeaseTimeToLiveResponse timeToLive(long id, boolean includeKeys) {
         return client.call(
                 LeaseGrpc.getLeaseTimeToLiveMethod(),
-                LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(includeKeys).build(),
-                RetryPolicy.IDEMPOTENT);
+                LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(includeKeys).build());
     }
 
     /** Lists the IDs of all leases. */
     public LeaseLeasesResponse list() {
         return client.call(
-                LeaseGrpc.getLeaseLeasesMethod(),
-                LeaseLeasesRequest.getDefaultInstance(),
-                RetryPolicy.IDEMPOTENT);
+                LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.getDefaultInstance());
     }
 
     /**
      * Renews a lease once.
      *
-     * @throws io.grpc.StatusRuntimeException NOT_FOUND if the lease has expired or was revoked
+     * @throws LeaseNotFoundException if the lease has expired or was revoked
      */
     public LeaseKeepAliveResponse keepAliveOnce(long id) {
+        var request = LeaseKeepAliveRequest.newBuilder().setID(id).build();
         try (var stream =
-                client.open(LeaseGrpc.getLeaseKeepAliveMethod(), client.config().callTimeout())) {
-            stream.send(LeaseKeepAliveRequest.newBuilder().setID(id).build());
+                client.stream(
+                        LeaseGrpc.getLeaseKeepAliveMethod(),
+                        request,
+                        client.config().callTimeout())) {
             LeaseKeepAliveResponse response =
                     stream.next()
                             .orElseThrow(() ->
-                                    Status.UNAVAILABLE
-                                            .withDescription(
-                                                    "the keep-alive stream ended without a"
-                                                            + " response")
-                                            .asRuntimeException());
-            if (response.getTTL() <= 0) {
-                throw LeaseRenewer.leaseNotFoundStatus().asRuntimeException();
-            }
+                                    new RequestFailedException(
+                                            Status.UNAVAILABLE.withDescription(
+                                                    "the keep-alive stream ended without a response")));
+            if (response.getTTL() <= 0) throw new LeaseNotFoundException();
             return response;
         }
     }
 
     /**
      * Renews a lease in the background, every third of its TTL, until the returned handle is closed
-     * or the lease is lost.
+     * or the lease is lost. Blocks until the first renewal has been answered. Renewals move to
+     * another member after a tenth of the TTL without a response.
+     *
+     * @throws LeaseNotFoundException if the lease has expired or was revoked
+     * @throws RequestFailedException if the first renewal is refused, or is not answered in time
      */
     public LeaseKeepAlive keepAlive(long id) {
-        return keepAlive(id, response -> {});
+        return renewer.register(id, null);
     }
 
     /**
-     * Like {@link #keepAlive(long)}, with a callback. All leases of a client share one stream,
-     * which is reopened after a failure.
+     * Like {@link #keepAlive(long)}, with a callback.
      *
-     * @param onRenewal called after each successful renewal; must not block
+     * @param onRenewal called after each successful renewal, in order and on a thread of its own.
+     *     It may block, and then gets only the latest renewal. Its exceptions are logged
      */
     public LeaseKeepAlive keepAlive(long id, Consumer<LeaseKeepAliveResponse> onRenewal) {
-        return renewer.register(id, onRenewal);
+        return renewer.register(id, requireNonNull(onRenewal, "onRenewal"));
     }
 }

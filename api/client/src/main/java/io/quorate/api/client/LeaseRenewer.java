@@ -1,210 +1,413 @@
 package io.quorate.api.client;
 
+import static java.util.Objects.requireNonNull;
+
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.rpc.Backoff;
+import io.quorate.api.client.rpc.RetryPolicy;
+import io.quorate.api.client.rpc.RpcClient;
+import io.quorate.api.client.rpc.Statuses;
 import io.quorate.api.http.grpc.client.GrpcClientConnection;
 import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.api.proto.LeaseKeepAliveRequest;
 import io.quorate.api.proto.LeaseKeepAliveResponse;
 
+import org.jspecify.annotations.Nullable;
+
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SequencedMap;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
-import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 
 /**
- * Renews all leases of a client over one keep-alive stream. A background thread reads the stream
- * and reopens it after a failure; it exits when no leases remain. Each lease has a timer that sends
- * a renewal one third of the TTL after the last response, and reports the lease as lost if no
- * response arrives within the TTL.
+ * Renews all leases of a client, each after a third of its TTL. Normally they share one stream.
  *
- * <p>Thread-safe. The monitor is not held during I/O or callbacks.
+ * <p>A lease cannot wait until pings have exposed a frozen member. If a stream stays silent for a
+ * tenth of the TTL, the renewal is therefore also sent on a new stream, to another member. The old
+ * stream stays open until a newer one responds, because all members may merely be slow. This is a
+ * hedged request (Dean and Barroso, "The Tail at Scale", 2013).
+ *
+ * <p>Thread-safe. One lock guards all state. Nothing blocks or calls the application under it.
  */
 final class LeaseRenewer implements AutoCloseable {
-    private static final long RECONNECT_BACKOFF_MILLIS = 500;
+    /** The part of the TTL that covers clock drift, and the holder's reaction to a loss. */
+    private static final int SAFETY_MARGIN_DIVISOR = 10;
+
+    private static final int RENEWALS_PER_TTL = 3;
+    private static final int HEDGES_PER_TTL = 10;
+    private static final long MIN_HEDGE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+    /** Applies until the TTL is known. */
+    private static final long FIRST_HEDGE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private static final int MAX_STREAMS = 8;
+
+    private static final Status UNANSWERED =
+            Status.DEADLINE_EXCEEDED.withDescription(
+                    "no lease renewal was answered in time, so the lease may have expired");
 
     private static final System.Logger LOG = System.getLogger("io.quorate.api.client");
 
-    private final Client client;
-    private final Map<Long, List<Registration>> registrationsByLease = new HashMap<>();
-    private Optional<BidiStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse>> stream =
-            Optional.empty();
-    private boolean readerRunning;
+    private final ReentrantLock lock = new ReentrantLock();
+    private final RpcClient rpc;
+    private final Executor callbacks;
+    private final Backoff backoff;
+    private final Map<Long, List<Renewal>> renewalsByLease = new HashMap<>();
+
+    /** Oldest first. Renewals are sent on the last one. */
+    private final Deque<Stream> streams = new ArrayDeque<>();
+
     private boolean closed;
 
-    LeaseRenewer(Client client) {
-        this.client = client;
+    /**
+     * Creates the renewer.
+     *
+     * @param callbacks runs code of the application, with a thread for each task
+     */
+    LeaseRenewer(RpcClient rpc, Executor callbacks) {
+        this.rpc = rpc;
+        this.callbacks = callbacks;
+        this.backoff = rpc.newBackoff();
     }
 
-    static Status leaseNotFoundStatus() {
-        return Status.NOT_FOUND.withDescription("etcdserver: requested lease not found");
-    }
-
-    LeaseKeepAlive register(long id, Consumer<LeaseKeepAliveResponse> onRenewal) {
-        Registration registration = new Registration(id, onRenewal);
-        boolean startReader;
-        synchronized (this) {
-            if (closed) {
-                throw Status.CANCELLED.withDescription("the client is closed").asRuntimeException();
-            }
-            registrationsByLease.computeIfAbsent(id, key -> new ArrayList<>(1)).add(registration);
-            startReader = !readerRunning;
-            readerRunning = true;
-        }
-        if (startReader) {
-            client.listenerThreads().newThread(this::readLoop).start();
-        } else {
-            registration.sendKeepAlive();
-        }
-        return registration;
-    }
-
-    private void readLoop() {
-        while (shouldContinue()) {
-            try (var newStream = client.open(LeaseGrpc.getLeaseKeepAliveMethod(), Duration.ZERO)) {
-                List<Registration> registrations = onStreamOpened(newStream);
-                registrations.forEach(Registration::sendKeepAlive);
-                for (var response = newStream.next();
-                        response.isPresent();
-                        response = newStream.next()) {
-                    onResponse(response.get());
-                }
-            } catch (StatusRuntimeException e) {
-                // Tokens expire, and a member that has joined from a snapshot lacks earlier ones.
-                if (client.isTokenRejected(e.getStatus())) {
-                    client.invalidateToken();
-                } else if (isFatal(e.getStatus()) || client.connections().hasMemberStopped()) {
-                    failAll(e);
-                }
-            } catch (RuntimeException | Error e) {
-                failAll(GrpcClientConnection.toStatus(e).asRuntimeException());
-            }
-            backOff();
-        }
-    }
-
-    /** Returns false, and marks the reader thread as stopped, if no leases remain. */
-    private synchronized boolean shouldContinue() {
-        readerRunning = !closed && !registrationsByLease.isEmpty();
-        return readerRunning;
-    }
-
-    private static boolean isFatal(Status status) {
-        return switch (status.getCode()) {
-            case UNAUTHENTICATED, PERMISSION_DENIED, UNIMPLEMENTED, INVALID_ARGUMENT -> true;
-            case OK,
-                    CANCELLED,
-                    UNKNOWN,
-                    DEADLINE_EXCEEDED,
-                    NOT_FOUND,
-                    ALREADY_EXISTS,
-                    RESOURCE_EXHAUSTED,
-                    FAILED_PRECONDITION,
-                    ABORTED,
-                    OUT_OF_RANGE,
-                    INTERNAL,
-                    UNAVAILABLE,
-                    DATA_LOSS ->
-                    false;
-        };
-    }
-
-    private synchronized List<Registration> onStreamOpened(
-            BidiStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse> newStream) {
-        stream = Optional.of(newStream);
-        if (closed) {
-            newStream.close();
-        }
-        return allRegistrations();
-    }
-
-    private List<Registration> allRegistrations() {
-        List<Registration> registrations = new ArrayList<>();
-        registrationsByLease.values().forEach(registrations::addAll);
-        return registrations;
-    }
-
-    private void onResponse(LeaseKeepAliveResponse response) {
-        List<Registration> leaseRegistrations;
-        synchronized (this) {
-            leaseRegistrations =
-                    List.copyOf(registrationsByLease.getOrDefault(response.getID(), List.of()));
-        }
-        for (Registration registration : leaseRegistrations) {
-            registration.onResponse(response);
-        }
-    }
-
-    private synchronized void backOff() {
-        stream = Optional.empty();
-        if (closed || registrationsByLease.isEmpty()) {
-            return;
+    /** Starts to renew a lease, and blocks until the first renewal has been answered. */
+    Renewal register(long id, @Nullable Consumer<LeaseKeepAliveResponse> onRenewal) {
+        var renewal = new Renewal(id, onRenewal);
+        lock.lock();
+        try {
+            if (closed) throw new RequestFailedException(Statuses.CLIENT_CLOSED);
+            renewalsByLease.computeIfAbsent(id, key -> new ArrayList<>(1)).add(renewal);
+            renewal.onTimer();
+        } finally {
+            lock.unlock();
         }
         try {
-            wait(RECONNECT_BACKOFF_MILLIS);
-        } catch (InterruptedException e) {
-            // This thread is private and is never interrupted.
-            throw new AssertionError(e);
+            RpcClient.await(renewal.confirmed);
+            return renewal;
+        } catch (StatusRuntimeException e) {
+            renewal.close();
+            throw Failures.of(e);
         }
     }
 
-    private void failAll(StatusRuntimeException failure) {
-        List<Registration> registrations;
-        synchronized (this) {
-            registrations = allRegistrations();
+    /** Reports a lease as lost, because this client is about to revoke it. */
+    void onRevoke(long id) {
+        lock.lock();
+        try {
+            renewalsOf(id).forEach(renewal -> renewal.end(new LeaseNotFoundException()));
+        } finally {
+            lock.unlock();
         }
-        registrations.forEach(registration -> registration.complete(Optional.of(failure)));
     }
 
-    private synchronized void remove(Registration registration) {
-        List<Registration> leaseRegistrations = registrationsByLease.get(registration.id);
-        if (leaseRegistrations != null) {
-            leaseRegistrations.remove(registration);
-            if (leaseRegistrations.isEmpty()) {
-                registrationsByLease.remove(registration.id);
+    private List<Renewal> renewalsOf(long id) {
+        return List.copyOf(renewalsByLease.getOrDefault(id, List.of()));
+    }
+
+    private List<Renewal> allRenewals() {
+        return renewalsByLease.values().stream().flatMap(List::stream).toList();
+    }
+
+    private void failAll(Status status) {
+        allRenewals().forEach(renewal -> renewal.end(new RequestFailedException(status)));
+    }
+
+    /** Opens a stream after a delay, and queues all renewals on it. */
+    private void addStream(long delayNanos) {
+        if (streams.size() == MAX_STREAMS) streams.getFirst().close();
+        var stream = new Stream();
+        streams.add(stream);
+        renewalsByLease.keySet().forEach(stream::request);
+        var unused = rpc.schedule(() -> rpc.executor().execute(stream::run), delayNanos);
+    }
+
+    private void onResponse(Stream stream, LeaseKeepAliveResponse response) {
+        lock.lock();
+        try {
+            Long sentNanos = stream.unanswered.remove(response.getID());
+            if (sentNanos == null || stream.isClosed) return;
+            stream.silentSinceNanos = System.nanoTime();
+            while (streams.getFirst() != stream) streams.getFirst().close();
+            for (Renewal renewal : renewalsOf(response.getID())) {
+                if (response.getTTL() > 0) renewal.onRenewed(response, sentNanos);
+                else renewal.end(new LeaseNotFoundException());
             }
+        } finally {
+            lock.unlock();
         }
-        if (registrationsByLease.isEmpty()) {
-            // Unblocks the reader thread, which then exits.
-            stream.ifPresent(BidiStream::close);
-            notifyAll();
+    }
+
+    private void onStreamFailed(Stream stream, Status status) {
+        lock.lock();
+        try {
+            if (stream.isClosed) return;
+            boolean wasLatest = streams.getLast() == stream;
+            stream.close();
+            if (rpc.isRetryable(status, RetryPolicy.PERSISTENT) || status.isOk()) {
+                allRenewals().forEach(renewal -> renewal.lastFailure = status);
+            } else if (status.getCode() == Status.Code.PERMISSION_DENIED
+                    && !stream.unanswered.isEmpty()) {
+                // Responses are in order, so the error concerns only the first unanswered lease.
+                renewalsOf(stream.unanswered.firstEntry().getKey())
+                        .forEach(renewal -> renewal.end(new RequestFailedException(status)));
+            } else {
+                failAll(status);
+            }
+            if (wasLatest && !renewalsByLease.isEmpty()) {
+                addStream(backoff.nextDelayNanos(System.nanoTime()));
+            }
+        } finally {
+            lock.unlock();
         }
     }
 
     @Override
     public void close() {
-        List<Registration> registrations;
-        synchronized (this) {
+        lock.lock();
+        try {
             closed = true;
-            registrations = allRegistrations();
-            stream.ifPresent(BidiStream::close);
-            notifyAll();
+            failAll(Statuses.CLIENT_CLOSED);
+        } finally {
+            lock.unlock();
         }
-        registrations.forEach(registration -> registration.complete(Optional.empty()));
     }
 
-    private final class Registration implements LeaseKeepAlive {
-        private final long id;
-        private final Consumer<LeaseKeepAliveResponse> onRenewal;
-        private final CompletableFuture<Void> completion = new CompletableFuture<>();
-        private long deadlineNanos;
-        private Optional<Future<?>> timer = Optional.empty();
+    /** One keep-alive RPC. Its thread connects, logs in and sends, all of which can block. */
+    private final class Stream extends ClientCall.Listener<LeaseKeepAliveResponse> {
+        /** A time at or before the send of each lease's request, in the order of the requests. */
+        private final SequencedMap<Long, Long> unanswered = new LinkedHashMap<>();
 
-        Registration(long id, Consumer<LeaseKeepAliveResponse> onRenewal) {
+        /** At most one ID for each lease. An empty element ends the thread. */
+        private final BlockingQueue<OptionalLong> unsent = new LinkedBlockingQueue<>();
+
+        private volatile long silentSinceNanos;
+        private volatile @Nullable GrpcClientConnection connection;
+        private volatile Metadata headers = new Metadata();
+
+        /** Ends the wait for a connection, or the RPC. It does not block. */
+        private volatile Runnable canceller = () -> {};
+
+        private volatile boolean isClosed;
+
+        void request(long id) {
+            long now = System.nanoTime();
+            if (unanswered.isEmpty()) silentSinceNanos = now;
+            if (unanswered.putIfAbsent(id, now) == null) unsent.add(OptionalLong.of(id));
+        }
+
+        private void run() {
+            if (isClosed) return;
+            try {
+                var call = open();
+                for (OptionalLong id = unsent.take(); id.isPresent(); id = unsent.take()) {
+                    lock.lock();
+                    try {
+                        unanswered.replace(id.getAsLong(), System.nanoTime());
+                    } finally {
+                        lock.unlock();
+                    }
+                    call.sendMessage(
+                            LeaseKeepAliveRequest.newBuilder().setID(id.getAsLong()).build());
+                }
+            } catch (StatusRuntimeException e) {
+                onStreamFailed(this, e.getStatus());
+            } catch (InterruptedException | RuntimeException | Error e) {
+                onStreamFailed(this, GrpcClientConnection.toStatus(e));
+            }
+        }
+
+        private ClientCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> open() {
+            CompletableFuture<GrpcClientConnection> connecting = rpc.connect(null);
+            setCanceller(() -> connecting.cancel(false));
+            GrpcClientConnection target = RpcClient.await(connecting);
+            silentSinceNanos = System.nanoTime();
+            connection = target;
+            headers = RpcClient.await(rpc.headers(target, true, null));
+            // As in etcd's client, also for tools: a member without a leader cannot renew.
+            RpcClient.requireLeader(headers);
+            var call =
+                    target.newCall(
+                            LeaseGrpc.getLeaseKeepAliveMethod(),
+                            CallOptions.DEFAULT.withExecutor(Runnable::run));
+            call.start(this, headers);
+            call.request(Integer.MAX_VALUE);
+            setCanceller(() -> call.cancel("closed by the caller", null));
+            return call;
+        }
+
+        private void setCanceller(Runnable action) {
+            canceller = action;
+            if (isClosed) action.run();
+        }
+
+        @Override
+        public void onMessage(LeaseKeepAliveResponse response) {
+            onResponse(this, response);
+        }
+
+        @Override
+        public void onClose(Status status, Metadata trailers) {
+            rpc.onFailure(requireNonNull(connection), headers, status);
+            onStreamFailed(this, status);
+        }
+
+        void close() {
+            isClosed = true;
+            streams.remove(this);
+            unsent.clear();
+            unsent.add(OptionalLong.empty());
+            rpc.executor().execute(canceller);
+        }
+    }
+
+    /** The renewals of one lease for one caller. */
+    final class Renewal implements LeaseKeepAlive {
+        private final long id;
+        private final @Nullable Consumer<LeaseKeepAliveResponse> listener;
+
+        /** Completes with the first renewal. Only {@link #register} waits for it. */
+        private final CompletableFuture<Boolean> confirmed = new CompletableFuture<>();
+
+        /** Completes under the lock, so its stages only hand over to another thread. */
+        private final CompletableFuture<Void> ended = new CompletableFuture<>();
+
+        private @Nullable CompletableFuture<Void> latestCompletion;
+        private long deadlineNanos;
+        private long hedgeNanos = FIRST_HEDGE_NANOS;
+        private @Nullable Future<?> timer;
+        private @Nullable Status lastFailure;
+
+        /** The response that the listener has not seen. A slow listener misses earlier ones. */
+        private @Nullable LeaseKeepAliveResponse undelivered;
+
+        private boolean delivering;
+
+        private Renewal(long id, @Nullable Consumer<LeaseKeepAliveResponse> listener) {
             this.id = id;
-            this.onRenewal = onRenewal;
-            // The TTL is unknown until the first response. etcd's client uses the same initial
-            // timeout.
-            long initialTimeoutNanos = client.config().connectTimeout().plusSeconds(1).toNanos();
-            this.deadlineNanos = System.nanoTime() + initialTimeoutNanos;
-            this.timer = scheduleTimer(initialTimeoutNanos / 2);
+            this.listener = listener;
+            // The tools wait as long for the first response as etcd's do.
+            Duration timeout =
+                    rpc.failsOver()
+                            ? rpc.giveUpTimeout()
+                            : rpc.config().connectTimeout().plusSeconds(1);
+            this.deadlineNanos = System.nanoTime() + timeout.toNanos();
+        }
+
+        /** Sends a renewal, hedges an unanswered one, or reports the loss. */
+        private void onTimer() {
+            lock.lock();
+            try {
+                if (!checkAlive()) return;
+                long now = System.nanoTime();
+                if (streams.isEmpty()) addStream(0);
+                Stream latest = streams.getLast();
+                latest.request(id);
+                if (now - latest.silentSinceNanos >= hedgeNanos) {
+                    if (latest.connection == null) latest.close();
+                    else rpc.avoid(latest.connection);
+                    addStream(0);
+                }
+                long silentNanos = now - streams.getLast().silentSinceNanos;
+                setTimer(hedgeNanos - Math.max(0, silentNanos));
+            } finally {
+                lock.unlock();
+            }
+        }
+
+        private void setTimer(long delayNanos) {
+            if (timer != null) timer.cancel(false);
+            timer =
+                    rpc.schedule(
+                            this::onTimer, Math.min(delayNanos, deadlineNanos - System.nanoTime()));
+        }
+
+        private void onRenewed(LeaseKeepAliveResponse response, long sentNanos) {
+            if (!checkAlive()) return;
+            // The longest TTL, 285 years, would overflow the sums below.
+            long ttlNanos =
+                    Math.min(TimeUnit.SECONDS.toNanos(response.getTTL()), Long.MAX_VALUE / 4);
+            long newDeadline = sentNanos + ttlNanos - ttlNanos / SAFETY_MARGIN_DIVISOR;
+            long now = System.nanoTime();
+            hedgeNanos = Math.max(ttlNanos / HEDGES_PER_TTL, MIN_HEDGE_NANOS);
+            lastFailure = null;
+            // A response that took longer than the TTL proves nothing.
+            if (newDeadline - now > 0 && (!confirmed.isDone() || newDeadline - deadlineNanos > 0)) {
+                deadlineNanos = newDeadline;
+                confirmed.complete(true);
+                deliver(response);
+            }
+            setTimer(sentNanos + ttlNanos / RENEWALS_PER_TTL - now);
+        }
+
+        private void deliver(LeaseKeepAliveResponse response) {
+            if (listener == null) return;
+            undelivered = response;
+            if (!delivering) callbacks.execute(this::runListener);
+            delivering = true;
+        }
+
+        private void runListener() {
+            for (var response = takeUndelivered(); response != null; response = takeUndelivered()) {
+                try {
+                    requireNonNull(listener).accept(response);
+                } catch (RuntimeException | Error e) {
+                    LOG.log(System.Logger.Level.ERROR, "lease keep-alive listener failed", e);
+                }
+            }
+        }
+
+        private @Nullable LeaseKeepAliveResponse takeUndelivered() {
+            lock.lock();
+            try {
+                LeaseKeepAliveResponse response = undelivered;
+                undelivered = null;
+                delivering = response != null;
+                return response;
+            } finally {
+                lock.unlock();
+            }
+        }
+
+        private boolean checkAlive() {
+            if (!ended.isDone() && deadlineNanos - System.nanoTime() <= 0) {
+                Throwable cause = lastFailure == null ? null : lastFailure.asRuntimeException();
+                end(new RequestFailedException(UNANSWERED.withCause(cause)));
+            }
+            return !ended.isDone();
+        }
+
+        private void end(@Nullable StatusRuntimeException failure) {
+            if (ended.isDone()) return;
+            if (failure == null) {
+                ended.complete(null);
+            } else {
+                confirmed.completeExceptionally(failure);
+                ended.completeExceptionally(failure);
+            }
+            if (timer != null) timer.cancel(false);
+            renewalsByLease.computeIfPresent(
+                    id,
+                    (key, renewals) ->
+                            renewals.remove(this) && renewals.isEmpty() ? null : renewals);
+            if (renewalsByLease.isEmpty()) List.copyOf(streams).forEach(Stream::close);
         }
 
         @Override
@@ -213,98 +416,39 @@ final class LeaseRenewer implements AutoCloseable {
         }
 
         @Override
+        public boolean isAlive() {
+            lock.lock();
+            try {
+                return checkAlive();
+            } finally {
+                lock.unlock();
+            }
+        }
+
+        @Override
         public CompletableFuture<Void> completion() {
-            return completion.copy();
+            lock.lock();
+            try {
+                if (!checkAlive()) return ended.copy();
+                // An application that polls must not accumulate futures.
+                if (latestCompletion == null
+                        || latestCompletion.isDone()
+                        || latestCompletion.getNumberOfDependents() > 0) {
+                    latestCompletion = ended.whenCompleteAsync((result, failure) -> {}, callbacks);
+                }
+                return latestCompletion;
+            } finally {
+                lock.unlock();
+            }
         }
 
         @Override
         public void close() {
-            complete(Optional.empty());
-        }
-
-        void sendKeepAlive() {
-            Optional<BidiStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse>> currentStream;
-            synchronized (LeaseRenewer.this) {
-                currentStream = stream;
-            }
-            currentStream.ifPresent(
-                    s -> s.send(LeaseKeepAliveRequest.newBuilder().setID(id).build()));
-        }
-
-        void onResponse(LeaseKeepAliveResponse response) {
-            if (response.getTTL() <= 0) {
-                complete(Optional.of(leaseNotFoundStatus().asRuntimeException()));
-                return;
-            }
-            long ttlNanos = TimeUnit.SECONDS.toNanos(response.getTTL());
-            synchronized (this) {
-                deadlineNanos = System.nanoTime() + ttlNanos;
-                timer.ifPresent(t -> t.cancel(false));
-                timer = scheduleTimer(ttlNanos / 3);
-            }
+            lock.lock();
             try {
-                onRenewal.accept(response);
-            } catch (RuntimeException | Error e) {
-                // A failing listener must not affect other leases.
-                LOG.log(System.Logger.Level.ERROR, "lease keep-alive listener failed", e);
-            }
-        }
-
-        private Optional<Future<?>> scheduleTimer(long delayNanos) {
-            if (completion.isDone()) {
-                return Optional.empty();
-            }
-            try {
-                return Optional.of(
-                        client.timer()
-                                .schedule(
-                                        () -> client.executor().execute(this::onTimer),
-                                        delayNanos,
-                                        TimeUnit.NANOSECONDS));
-            } catch (RejectedExecutionException e) {
-                // The client is closed, and close() completes this registration.
-                return Optional.empty();
-            }
-        }
-
-        /** Sends a renewal, or reports the lease as lost if its deadline has passed. */
-        private void onTimer() {
-            long remainingNanos;
-            synchronized (this) {
-                remainingNanos = deadlineNanos - System.nanoTime();
-            }
-            if (remainingNanos <= 0) {
-                complete(
-                        Optional.of(
-                                Status.DEADLINE_EXCEEDED
-                                        .withDescription(
-                                                "no keep-alive response within the lease TTL")
-                                        .asRuntimeException()));
-                return;
-            }
-            synchronized (this) {
-                // Reschedules before sending. Otherwise, this could cancel the timer that a fast
-                // response has just scheduled.
-                timer.ifPresent(t -> t.cancel(false));
-                // Waits half of the remaining time, which allows another attempt before the
-                // deadline without flooding the server.
-                timer =
-                        scheduleTimer(
-                                Math.max(remainingNanos / 2, TimeUnit.MILLISECONDS.toNanos(200)));
-            }
-            sendKeepAlive();
-        }
-
-        void complete(Optional<StatusRuntimeException> failure) {
-            boolean completed =
-                    failure.isPresent()
-                            ? completion.completeExceptionally(failure.get())
-                            : completion.complete(null);
-            if (completed) {
-                synchronized (this) {
-                    timer.ifPresent(t -> t.cancel(false));
-                }
-                remove(this);
+                end(null);
+            } finally {
+                lock.unlock();
             }
         }
     }

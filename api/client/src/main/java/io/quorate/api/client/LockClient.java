@@ -2,17 +2,18 @@ package io.quorate.api.client;
 
 import com.google.protobuf.ByteString;
 
-import io.quorate.api.proto.lock.LockGrpc;
-import io.quorate.api.proto.lock.LockRequest;
+import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.lock.LockResponse;
-import io.quorate.api.proto.lock.UnlockRequest;
 import io.quorate.api.proto.lock.UnlockResponse;
 
 /**
- * Client for the server-side Lock service, which uses the same keys as etcd's client-side locks.
- * Thread-safe. See {@link Client} for blocking and error handling.
+ * Locks on leases that the caller manages. They use the keys of etcd's Lock service, so they also
+ * exclude its clients. Thread-safe. See {@link Client} for blocking and error handling.
  */
 public final class LockClient {
+    /** The TTL that etcd's Lock service uses. */
+    private static final long DEFAULT_TTL_SECONDS = 60;
+
     private final Client client;
 
     LockClient(Client client) {
@@ -20,25 +21,46 @@ public final class LockClient {
     }
 
     /**
-     * Acquires a lock, blocking until it is available. There is no timeout. Interrupting the thread
-     * abandons the attempt and removes its key from the wait queue.
+     * Acquires a lock, blocking until it is available. There is no timeout. The caller keeps its
+     * place in the queue through the failure of members, outages, compactions and token expiry.
      *
-     * @param name the name of the lock
-     * @param leaseId the ID of the lease whose expiry or revocation releases the lock; 0 creates a
-     *     lease with a TTL of 60 s
+     * <p>The lock is not reentrant. Unlike in etcd's Lock service, a second call with the same
+     * lease waits for the first to be unlocked, provided that both use this client.
+     *
+     * <p>A call that fails or is interrupted leaves the queue. If no member confirms that within a
+     * second, the client keeps trying until it is closed.
+     *
+     * @param name the name of the lock. A lock named {@code a} also waits for those named {@code
+     *     a/...}, as in etcd
+     * @param leaseId the lease whose end releases the lock. The caller must {@linkplain
+     *     LeaseClient#keepAlive renew} it, and stop its work when it is lost. With 0, the lock gets
+     *     a lease of 60 s that nobody renews
      * @return a response with the ownership key, which {@link #unlock} requires
+     * @throws LeaseNotFoundException if the lease ends first
+     * @throws RequestFailedException CANCELLED after an interrupt; ABORTED if another client
+     *     deletes the waiting key
      */
     public LockResponse lock(ByteString name, long leaseId) {
-        return client.callWithoutDeadline(
-                LockGrpc.getLockMethod(),
-                LockRequest.newBuilder().setName(name).setLease(leaseId).build());
+        LockQueue.Entry entry =
+                client.lockQueue().join(name, leaseOrDefault(client, leaseId), ByteString.EMPTY);
+        return LockResponse.newBuilder().setHeader(entry.awaitTurn()).setKey(entry.key()).build();
     }
 
-    /** Releases a lock, given the ownership key that {@link #lock} returned. */
+    static long leaseOrDefault(Client client, long leaseId) {
+        return leaseId != 0 ? leaseId : client.leases().grant(DEFAULT_TTL_SECONDS).getID();
+    }
+
+    /**
+     * Releases a lock, given the ownership key that {@link #lock} returned. An interrupt does not
+     * stop it, so it works in a {@code finally} block. Call it only once, because a later {@code
+     * lock} with the same name and lease gets the same key.
+     *
+     * @throws OutcomeUnknownException if no member confirms the release in time. The client keeps
+     *     trying until it is closed
+     */
     public UnlockResponse unlock(ByteString key) {
-        return client.call(
-                LockGrpc.getUnlockMethod(),
-                UnlockRequest.newBuilder().setKey(key).build(),
-                RetryPolicy.NON_IDEMPOTENT);
+        ResponseHeader header =
+                Futures.awaitRelease(client.lockQueue().release(key, 0), client.rpc());
+        return UnlockResponse.newBuilder().setHeader(header).build();
     }
 }

@@ -36,15 +36,12 @@ public final class MaintenanceClient {
 
     /** Returns the status of the member. */
     public StatusResponse status() {
-        return client.call(
-                MaintenanceGrpc.getStatusMethod(),
-                StatusRequest.getDefaultInstance(),
-                RetryPolicy.IDEMPOTENT);
+        return client.call(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
     }
 
     /** Lists, activates or deactivates alarms. */
     public AlarmResponse alarm(AlarmRequest request) {
-        return client.call(MaintenanceGrpc.getAlarmMethod(), request, RetryPolicy.IDEMPOTENT);
+        return client.call(MaintenanceGrpc.getAlarmMethod(), request);
     }
 
     /**
@@ -53,9 +50,7 @@ public final class MaintenanceClient {
      */
     public DefragmentResponse defragment() {
         return client.call(
-                MaintenanceGrpc.getDefragmentMethod(),
-                DefragmentRequest.getDefaultInstance(),
-                RetryPolicy.NON_IDEMPOTENT);
+                MaintenanceGrpc.getDefragmentMethod(), DefragmentRequest.getDefaultInstance());
     }
 
     /**
@@ -66,16 +61,14 @@ public final class MaintenanceClient {
     public HashKVResponse hashKv(long revision) {
         return client.call(
                 MaintenanceGrpc.getHashKVMethod(),
-                HashKVRequest.newBuilder().setRevision(revision).build(),
-                RetryPolicy.IDEMPOTENT);
+                HashKVRequest.newBuilder().setRevision(revision).build());
     }
 
     /** Transfers leadership to the given member. The endpoint must be the current leader. */
     public MoveLeaderResponse moveLeader(long targetId) {
         return client.call(
                 MaintenanceGrpc.getMoveLeaderMethod(),
-                MoveLeaderRequest.newBuilder().setTargetID(targetId).build(),
-                RetryPolicy.IDEMPOTENT);
+                MoveLeaderRequest.newBuilder().setTargetID(targetId).build());
     }
 
     /**

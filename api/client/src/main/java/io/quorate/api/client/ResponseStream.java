@@ -12,8 +12,8 @@ public interface ResponseStream<RespT> extends AutoCloseable {
      * Blocks until the next message arrives.
      *
      * @return the message, or empty if the server has completed the stream successfully
-     * @throws io.grpc.StatusRuntimeException if the stream failed; CANCELLED after {@code close} or
-     *     an interrupt
+     * @throws RequestFailedException if the stream failed; CANCELLED after {@code close} or an
+     *     interrupt
      */
     Optional<RespT> next();
 

@@ -1,24 +1,28 @@
 package io.quorate.api.client;
 
+import com.google.protobuf.ByteString;
+
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.rpc.RetryPolicy;
+import io.quorate.api.client.rpc.RpcClient;
+import io.quorate.api.client.rpc.Statuses;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.WatchCreateRequest;
 import io.quorate.api.proto.WatchGrpc;
 import io.quorate.api.proto.WatchProgressRequest;
 import io.quorate.api.proto.WatchRequest;
 import io.quorate.api.proto.WatchResponse;
 
-import org.jspecify.annotations.Nullable;
-
-import java.time.Duration;
-import java.util.Objects;
+import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * A watch on a key range. If the connection is lost, the watch resumes on another member at the
- * revision after the last one delivered, so events are neither lost nor duplicated. The events of
- * one revision are never split across responses.
+ * A watch on a key range. If its member fails, freezes or loses the leader, the watch resumes on
+ * another member at the revision after the last one delivered. Events are neither lost nor
+ * repeated, and the events of one revision are never split across responses. While no member is
+ * available, the watch waits.
  *
  * <p>Each watch has its own gRPC stream. A watch that is not read buffers a bounded number of bytes
  * and applies backpressure to the server, without affecting other watches.
@@ -26,111 +30,177 @@ import java.util.concurrent.ThreadLocalRandom;
  * <p>One thread at a time may call {@link #next}; any thread may call {@link #close} and {@link
  * #requestProgress}. There is no background thread: {@code next} detects a lost connection and
  * resumes the watch.
- *
- * <pre>
- *   (open) --created--> running --events, progress--> running
- *      ^                   |
- *      +--- back off ------+ connection lost            running --canceled--> ended
- * </pre>
  */
 public final class Watch implements AutoCloseable {
-    private static final String NO_LEADER = "etcdserver: no leader";
+    /** The watch ID of the response to {@link #requestProgress}. */
+    private static final long ALL_WATCHES = -1;
+
+    /** A server wraps these errors in the cancel reason of a response. */
+    private static final List<String> RETRYABLE_REASONS =
+            List.of(
+                    Statuses.INVALID_AUTH_TOKEN,
+                    Statuses.AUTH_REVISION_OLD,
+                    Statuses.TOO_MANY_REQUESTS);
 
     private final Client client;
     private final WatchCreateRequest request;
+    private final StreamOpener<WatchRequest, WatchResponse> opener;
+    private volatile BidiStream<WatchRequest, WatchResponse> stream;
 
     /** The revision to resume from; 0 until the server has reported its current revision. */
-    private long nextRevision;
+    private volatile long nextRevision;
 
-    private long watchId;
+    // The history that the watch follows. Both are 0 before the first response.
+    private long clusterId;
+    private long highestRevision;
+
     private Optional<WatchResponse.Builder> partialResponse = Optional.empty();
-    private boolean tokenRenewed;
-    private boolean ended;
 
-    // Guarded by this.
-    private @Nullable BidiStream<WatchRequest, WatchResponse> stream;
-
-    private boolean closed;
-
-    /** Opens the watch and blocks until the server has confirmed it. */
-    Watch(Client client, WatchCreateRequest request) {
+    /**
+     * Opens the watch and blocks until the server has confirmed it.
+     *
+     * @param policy applies until then; afterwards, the watch is always persistent
+     */
+    Watch(Client client, WatchCreateRequest request, RetryPolicy policy) {
         this.client = client;
-        this.request = request;
+        this.request = request.toBuilder().clearWatchId().build();
+        this.opener = new StreamOpener<>(client.rpc(), WatchGrpc.getWatchMethod(), true, null);
         this.nextRevision = request.getStartRevision();
-        while (!tryOpenStream()) {
-            // The auth token was rejected, so the next attempt obtains a new one.
-        }
+        this.stream = create(policy);
     }
 
     /**
      * Blocks until the next response arrives. A response contains either events or, if requested, a
      * progress notification: no events, and a header revision up to which all events have been
-     * delivered.
+     * delivered. Any exception ends the watch.
      *
-     * @return the response, or empty after {@link #close}
-     * @throws WatchCanceledException once, if the server cancels the watch
-     * @throws StatusRuntimeException if the watch cannot be resumed; CANCELLED after an interrupt
+     * @return the response, or empty once the watch has ended
+     * @throws CompactedException if events that the watch has not delivered were compacted
+     * @throws HistoryChangedException if the cluster was replaced, or its revision has gone back
+     * @throws RequestFailedException for other failures; CANCELLED after an interrupt, or if the
+     *     client is closed
      */
     public Optional<WatchResponse> next() {
-        for (int consecutiveFailures = 0; !ended; ) {
-            Optional<WatchResponse> response;
-            try {
-                response = currentStream().next();
-                consecutiveFailures = 0;
-            } catch (StatusRuntimeException e) {
-                if (isClosed()) {
-                    break;
-                }
-                resume(e, consecutiveFailures++);
-                continue;
-            }
-            if (response.isEmpty()) {
-                resume(Status.UNAVAILABLE.asRuntimeException(), consecutiveFailures++);
-                continue;
-            }
-            Optional<WatchResponse> completeResponse = processResponse(response.get());
-            if (completeResponse.isPresent()) {
-                return completeResponse;
-            }
+        try {
+            Optional<WatchResponse> response = Optional.empty();
+            while (response.isEmpty() && !opener.isClosed()) response = process(receive());
+            return response;
+        } catch (StatusRuntimeException e) {
+            if (opener.isClosed()) return Optional.empty();
+            close();
+            throw e;
         }
-        return Optional.empty();
     }
 
     /**
      * Requests a progress notification from the server. Has no effect while the watch is
-     * reconnecting.
+     * reconnecting or catching up.
      */
     public void requestProgress() {
-        currentStream()
-                .send(
-                        WatchRequest.newBuilder()
-                                .setProgressRequest(WatchProgressRequest.getDefaultInstance())
-                                .build());
+        stream.send(
+                WatchRequest.newBuilder()
+                        .setProgressRequest(WatchProgressRequest.getDefaultInstance())
+                        .build());
     }
 
-    /** Returns the lowest revision that the next event can have, or 0 if it is not known yet. */
+    /** Returns the lowest revision that the next event can have. */
     public long nextRevision() {
         return nextRevision;
     }
 
+    private WatchResponse receive() {
+        while (true) {
+            try {
+                return receive(stream);
+            } catch (StatusRuntimeException e) {
+                opener.backOff(e, RetryPolicy.PERSISTENT);
+                partialResponse = Optional.empty();
+                stream = create(RetryPolicy.PERSISTENT);
+            }
+        }
+    }
+
+    private WatchResponse receive(BidiStream<WatchRequest, WatchResponse> source) {
+        WatchResponse response =
+                source.next()
+                        .orElseThrow(() ->
+                                new RequestFailedException(
+                                        Status.UNAVAILABLE.withDescription(
+                                                "the server ended the watch")));
+        checkCluster(response.getHeader());
+        if (!response.getCanceled()) return response;
+        if (response.getCompactRevision() > 0) throw new CompactedException(response);
+        for (String reason : RETRYABLE_REASONS) {
+            Status status = Status.FAILED_PRECONDITION.withDescription(reason);
+            if (response.getCancelReason().endsWith(reason) && isRetryable(status)) {
+                source.reportFailure(status);
+                throw new RequestFailedException(status);
+            }
+        }
+        throw new WatchCanceledException(response);
+    }
+
+    /** Like etcd's, Quorate's tools report an overloaded member. */
+    private boolean isRetryable(Status status) {
+        RpcClient rpc = client.rpc();
+        return rpc.isRetryable(status, rpc.failsOver() ? RetryPolicy.PERSISTENT : RetryPolicy.READ);
+    }
+
+    /** Opens streams until the server has created the watch on one. */
+    private BidiStream<WatchRequest, WatchResponse> create(RetryPolicy policy) {
+        // Progress notifications keep the revision of an idle watch ahead of compactions.
+        var create =
+                request.toBuilder()
+                        .setStartRevision(nextRevision)
+                        .setProgressNotify(request.getProgressNotify() || client.rpc().failsOver());
+        while (true) {
+            try {
+                var opened = opener.open();
+                opened.send(WatchRequest.newBuilder().setCreateRequest(create).build());
+                ResponseHeader header = receive(opened).getHeader();
+                if (header.getRevision() < highestRevision) checkRevision();
+                if (nextRevision == 0) nextRevision = header.getRevision() + 1;
+                return opened;
+            } catch (StatusRuntimeException e) {
+                opener.backOff(e, policy);
+            }
+        }
+    }
+
+    /** A proxy makes up some headers, and leaves their cluster ID at 0. */
+    private void checkCluster(ResponseHeader header) {
+        if (header.getClusterId() == 0 || !client.rpc().failsOver()) return;
+        if (clusterId != 0 && header.getClusterId() != clusterId) {
+            throw new HistoryChangedException(
+                    "the cluster ID has changed from %x to %x"
+                            .formatted(clusterId, header.getClusterId()));
+        }
+        clusterId = header.getClusterId();
+        highestRevision = Math.max(highestRevision, header.getRevision());
+    }
+
+    /** Tells a member that lags, which is harmless, from a cluster that has lost revisions. */
+    private void checkRevision() {
+        ByteString key = Keys.prefixStart(request.getKey());
+        var read = RangeRequest.newBuilder().setKey(key).setCountOnly(true).build();
+        long revision = client.kv().range(read).getHeader().getRevision();
+        if (revision < highestRevision) {
+            throw new HistoryChangedException(
+                    "the cluster's revision has gone back from %d to %d"
+                            .formatted(highestRevision, revision));
+        }
+    }
+
     /**
      * Updates the resume revision and reassembles fragments. Returns empty if there is nothing to
-     * deliver yet.
+     * deliver.
      */
-    private Optional<WatchResponse> processResponse(WatchResponse response) {
-        if (response.getCanceled()) {
-            ended = true;
-            close();
-            throw new WatchCanceledException(response);
-        }
-        if (response.getCreated()
-                || response.getWatchId() != watchId && response.getWatchId() != -1) {
-            return Optional.empty();
-        }
+    private Optional<WatchResponse> process(WatchResponse response) {
         if (response.getEventsCount() == 0) {
             // A progress notification: all events up to this revision have been sent.
             nextRevision = Math.max(nextRevision, response.getHeader().getRevision() + 1);
-            return Optional.of(response);
+            boolean requested = request.getProgressNotify() || response.getWatchId() == ALL_WATCHES;
+            return requested ? Optional.of(response) : Optional.empty();
         }
         WatchResponse completeResponse = response;
         if (response.getFragment() || partialResponse.isPresent()) {
@@ -155,136 +225,9 @@ public final class Watch implements AutoCloseable {
         return Optional.of(completeResponse);
     }
 
-    private void resume(StatusRuntimeException failure, int consecutiveFailures) {
-        throwUnlessRetryable(failure);
-        partialResponse = Optional.empty();
-        for (int attempt = consecutiveFailures; ; attempt++) {
-            if (attempt > 0) {
-                backOff();
-            }
-            if (isClosed()) {
-                return;
-            }
-            try {
-                if (tryOpenStream()) {
-                    return;
-                }
-            } catch (StatusRuntimeException e) {
-                throwUnlessRetryable(e);
-            }
-        }
-    }
-
-    /**
-     * Rethrows the failure unless reconnecting may resolve it. The rules are those of etcd's
-     * client.
-     */
-    private void throwUnlessRetryable(StatusRuntimeException failure) {
-        Status.Code code = failure.getStatus().getCode();
-        boolean retryable = code == Status.Code.UNAVAILABLE || code == Status.Code.INTERNAL;
-        boolean noLeader =
-                client.config().requireLeader()
-                        && NO_LEADER.equals(failure.getStatus().getDescription());
-        if (!retryable || noLeader || client.connections().isClosed()) {
-            ended = true;
-            close();
-            throw failure;
-        }
-    }
-
-    private void backOff() {
-        long meanMillis = Math.max(1, client.config().retryBackoff().toMillis());
-        long delayMillis =
-                Math.max(
-                        1,
-                        meanMillis
-                                + ThreadLocalRandom.current()
-                                        .nextLong(-meanMillis / 4, meanMillis));
-        synchronized (this) {
-            try {
-                if (!closed) {
-                    wait(delayMillis);
-                }
-            } catch (InterruptedException e) {
-                closed = true;
-                ended = true;
-                Thread.currentThread().interrupt();
-                throw Status.CANCELLED
-                        .withDescription("interrupted")
-                        .withCause(e)
-                        .asRuntimeException();
-            }
-        }
-    }
-
-    /**
-     * Opens a stream and blocks until the server has created the watch on it.
-     *
-     * @return false if the auth token was rejected and the caller should retry
-     */
-    private boolean tryOpenStream() {
-        var newStream = client.open(WatchGrpc.getWatchMethod(), Duration.ZERO);
-        synchronized (this) {
-            stream = newStream;
-            if (closed) {
-                newStream.close();
-                return true;
-            }
-        }
-        newStream.send(
-                WatchRequest.newBuilder()
-                        .setCreateRequest(request.toBuilder().setStartRevision(nextRevision))
-                        .build());
-        WatchResponse createResponse =
-                newStream
-                        .next()
-                        .orElseThrow(() ->
-                                Status.UNAVAILABLE
-                                        .withDescription("the watch was not created")
-                                        .asRuntimeException());
-        if (createResponse.getCanceled()) {
-            newStream.close();
-            if (!tokenRenewed && isTokenRejected(createResponse.getCancelReason())) {
-                tokenRenewed = true;
-                client.invalidateToken();
-                return false;
-            }
-            ended = true;
-            throw new WatchCanceledException(createResponse);
-        }
-        tokenRenewed = false;
-        watchId = createResponse.getWatchId();
-        if (nextRevision == 0) {
-            nextRevision = createResponse.getHeader().getRevision() + 1;
-        }
-        return true;
-    }
-
-    private boolean isTokenRejected(String reason) {
-        return client.config().credentials().isPresent()
-                && (reason.endsWith(Client.INVALID_AUTH_TOKEN)
-                        || reason.endsWith(RetryingUnaryCall.AUTH_REVISION_OLD));
-    }
-
-    private synchronized BidiStream<WatchRequest, WatchResponse> currentStream() {
-        return Objects.requireNonNull(stream);
-    }
-
-    private synchronized boolean isClosed() {
-        return closed;
-    }
-
     /** Cancels the watch. A blocked {@link #next} returns empty. Idempotent. */
     @Override
     public void close() {
-        BidiStream<WatchRequest, WatchResponse> currentStream;
-        synchronized (this) {
-            closed = true;
-            currentStream = stream;
-            notifyAll();
-        }
-        if (currentStream != null) {
-            currentStream.close();
-        }
+        opener.close();
     }
 }

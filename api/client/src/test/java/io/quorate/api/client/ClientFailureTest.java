@@ -13,6 +13,8 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.internal.Clients;
+import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.RangeRequest;
 
@@ -26,6 +28,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** An error on one of the client's threads must fail the calls, which have no deadline here. */
@@ -69,13 +72,14 @@ final class ClientFailureTest {
     @Test
     void errorOnTheReaderThreadFailsOtherCalls() {
         try (Watch watch = client.watch("a")) {
+            Thread caller = Thread.currentThread();
             // The reader thread hands the response to this executor.
             CallOptions options =
                     CallOptions.DEFAULT.withExecutor(task -> {
-                        if (Thread.currentThread().isVirtual()) throw error;
+                        if (Thread.currentThread() != caller) throw error;
                         task.run();
                     });
-            var call = client.channel(null).newCall(KVGrpc.getRangeMethod(), options);
+            var call = client.rpc().connect(null).join().newCall(KVGrpc.getRangeMethod(), options);
             call.start(new ClientCall.Listener<>() {}, new Metadata());
             call.sendMessage(RangeRequest.getDefaultInstance());
             call.halfClose();
@@ -94,7 +98,7 @@ final class ClientFailureTest {
         var method = range.toBuilder().setRequestMarshaller(failingMarshaller()).build();
         var request = RangeRequest.getDefaultInstance();
 
-        Status status = failureOf(() -> client.call(method, request, RetryPolicy.IDEMPOTENT));
+        Status status = failureOf(() -> client.call(method, request));
 
         assertSame(error, status.getCause());
     }
@@ -105,7 +109,7 @@ final class ClientFailureTest {
         var method = range.toBuilder().setResponseMarshaller(failingMarshaller()).build();
         var request = RangeRequest.getDefaultInstance();
 
-        Status status = failureOf(() -> client.call(method, request, RetryPolicy.IDEMPOTENT));
+        Status status = failureOf(() -> client.call(method, request));
 
         assertEquals(Status.Code.RESOURCE_EXHAUSTED, status.getCode());
         assertTrue(String.valueOf(status.getDescription()).contains("ran out of memory"));
@@ -116,13 +120,14 @@ final class ClientFailureTest {
     void connectionIsRetriedIfAThreadCannotBeCreated() {
         for (int failingThread : new int[] {1, 2}) {
             var count = new AtomicInteger();
-            var config =
-                    configFor(endpoint)
-                            .withThreadFactory(task -> {
-                                if (count.incrementAndGet() == failingThread) throw error;
-                                return Thread.ofVirtual().unstarted(task);
-                            });
-            try (Client other = Client.connect(config)) {
+            ThreadFactory threads =
+                    task -> {
+                        if (count.incrementAndGet() == failingThread) throw error;
+                        return Thread.ofVirtual().unstarted(task);
+                    };
+            var transport =
+                    new RpcClient(configFor(endpoint), RpcClient.Profile.APPLICATION, threads);
+            try (Client other = Clients.over(transport)) {
                 assertTrue(other.kv().get("a").isEmpty());
             }
         }
@@ -131,10 +136,8 @@ final class ClientFailureTest {
     @Test
     void errorInALeaseListenerDoesNotStopRenewals() throws InterruptedException {
         cluster.ttlSeconds = Duration.ofMinutes(10).toSeconds();
-        synchronized (cluster.renewalCountsByLease) {
-            cluster.renewalCountsByLease.put(1L, new AtomicInteger());
-            cluster.renewalCountsByLease.put(2L, new AtomicInteger());
-        }
+        cluster.createLease(1);
+        cluster.createLease(2);
         var renewed = new LinkedBlockingQueue<Long>();
         var first =
                 client.leases()

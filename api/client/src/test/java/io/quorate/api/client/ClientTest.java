@@ -4,6 +4,7 @@ import static io.quorate.api.client.FakeCluster.configFor;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -13,6 +14,8 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.FakeCluster.Transport;
 import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.client.rpc.RetryPolicy;
+import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
@@ -89,6 +92,10 @@ final class ClientTest {
         var firstMember = cluster.startMember();
         var secondMember = cluster.startMember();
         Client client = newClient(firstMember.endpoint(), secondMember.endpoint());
+        // The second connection is established in the background.
+        while (secondMember.rangeCount.get() == 0) client.kv().get("a");
+        firstMember.rangeCount.set(0);
+        secondMember.rangeCount.set(0);
         for (int i = 0; i < 10; i++) {
             client.kv().get("a");
         }
@@ -113,10 +120,12 @@ final class ClientTest {
         try (var unresponsiveServer = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
             Client client =
                     newClient(
-                            ClientConfig.of(
+                            ClientConfig.builder()
+                                    .endpoints(
                                             "http://127.0.0.1:" + unresponsiveServer.getLocalPort(),
                                             member.endpoint())
-                                    .withTimeouts(Duration.ofSeconds(1), Duration.ZERO));
+                                    .connectTimeout(Duration.ofSeconds(1))
+                                    .build());
             for (int i = 0; i < 5; i++) {
                 client.kv().put("a", "x" + i);
             }
@@ -181,8 +190,11 @@ final class ClientTest {
     @Test
     void deadlineExpiresWhenNoMemberIsReachable() throws IOException {
         ClientConfig config =
-                ClientConfig.of(unreachableEndpoint())
-                        .withTimeouts(Duration.ofSeconds(1), Duration.ofMillis(300));
+                ClientConfig.builder()
+                        .endpoints(unreachableEndpoint())
+                        .connectTimeout(Duration.ofSeconds(1))
+                        .callTimeout(Duration.ofMillis(300))
+                        .build();
         Client client = newClient(config);
         var failure = assertThrows(StatusRuntimeException.class, () -> client.kv().put("a", "1"));
         assertEquals(Status.Code.DEADLINE_EXCEEDED, failure.getStatus().getCode());
@@ -193,8 +205,10 @@ final class ClientTest {
     void retriesAreExhaustedWhenNoMemberIsReachable() throws IOException {
         Client client =
                 newClient(
-                        ClientConfig.of(unreachableEndpoint())
-                                .withRetries(3, Duration.ofMillis(1)));
+                        ClientConfig.builder()
+                                .endpoints(unreachableEndpoint())
+                                .retryTimeout(Duration.ofMillis(10))
+                                .build());
         var failure = assertThrows(StatusRuntimeException.class, () -> client.kv().get("a"));
         assertEquals(Status.Code.UNAVAILABLE, failure.getStatus().getCode());
         assertTrue(
@@ -246,15 +260,19 @@ final class ClientTest {
         var putFuture =
                 client.callAsync(
                         KVGrpc.getPutMethod(),
-                        PutRequest.newBuilder().setKey(Keys.of("a")).build(),
-                        RetryPolicy.NON_IDEMPOTENT);
+                        PutRequest.newBuilder().setKey(Keys.of("a")).build());
         putReceived.await();
         client.close();
-        assertEquals(Status.Code.CANCELLED, failureCodeOf(() -> Client.await(putFuture)));
+        assertEquals(Status.Code.CANCELLED, failureCodeOf(() -> RpcClient.await(putFuture)));
         assertEquals(Status.Code.CANCELLED, failureCodeOf(() -> client.kv().get("a")));
         Duration timeout = Duration.ofSeconds(30);
         Client clientWithTimeout =
-                cluster.connect(ClientConfig.of(member.endpoint()).withTimeouts(timeout, timeout));
+                cluster.connect(
+                        ClientConfig.builder()
+                                .endpoints(member.endpoint())
+                                .connectTimeout(timeout)
+                                .callTimeout(timeout)
+                                .build());
         clientWithTimeout.close();
         assertEquals(Status.Code.CANCELLED, failureCodeOf(() -> clientWithTimeout.kv().get("a")));
     }
@@ -274,8 +292,7 @@ final class ClientTest {
                             PutRequest.newBuilder()
                                     .setKey(Keys.of("k" + i))
                                     .setValue(Keys.of("v".repeat(i)))
-                                    .build(),
-                            RetryPolicy.NON_IDEMPOTENT));
+                                    .build()));
         }
         CompletableFuture.allOf(futures.toArray(new CompletableFuture<?>[0])).get();
         assertEquals(2_001, cluster.revision());
@@ -290,7 +307,9 @@ final class ClientTest {
         cluster.transport = transport;
         cluster.requiredToken.set(Optional.of("none yet"));
         ClientConfig config =
-                configFor(cluster.startMember().endpoint()).withCredentials("root", "secret");
+                configFor(cluster.startMember().endpoint()).toBuilder()
+                        .credentials("root", "secret")
+                        .build();
         Client client = newClient(config);
         client.kv().put("a", "1");
         client.kv().put("a", "2");
@@ -318,7 +337,7 @@ final class ClientTest {
                     response.onError(stale.asRuntimeException());
                 });
         ClientConfig config = configFor(member.endpoint());
-        Client withFixedToken = newClient(config.withAuthToken("secret"));
+        Client withFixedToken = newClient(config.toBuilder().authToken("secret").build());
         assertEquals(stale.getCode(), failureCodeOf(() -> withFixedToken.kv().put("a", "1")));
         assertEquals(2, newClient(config).kv().put("a", "1").getHeader().getRevision());
         assertEquals(3, rejections.get());
@@ -342,13 +361,15 @@ final class ClientTest {
         metadata.put(FakeCluster.TOKEN_KEY, "outdated");
         var put =
                 newClient(configFor(member.endpoint()))
-                        .callAsync(
+                        .rpc()
+                        .newCall(
                                 KVGrpc.getPutMethod(),
                                 PutRequest.getDefaultInstance(),
                                 RetryPolicy.NON_IDEMPOTENT,
                                 metadata,
-                                CallOptions.DEFAULT);
-        assertEquals(stale.getCode(), failureCodeOf(() -> Client.await(put)));
+                                CallOptions.DEFAULT)
+                        .start();
+        assertEquals(stale.getCode(), failureCodeOf(() -> RpcClient.await(put)));
         assertEquals(1, rejections.get());
     }
 
@@ -357,14 +378,17 @@ final class ClientTest {
     void fixedTokenIsSentAndNeverRenewed(Transport transport) throws IOException {
         cluster.transport = transport;
         cluster.requiredToken.set(Optional.of("secret"));
-        ClientConfig config = configFor(cluster.startMember().endpoint()).withAuthToken("secret");
+        ClientConfig config =
+                configFor(cluster.startMember().endpoint()).toBuilder().authToken("secret").build();
         Client client = newClient(config);
         client.kv().put("a", "1");
         cluster.requiredToken.set(Optional.of("another"));
         assertEquals(Status.Code.UNAUTHENTICATED, failureCodeOf(() -> client.kv().get("a")));
         assertEquals(0, cluster.authenticateCount.get());
         assertFalse(config.toString().contains("secret"), config::toString);
-        assertThrows(IllegalArgumentException.class, () -> config.withCredentials("root", "pw"));
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> config.toBuilder().credentials("root", "pw").build());
     }
 
     @ParameterizedTest
@@ -374,8 +398,9 @@ final class ClientTest {
         cluster.requiredToken.set(Optional.of("none yet"));
         Client client =
                 newClient(
-                        configFor(cluster.startMember().endpoint())
-                                .withCredentials("root", "wrong"));
+                        configFor(cluster.startMember().endpoint()).toBuilder()
+                                .credentials("root", "wrong")
+                                .build());
         assertEquals(Status.Code.INVALID_ARGUMENT, failureCodeOf(() -> client.kv().get("a")));
     }
 
@@ -385,21 +410,27 @@ final class ClientTest {
         cluster.transport = transport;
         Client client =
                 newClient(
-                        configFor(cluster.startMember().endpoint())
-                                .withCredentials("root", "secret"));
+                        configFor(cluster.startMember().endpoint()).toBuilder()
+                                .credentials("root", "secret")
+                                .build());
         client.kv().put("a", "1");
         assertEquals(2, cluster.revision());
     }
 
     @ParameterizedTest
     @EnumSource
-    void requireLeaderIsSentAsMetadata(Transport transport) throws IOException {
+    void onlyRequestsThatNeedALeaderRequireOne(Transport transport) throws IOException {
         cluster.transport = transport;
-        Client client =
-                newClient(configFor(cluster.startMember().endpoint()).withRequireLeader(true));
+        Client client = newClient(cluster.startMember().endpoint());
         client.kv().get("a");
-        var hasLeaderKey = Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
-        assertEquals("true", cluster.receivedMetadata.getLast().get(hasLeaderKey));
+        assertEquals("true", cluster.receivedMetadata.getLast().get(FakeCluster.HAS_LEADER_KEY));
+        client.kv()
+                .range(
+                        RangeRequest.newBuilder()
+                                .setKey(Keys.of("a"))
+                                .setSerializable(true)
+                                .build());
+        assertNull(cluster.receivedMetadata.getLast().get(FakeCluster.HAS_LEADER_KEY));
     }
 
     @Test
@@ -428,12 +459,13 @@ final class ClientTest {
     void socketClientNeedsAnEndpoint() {
         assertThrows(IllegalArgumentException.class, () -> ClientConfig.of(" "));
         assertThrows(
-                IllegalArgumentException.class, () -> Client.connect(ClientConfig.inProcess()));
+                IllegalArgumentException.class,
+                () -> Client.connect(ClientConfig.builder().build()));
     }
 
     @Test
     void configToStringOmitsPassword() {
-        var config = ClientConfig.of("h:1").withCredentials("root", "secret");
+        var config = ClientConfig.builder().endpoints("h:1").credentials("root", "secret").build();
         assertFalse(config.toString().contains("secret"));
     }
 
@@ -442,8 +474,7 @@ final class ClientTest {
     void oversizedRequestFailsWithoutBeingSent(Transport transport) throws IOException {
         cluster.transport = transport;
         ClientConfig config =
-                configFor(cluster.startMember().endpoint())
-                        .withMaxMessageBytes(100, Integer.MAX_VALUE);
+                configFor(cluster.startMember().endpoint()).toBuilder().maxSendBytes(100).build();
         Client client = newClient(config);
         var failure =
                 assertThrows(

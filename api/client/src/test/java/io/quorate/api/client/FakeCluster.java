@@ -18,6 +18,8 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.client.internal.Clients;
+import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.http.grpc.server.GrpcServer;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
 import io.quorate.api.http.grpc.server.InProcessChannel;
@@ -52,6 +54,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -67,6 +71,12 @@ public final class FakeCluster implements AutoCloseable {
     static final Metadata.Key<String> TOKEN_KEY =
             Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
+    private static final Status NO_LEADER =
+            Status.UNAVAILABLE.withDescription("etcdserver: no leader");
+
+    static final Metadata.Key<String> HAS_LEADER_KEY =
+            Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
+
     /**
      * Element {@code i} holds the events of revision {@code i + 1}. Revision 1 is the empty store.
      */
@@ -74,6 +84,9 @@ public final class FakeCluster implements AutoCloseable {
 
     private final List<FakeWatch> watches = new ArrayList<>();
     private long compactRevision;
+
+    /** How many revisions a member is behind when it creates a watch. */
+    volatile long watchLag;
 
     /** The TTL in keep-alive responses, in seconds. */
     volatile long ttlSeconds = 2;
@@ -98,7 +111,9 @@ public final class FakeCluster implements AutoCloseable {
     Client connect(ClientConfig config) {
         return transport == Transport.SOCKET
                 ? Client.connect(config)
-                : Client.connect(config, channelsByEndpoint.get(config.endpoints().getFirst()));
+                : Clients.over(
+                        new RpcClient(
+                                config, channelsByEndpoint.get(config.endpoints().getFirst())));
     }
 
     /** A member that listens on its own port, and also serves in-process clients. */
@@ -110,23 +125,27 @@ public final class FakeCluster implements AutoCloseable {
         volatile Optional<Consumer<StreamObserver<PutResponse>>> putFault = Optional.empty();
 
         volatile Optional<Status> rangeFault = Optional.empty();
+
+        /** Whether it rejects requests that require a leader; see {@link #loseLeader}. */
+        private volatile boolean leaderless;
+
+        private final Set<ServerCall<?, ?>> callsRequiringLeader = ConcurrentHashMap.newKeySet();
         private final Server server;
 
         public FakeMember(NettyServerBuilder builder) throws IOException {
             List<ServerServiceDefinition> services =
                     Stream.<BindableService>of(
                                     new KvService(this),
-                                    new WatchService(),
+                                    new WatchService(this),
                                     new LeaseService(),
                                     new AuthService())
                             .map(service ->
-                                    ServerInterceptors.intercept(service, new AuthInterceptor()))
+                                    ServerInterceptors.intercept(
+                                            service,
+                                            new AuthInterceptor(),
+                                            new LeaderInterceptor(this)))
                             .toList();
-            server =
-                    builder.executor(Executors.newVirtualThreadPerTaskExecutor())
-                            .addServices(services)
-                            .build()
-                            .start();
+            server = builder.addServices(services).build().start();
             servers.add(server);
             var grpc =
                     new GrpcServer(
@@ -140,6 +159,12 @@ public final class FakeCluster implements AutoCloseable {
                             grpc, (method, request, headers) -> request instanceof RangeRequest);
             channelsByEndpoint.put(
                     endpoint(), new InProcessChannel(() -> Optional.of(local), () -> false));
+        }
+
+        /** Behaves like a member that is cut off from its peers. */
+        void loseLeader() {
+            leaderless = true;
+            callsRequiringLeader.forEach(call -> call.close(NO_LEADER, new Metadata()));
         }
 
         public int port() {
@@ -158,11 +183,20 @@ public final class FakeCluster implements AutoCloseable {
 
     /** Returns a configuration whose connect timeout does not expire on a slow machine. */
     static ClientConfig configFor(String... endpoints) {
-        return ClientConfig.of(endpoints).withTimeouts(Duration.ofMinutes(1), Duration.ZERO);
+        return ClientConfig.builder()
+                .endpoints(endpoints)
+                .connectTimeout(Duration.ofMinutes(1))
+                .build();
     }
 
     FakeMember startMember() throws IOException {
         return new FakeMember(serverBuilderOnEphemeralPort());
+    }
+
+    void createLease(long id) {
+        synchronized (renewalCountsByLease) {
+            renewalCountsByLease.put(id, new AtomicInteger());
+        }
     }
 
     // ---- History
@@ -186,7 +220,7 @@ public final class FakeCluster implements AutoCloseable {
                             .build());
         }
         history.add(events);
-        watches.removeIf(watch -> !watch.send(revision, events));
+        watches.removeIf(watch -> watch.member.leaderless || !watch.send(revision, events));
         return revision;
     }
 
@@ -210,15 +244,18 @@ public final class FakeCluster implements AutoCloseable {
     }
 
     private ResponseHeader header() {
-        return ResponseHeader.newBuilder().setRevision(revision()).build();
+        return ResponseHeader.newBuilder().setClusterId(1).setRevision(revision()).build();
     }
 
     private synchronized void watch(
-            WatchCreateRequest request, ServerCallStreamObserver<WatchResponse> responseObserver) {
+            FakeMember member,
+            WatchCreateRequest request,
+            ServerCallStreamObserver<WatchResponse> responseObserver) {
         long startRevision =
                 request.getStartRevision() == 0 ? revision() + 1 : request.getStartRevision();
+        var header = header().toBuilder().setRevision(revision() - watchLag);
         responseObserver.onNext(
-                WatchResponse.newBuilder().setHeader(header()).setCreated(true).build());
+                WatchResponse.newBuilder().setHeader(header).setCreated(true).build());
         if (startRevision < compactRevision) {
             responseObserver.onNext(
                     WatchResponse.newBuilder()
@@ -227,7 +264,7 @@ public final class FakeCluster implements AutoCloseable {
                             .build());
             return;
         }
-        FakeWatch watch = new FakeWatch(request, responseObserver);
+        FakeWatch watch = new FakeWatch(member, request, responseObserver);
         for (long revision = startRevision; revision <= history.size(); revision++) {
             watch.send(revision, history.get((int) revision - 1));
         }
@@ -235,12 +272,15 @@ public final class FakeCluster implements AutoCloseable {
     }
 
     private final class FakeWatch {
+        private final FakeMember member;
         private final WatchCreateRequest request;
         private final ServerCallStreamObserver<WatchResponse> responseObserver;
 
         FakeWatch(
+                FakeMember member,
                 WatchCreateRequest request,
                 ServerCallStreamObserver<WatchResponse> responseObserver) {
+            this.member = member;
             this.request = request;
             this.responseObserver = responseObserver;
         }
@@ -312,6 +352,12 @@ public final class FakeCluster implements AutoCloseable {
     }
 
     private final class WatchService extends WatchGrpc.WatchImplBase {
+        private final FakeMember member;
+
+        WatchService(FakeMember member) {
+            this.member = member;
+        }
+
         @Override
         public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> responseObserver) {
             var call = (ServerCallStreamObserver<WatchResponse>) responseObserver;
@@ -321,7 +367,7 @@ public final class FakeCluster implements AutoCloseable {
                 @Override
                 public void onNext(WatchRequest request) {
                     if (request.hasCreateRequest()) {
-                        FakeCluster.this.watch(request.getCreateRequest(), call);
+                        FakeCluster.this.watch(member, request.getCreateRequest(), call);
                     } else if (request.hasProgressRequest()) {
                         synchronized (FakeCluster.this) {
                             call.onNext(
@@ -400,6 +446,24 @@ public final class FakeCluster implements AutoCloseable {
             requiredToken.set(Optional.of(token));
             responseObserver.onNext(AuthenticateResponse.newBuilder().setToken(token).build());
             responseObserver.onCompleted();
+        }
+    }
+
+    private record LeaderInterceptor(FakeMember member) implements ServerInterceptor {
+        @Override
+        public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+                ServerCall<ReqT, RespT> call,
+                Metadata headers,
+                ServerCallHandler<ReqT, RespT> next) {
+            if (headers.containsKey(HAS_LEADER_KEY)) {
+                if (member.leaderless) {
+                    call.close(NO_LEADER, new Metadata());
+                    return new ServerCall.Listener<>() {};
+                }
+                if (!call.getMethodDescriptor().getType().serverSendsOneMessage())
+                    member.callsRequiringLeader.add(call);
+            }
+            return next.startCall(call, headers);
         }
     }
 

@@ -51,12 +51,6 @@ final class LeaseKeepAliveTest {
         return closeable;
     }
 
-    private void createLease(long id) {
-        synchronized (cluster.renewalCountsByLease) {
-            cluster.renewalCountsByLease.put(id, new AtomicInteger());
-        }
-    }
-
     private Client newClient(String... endpoints) {
         return closeLater(cluster.connect(configFor(endpoints)));
     }
@@ -65,7 +59,7 @@ final class LeaseKeepAliveTest {
     void renewalsResumeAfterConnectionReset() throws Exception {
         // No periodic renewal is due, so each response follows a new connection.
         cluster.ttlSeconds = 600;
-        createLease(7);
+        cluster.createLease(7);
         TcpProxy proxy = closeLater(new TcpProxy(cluster.startMember().port()));
         Client client = newClient(proxy.endpoint());
         var renewedTtls = new LinkedBlockingQueue<Long>();
@@ -88,7 +82,7 @@ final class LeaseKeepAliveTest {
         // Renewing this many leases can take a while on a slow machine.
         cluster.ttlSeconds = 12;
         for (int i = 1; i <= leaseCount; i++) {
-            createLease(i);
+            cluster.createLease(i);
         }
         Client client = newClient(cluster.startMember().endpoint());
         CountDownLatch renewedTwice = new CountDownLatch(2 * leaseCount);
@@ -119,18 +113,12 @@ final class LeaseKeepAliveTest {
     void lostLeaseFailsWithoutAffectingOthers(Transport transport) throws Exception {
         cluster.transport = transport;
         cluster.ttlSeconds = 600;
-        createLease(7);
+        cluster.createLease(7);
         Client client = newClient(cluster.startMember().endpoint());
         var renewedTtls = new LinkedBlockingQueue<Long>();
         try (var existingLeaseKeepAlive =
-                        client.leases()
-                                .keepAlive(7, response -> renewedTtls.add(response.getTTL()));
-                var missingLeaseKeepAlive = client.leases().keepAlive(8)) {
-            var failure =
-                    assertThrows(
-                            ExecutionException.class,
-                            () -> missingLeaseKeepAlive.completion().get());
-            assertEquals(Status.Code.NOT_FOUND, Status.fromThrowable(failure.getCause()).getCode());
+                client.leases().keepAlive(7, response -> renewedTtls.add(response.getTTL()))) {
+            assertThrows(LeaseNotFoundException.class, () -> client.leases().keepAlive(8));
             renewedTtls.take();
             assertFalse(existingLeaseKeepAlive.completion().isDone());
         }
@@ -141,7 +129,7 @@ final class LeaseKeepAliveTest {
     void closedKeepAliveCompletesNormallyAndCanRestart(Transport transport) throws Exception {
         cluster.transport = transport;
         cluster.ttlSeconds = 600;
-        createLease(7);
+        cluster.createLease(7);
         Client client = newClient(cluster.startMember().endpoint());
         for (int i = 0; i < 3; i++) {
             var renewedTtls = new LinkedBlockingQueue<Long>();
@@ -157,9 +145,12 @@ final class LeaseKeepAliveTest {
     @EnumSource
     void keepAliveLogsInAgainWhenItsTokenIsRejected(Transport transport) throws Exception {
         cluster.transport = transport;
-        createLease(7);
+        cluster.createLease(7);
         cluster.requiredToken.set(Optional.of("none yet"));
-        var config = configFor(cluster.startMember().endpoint()).withCredentials("root", "secret");
+        var config =
+                configFor(cluster.startMember().endpoint()).toBuilder()
+                        .credentials("root", "secret")
+                        .build();
         try (Client client = cluster.connect(config)) {
             client.kv().put("a", "1");
             cluster.requiredToken.set(Optional.of("another"));
@@ -173,7 +164,7 @@ final class LeaseKeepAliveTest {
 
     @Test
     void keepAliveFailsWhenTtlElapsesWithoutResponse() throws Exception {
-        createLease(7);
+        cluster.createLease(7);
         TcpProxy proxy = new TcpProxy(cluster.startMember().port());
         Client client = newClient(proxy.endpoint());
         var renewedTtls = new LinkedBlockingQueue<Long>();
@@ -193,7 +184,7 @@ final class LeaseKeepAliveTest {
     @EnumSource
     void keepAliveOnceReturnsTtlOrNotFound(Transport transport) throws IOException {
         cluster.transport = transport;
-        createLease(7);
+        cluster.createLease(7);
         Client client = newClient(cluster.startMember().endpoint());
         assertEquals(2, client.leases().keepAliveOnce(7).getTTL());
         var failure =

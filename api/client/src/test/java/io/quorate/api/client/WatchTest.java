@@ -50,7 +50,11 @@ final class WatchTest {
 
     private Client newClient(String... endpoints) {
         return closeLater(
-                cluster.connect(ClientConfig.of(endpoints).withRetries(100, Duration.ofMillis(2))));
+                cluster.connect(
+                        ClientConfig.builder()
+                                .endpoints(endpoints)
+                                .backoff(Duration.ofMillis(2), Duration.ofMillis(2))
+                                .build()));
     }
 
     @ParameterizedTest
@@ -180,11 +184,11 @@ final class WatchTest {
         var request =
                 WatchCreateRequest.newBuilder().setKey(Keys.of("a")).setStartRevision(2).build();
         try (Watch watch = client.watch(request)) {
-            var exception = assertThrows(WatchCanceledException.class, watch::next);
+            var exception = assertThrows(CompactedException.class, watch::next);
             assertEquals(5, exception.compactRevision());
             assertEquals(
                     "etcdserver: mvcc: required revision has been compacted",
-                    exception.getMessage());
+                    exception.getStatus().getDescription());
             assertEquals(Optional.empty(), watch.next());
         }
     }

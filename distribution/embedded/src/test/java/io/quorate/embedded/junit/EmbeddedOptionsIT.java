@@ -57,8 +57,11 @@ class EmbeddedOptionsIT {
     }
 
     private static ClientConfig config(EmbeddedServer server) {
-        return ClientConfig.of(server.endpoint())
-                .withTimeouts(Duration.ofMinutes(1), Duration.ofMinutes(1));
+        return ClientConfig.builder()
+                .endpoints(server.endpoint())
+                .connectTimeout(Duration.ofMinutes(1))
+                .callTimeout(Duration.ofMinutes(1))
+                .build();
     }
 
     @Test
@@ -80,7 +83,7 @@ class EmbeddedOptionsIT {
                         .with("cors", List.of("http://a:80", "http://b:80"));
         var tls = ClientTlsConfig.forCaFile(directory.resolve("fixtures/client/cert.pem"));
         try (var server = EmbeddedServer.onDisk(directory, options);
-                Client client = Client.connect(config(server).withTls(tls))) {
+                Client client = Client.connect(config(server).toBuilder().tls(tls).build())) {
             assertTrue(server.endpoint().startsWith("https://"));
             assertEquals(2, client.kv().put("a", "b").getHeader().getRevision());
         }

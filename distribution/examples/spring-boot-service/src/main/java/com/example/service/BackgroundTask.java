@@ -1,7 +1,6 @@
 package com.example.service;
 
 import io.grpc.StatusRuntimeException;
-import io.quorate.api.client.WatchCanceledException;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,7 +22,7 @@ abstract class BackgroundTask implements SmartLifecycle {
             while (true) {
                 try {
                     run();
-                } catch (StatusRuntimeException | WatchCanceledException e) {
+                } catch (StatusRuntimeException e) {
                     LOG.warn("A request has failed: {}", e.getMessage());
                 }
                 Thread.sleep(Duration.ofSeconds(1));

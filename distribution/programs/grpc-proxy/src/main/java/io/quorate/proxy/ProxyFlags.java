@@ -46,6 +46,10 @@ final class ProxyFlags {
     private static final int MAX_REQUEST_BYTES = 4 << 20;
 
     private static final Duration DIAL_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration GRPC_KEEP_ALIVE_TIMEOUT = Duration.ofSeconds(20);
+
+    /** As long as the 100 retries of etcd's client take, at 25 ms each. */
+    private static final Duration RETRY_TIMEOUT = Duration.ofMillis(2_500);
 
     private static final int CLIENT_PORT = 2379;
     private static final String LEASING_FLAG = "experimental-leasing-prefix";
@@ -362,23 +366,24 @@ final class ProxyFlags {
     // ---- upstream
 
     private ClientConfig clientConfig() throws IOException, GeneralSecurityException {
-        ClientConfig config =
-                ClientConfig.of("127.0.0.1:2379")
-                        .withTimeouts(DIAL_TIMEOUT, Duration.ZERO)
-                        .withKeepAlive(
+        Duration pingTimeout = values.getDuration("dial-keepalive-timeout");
+        ClientConfig.Builder config =
+                ClientConfig.builder()
+                        .connectTimeout(DIAL_TIMEOUT)
+                        .retryTimeout(RETRY_TIMEOUT)
+                        .keepAlive(
                                 values.getDuration("dial-keepalive-time"),
-                                values.getDuration("dial-keepalive-timeout"))
-                        .withKeepAliveWithoutCalls(values.getBoolean("permit-without-stream"))
-                        .withMaxMessageBytes(
-                                limitOrDefault("max-send-bytes", 2 << 20),
-                                limitOrDefault("max-recv-bytes", Integer.MAX_VALUE));
+                                pingTimeout.isZero() ? GRPC_KEEP_ALIVE_TIMEOUT : pingTimeout)
+                        .keepAliveWithoutCalls(values.getBoolean("permit-without-stream"))
+                        .maxSendBytes(limitOrDefault("max-send-bytes", 2 << 20))
+                        .maxReceiveBytes(limitOrDefault("max-recv-bytes", Integer.MAX_VALUE));
         Optional<ClientTlsConfig> tls = upstreamTlsConfig();
         if (tls.isPresent()) {
             // Load the files now, so that an error fails the start rather than the first RPC.
             tls.get().context();
-            config = config.withTls(tls.get());
+            config.tls(tls.get());
         }
-        return config.withEndpoints(endpoints());
+        return config.endpoints(endpoints()).build();
     }
 
     private List<String> endpoints() throws DnsException {
@@ -445,13 +450,13 @@ final class ProxyFlags {
             rejectCommonName(certificate.get());
         }
         return Optional.of(
-                new ClientTlsConfig(
-                        trustedCa,
-                        certificate,
-                        key,
-                        skipVerify,
-                        Optional.empty(),
-                        optionalPath("key-passphrase-file")));
+                ClientTlsConfig.builder()
+                        .trustedCa(trustedCa.orElse(null))
+                        .certificate(certificate.orElse(null))
+                        .key(key.orElse(null))
+                        .insecureSkipVerify(skipVerify)
+                        .keyPassphraseFile(optionalPath("key-passphrase-file").orElse(null))
+                        .build());
     }
 
     /**

@@ -5,12 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
+
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Client;
 import io.quorate.api.client.Keys;
 import io.quorate.api.client.LeaseKeepAlive;
-import io.quorate.api.client.RetryPolicy;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.http.http2.frame.Http2Frames;
 import io.quorate.api.proto.KVGrpc;
@@ -83,7 +84,7 @@ final class ForwardingTest {
             assertEquals(leaseId, keepAlive.id());
             assertEquals(60, renewedTtls.take());
         }
-        String lockKey = client.locks().lock(Keys.of("l"), leaseId).getKey().toStringUtf8();
+        String lockKey = lock(client, "l", leaseId).toStringUtf8();
         assertTrue(lockKey.startsWith("l/"), lockKey);
         assertEquals(member.revision(), client.maintenance().status().getHeader().getRevision());
     }
@@ -92,15 +93,14 @@ final class ForwardingTest {
     void stoppingProxyRefusesConnectionsBeforeItEndsCalls() throws Exception {
         long holder = client.leases().grant(600).getID();
         long waiter = client.leases().grant(600).getID();
-        client.locks().lock(Keys.of("stop"), holder);
+        lock(client, "stop", holder);
         GrpcProxy stopping = TestProxies.start(ClientConfig.of(memberListener.endpoint()));
         try (stopping;
                 Socket idle = new Socket("127.0.0.1", stopping.address().port());
                 Client other = UpstreamMember.connectClient(stopping.address().text())) {
             idle.getOutputStream().write(Http2Frames.preface());
             idle.getOutputStream().write(Http2Frames.settings());
-            var lock =
-                    CompletableFuture.runAsync(() -> other.locks().lock(Keys.of("stop"), waiter));
+            var lock = CompletableFuture.runAsync(() -> lock(other, "stop", waiter));
             Wait.until(() -> client.kv().get("stop/" + Long.toHexString(waiter)).isPresent());
             assertFalse(lock.isDone());
 
@@ -171,29 +171,24 @@ final class ForwardingTest {
         assertFails(
                 Status.Code.OUT_OF_RANGE,
                 "etcdserver: mvcc: required revision is a future revision",
-                () ->
-                        client.call(
-                                KVGrpc.getRangeMethod(),
-                                futureRevisionRequest.build(),
-                                RetryPolicy.IDEMPOTENT));
+                () -> client.call(KVGrpc.getRangeMethod(), futureRevisionRequest.build()));
         var revokeRequest = LeaseRevokeRequest.newBuilder().setID(4711).build();
         assertFails(
                 Status.Code.NOT_FOUND,
                 "etcdserver: requested lease not found",
-                () ->
-                        client.call(
-                                LeaseGrpc.getLeaseRevokeMethod(),
-                                revokeRequest,
-                                RetryPolicy.NON_IDEMPOTENT));
+                () -> client.call(LeaseGrpc.getLeaseRevokeMethod(), revokeRequest));
     }
 
     @Test
     void propagatesClientDeadline() {
         long holderLeaseId = client.leases().grant(60).getID();
-        client.locks().lock(Keys.of("held"), holderLeaseId);
+        lock(client, "held", holderLeaseId);
         ClientConfig shortTimeoutConfig =
-                ClientConfig.of(proxy.address().text())
-                        .withTimeouts(Duration.ofSeconds(5), Duration.ofMillis(200));
+                ClientConfig.builder()
+                        .endpoints(proxy.address().text())
+                        .connectTimeout(Duration.ofSeconds(5))
+                        .callTimeout(Duration.ofMillis(200))
+                        .build();
         long waiterLeaseId = client.leases().grant(60).getID();
         try (Client timedClient = Client.connect(shortTimeoutConfig)) {
             var lockRequest =
@@ -204,11 +199,7 @@ final class ForwardingTest {
             assertFails(
                     Status.Code.DEADLINE_EXCEEDED,
                     "context deadline exceeded",
-                    () ->
-                            timedClient.call(
-                                    LockGrpc.getLockMethod(),
-                                    lockRequest,
-                                    RetryPolicy.NON_IDEMPOTENT));
+                    () -> timedClient.call(LockGrpc.getLockMethod(), lockRequest));
         }
         // The member has also canceled the request and deleted the waiter's key.
         Wait.until(() -> client.kv().prefix("held/").size() == 1);
@@ -259,5 +250,10 @@ final class ForwardingTest {
         Status status = assertThrows(StatusRuntimeException.class, call::run).getStatus();
         assertEquals(description, status.getDescription());
         assertEquals(code, status.getCode());
+    }
+
+    private static ByteString lock(Client caller, String name, long lease) {
+        var request = LockRequest.newBuilder().setName(Keys.of(name)).setLease(lease).build();
+        return caller.call(LockGrpc.getLockMethod(), request).getKey();
     }
 }

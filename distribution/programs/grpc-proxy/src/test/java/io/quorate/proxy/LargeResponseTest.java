@@ -14,8 +14,9 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Client;
 import io.quorate.api.client.Keys;
-import io.quorate.api.client.RetryPolicy;
 import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.client.internal.Clients;
+import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.proto.DeleteRangeRequest;
@@ -62,7 +63,8 @@ final class LargeResponseTest {
     private final String endpoint = member.openListener().endpoint();
     private final GrpcProxy proxy = TestProxies.start(ClientConfig.of(endpoint), budget);
     private final Client directClient = UpstreamMember.connectClient(endpoint);
-    private final Client client = UpstreamMember.connectClient(proxy.address().text());
+    private final RpcClient transport = UpstreamMember.connectTransport(proxy.address().text());
+    private final Client client = Clients.over(transport);
 
     @BeforeAll
     void putLists() {
@@ -159,8 +161,7 @@ final class LargeResponseTest {
                     DeleteRangeRequest.newBuilder()
                             .setKey(watched.getKey())
                             .setRangeEnd(watched.getRangeEnd())
-                            .build(),
-                    RetryPolicy.NON_IDEMPOTENT);
+                            .build());
 
             WatchResponse response = large.next();
             assertTrue(response.getCanceled());
@@ -207,11 +208,15 @@ final class LargeResponseTest {
     }
 
     private RangeResponse range(RangeRequest request) {
-        return client.call(KVGrpc.getRangeMethod(), request, RetryPolicy.NON_IDEMPOTENT);
+        return client.call(KVGrpc.getRangeMethod(), request);
     }
 
     private ClientCall<?, ?> startWithoutReading(Consumer<Status> onClose) {
-        var call = client.channel(null).newCall(KVGrpc.getRangeMethod(), CallOptions.DEFAULT);
+        var call =
+                transport
+                        .connect(null)
+                        .join()
+                        .newCall(KVGrpc.getRangeMethod(), CallOptions.DEFAULT);
         call.start(
                 new ClientCall.Listener<>() {
                     @Override

@@ -8,7 +8,6 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Client;
 import io.quorate.api.client.Keys;
-import io.quorate.api.client.RetryPolicy;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.proto.AuthEnableRequest;
 import io.quorate.api.proto.AuthGrpc;
@@ -126,15 +125,18 @@ final class ProxyAuthTest {
 
     private static <ReqT, RespT> RespT call(
             Client client, MethodDescriptor<ReqT, RespT> method, ReqT request) {
-        return client.call(method, request, RetryPolicy.NON_IDEMPOTENT);
+        return client.call(method, request);
     }
 
     private static Client connect(String name, String password) {
         // The connect timeout also limits authentication.
         ClientConfig config =
-                ClientConfig.of(proxy.address().text())
-                        .withTimeouts(Duration.ofMinutes(1), Duration.ZERO);
-        return Client.connect(name.isEmpty() ? config : config.withCredentials(name, password));
+                ClientConfig.builder()
+                        .endpoints(proxy.address().text())
+                        .connectTimeout(Duration.ofMinutes(1))
+                        .build();
+        return Client.connect(
+                name.isEmpty() ? config : config.toBuilder().credentials(name, password).build());
     }
 
     @Test
@@ -195,8 +197,10 @@ final class ProxyAuthTest {
             aliceWatch.expect("0 created @0");
             try (Client eve =
                             Client.connect(
-                                    ClientConfig.of(proxy.address().text())
-                                            .withAuthToken("bearer"));
+                                    ClientConfig.builder()
+                                            .endpoints(proxy.address().text())
+                                            .authToken("bearer")
+                                            .build());
                     TestWatchStream eveWatch = watchSecretPrefix(eve, baseRevision)) {
                 eveWatch.expect("0 created @0");
 

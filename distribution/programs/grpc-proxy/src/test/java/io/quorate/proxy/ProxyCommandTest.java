@@ -207,8 +207,10 @@ final class ProxyCommandTest {
                             UpstreamMember.connectClient(plaintextProxy.address().text());
                     Client tlsClient =
                             Client.connect(
-                                    ClientConfig.of(tlsProxy.address().text())
-                                            .withTls(ClientTlsConfig.forCaFile(certificate)))) {
+                                    ClientConfig.builder()
+                                            .endpoints(tlsProxy.address().text())
+                                            .tls(ClientTlsConfig.forCaFile(certificate))
+                                            .build())) {
                 assertEquals("https", tlsProxy.address().scheme());
                 String body = httpsGet(tlsProxy.address().text() + "/proxy/metrics", certificate);
                 assertTrue(body.contains("\netcd_grpc_proxy_"), body);

@@ -15,6 +15,8 @@ import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Client;
 import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.client.internal.Clients;
+import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.proto.KVGrpc;
@@ -46,7 +48,8 @@ final class ProxyMemoryTest {
     private final UpstreamMember member = new UpstreamMember();
     private final GrpcProxy proxy =
             TestProxies.start(ClientConfig.of(member.openListener().endpoint()), budget);
-    private final Client client = UpstreamMember.connectClient(proxy.address().text());
+    private final RpcClient transport = UpstreamMember.connectTransport(proxy.address().text());
+    private final Client client = Clients.over(transport);
 
     @AfterEach
     void awaitRelease() {
@@ -147,7 +150,11 @@ final class ProxyMemoryTest {
         for (int i = 0; i < 8; i++) {
             client.kv().put("big", "v".repeat(valueBytes));
         }
-        var call = client.channel(null).newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
+        var call =
+                transport
+                        .connect(null)
+                        .join()
+                        .newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
         call.start(new ClientCall.Listener<>() {}, new Metadata());
         var replay = keyRequest("big").setStartRevision(baseRevision + 1);
         for (int i = 0; i < 20; i++) {
@@ -165,7 +172,11 @@ final class ProxyMemoryTest {
 
     /** Opens a stream, and waits for the response to its create request. */
     private ClientCall<WatchRequest, WatchResponse> watchWithToken(String token) {
-        var call = client.channel(null).newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
+        var call =
+                transport
+                        .connect(null)
+                        .join()
+                        .newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
         var created = new CompletableFuture<WatchResponse>();
         Metadata headers = new CallerMetadata(token, false, "").toMetadata();
         call.start(

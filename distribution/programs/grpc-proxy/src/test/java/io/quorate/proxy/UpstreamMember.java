@@ -7,6 +7,8 @@ import io.grpc.ServerServiceDefinition;
 import io.helidon.webserver.http.HttpRouting;
 import io.quorate.api.client.Client;
 import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.client.internal.Clients;
+import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
 import io.quorate.api.http.server.HttpListener;
@@ -81,8 +83,19 @@ public final class UpstreamMember extends TestMember {
     }
 
     public static Client connectClient(String... endpoints) {
+        return Clients.over(connectTransport(endpoints));
+    }
+
+    /** Behaves like etcd's Go client, which is the usual client of a proxy. */
+    static RpcClient connectTransport(String... endpoints) {
         Duration timeout = Duration.ofMinutes(1);
-        return Client.connect(ClientConfig.of(endpoints).withTimeouts(timeout, timeout));
+        return new RpcClient(
+                ClientConfig.builder()
+                        .endpoints(endpoints)
+                        .connectTimeout(timeout)
+                        .callTimeout(timeout)
+                        .build(),
+                RpcClient.Profile.TOOL);
     }
 
     @Override

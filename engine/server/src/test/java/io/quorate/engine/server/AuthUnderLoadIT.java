@@ -19,7 +19,6 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Client;
-import io.quorate.api.client.RetryPolicy;
 import io.quorate.api.client.Watch;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.common.MemberUrl;
@@ -219,7 +218,8 @@ class AuthUnderLoadIT {
     private Client connectAs(String user) {
         String[] endpoints =
                 clientUrlByMember.values().stream().map(MemberUrl::text).toArray(String[]::new);
-        return Client.connect(ClientConfig.of(endpoints).withCredentials(user, "password"));
+        return Client.connect(
+                ClientConfig.builder().endpoints(endpoints).credentials(user, "password").build());
     }
 
     // ---- users and roles
@@ -374,12 +374,12 @@ class AuthUnderLoadIT {
 
     private static <Q, S> boolean succeeds(
             Client client, MethodDescriptor<Q, S> method, Q request) {
-        return statusOf(() -> client.call(method, request, RetryPolicy.NON_IDEMPOTENT)).isOk();
+        return statusOf(() -> client.call(method, request)).isOk();
     }
 
     private static <Q, S> boolean succeedsOrAlreadyExists(
             Client client, MethodDescriptor<Q, S> method, Q request) {
-        Status status = statusOf(() -> client.call(method, request, RetryPolicy.NON_IDEMPOTENT));
+        Status status = statusOf(() -> client.call(method, request));
         return status.isOk() || String.valueOf(status.getDescription()).endsWith("already exists");
     }
 

@@ -18,9 +18,10 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Client;
 import io.quorate.api.client.Keys;
-import io.quorate.api.client.RetryPolicy;
 import io.quorate.api.client.Watch;
 import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.client.internal.Clients;
+import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
@@ -40,6 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -75,22 +77,26 @@ final class InProcessClientIT {
     private Client start(ServerConfig config) {
         server = EtcdServer.start(config);
         resources.add(server);
-        return connect(ClientConfig.inProcess());
+        return connect(ClientConfig.builder().build());
     }
 
     /** Only the member's end can stop the retries of this client. */
     private Client connect(ClientConfig config) {
         Client client =
-                Client.connect(
-                        config.withRetries(Integer.MAX_VALUE, Duration.ofMillis(10)),
-                        server.channel());
+                Clients.over(
+                        new RpcClient(
+                                config.toBuilder()
+                                        .retryTimeout(ChronoUnit.FOREVER.getDuration())
+                                        .backoff(Duration.ofMillis(10), Duration.ofMillis(10))
+                                        .build(),
+                                server.channel()));
         resources.add(client);
         return client;
     }
 
     private static CompletableFuture<?> putAsync(Client client) {
         var put = PutRequest.newBuilder().setKey(Keys.of("k")).build();
-        return client.callAsync(KVGrpc.getPutMethod(), put, RetryPolicy.NON_IDEMPOTENT);
+        return client.callAsync(KVGrpc.getPutMethod(), put);
     }
 
     /** Returns once the member has queued the request. */
@@ -99,8 +105,7 @@ final class InProcessClientIT {
                 WatchCreateRequest.newBuilder().setKey(LOCK).setRangeEnd(Keys.prefixEnd(LOCK));
         var request = LockRequest.newBuilder().setName(LOCK).setLease(lease).build();
         try (Watch watch = client.watch(waiters.build())) {
-            var result =
-                    client.callAsync(LockGrpc.getLockMethod(), request, RetryPolicy.NON_IDEMPOTENT);
+            var result = client.callAsync(LockGrpc.getLockMethod(), request);
             assertTrue(watch.next().isPresent());
             return result;
         }
@@ -125,24 +130,31 @@ final class InProcessClientIT {
         resources.add(server);
         resources.add(() -> gate.complete(null));
         var asRoot =
-                ClientConfig.inProcess()
-                        .withTimeouts(TIMEOUT, Duration.ZERO)
-                        .withCredentials("root", "secret");
-        var anonymous = putAsync(connect(ClientConfig.inProcess()));
+                ClientConfig.builder()
+                        .connectTimeout(TIMEOUT)
+                        .credentials("root", "secret")
+                        .build();
+        var anonymous = putAsync(connect(ClientConfig.builder().build()));
         var root = putAsync(connect(asRoot));
-        Client closed = connect(asRoot.withTimeouts(TIMEOUT, TIMEOUT));
+        Client closed =
+                connect(asRoot.toBuilder().connectTimeout(TIMEOUT).callTimeout(TIMEOUT).build());
         var abandoned = putAsync(closed);
         closed.close();
-        assertFails("CANCELLED", () -> Client.await(abandoned));
+        assertFails("CANCELLED", () -> RpcClient.await(abandoned));
         atGate.join();
-        Client impatient = connect(asRoot.withTimeouts(TIMEOUT, Duration.ofMillis(100)));
+        Client impatient =
+                connect(
+                        asRoot.toBuilder()
+                                .connectTimeout(TIMEOUT)
+                                .callTimeout(Duration.ofMillis(100))
+                                .build());
         assertFails("DEADLINE_EXCEEDED", () -> impatient.kv().range(serializable("k")));
         assertFalse(anonymous.isDone() || root.isDone());
 
         gate.complete(null);
 
-        assertFails("user name is empty", () -> Client.await(anonymous));
-        Client.await(root);
+        assertFails("user name is empty", () -> RpcClient.await(anonymous));
+        RpcClient.await(root);
         assertEquals(2, server.node().state().revision());
     }
 
@@ -224,7 +236,7 @@ final class InProcessClientIT {
             assertEquals("quorate-client-callback", threads.take().getName());
         }
 
-        Client.await(putAsync(client));
+        RpcClient.await(putAsync(client));
         gate.complete(null);
         assertTrue(client.kv().get("k").isPresent());
 
@@ -295,7 +307,7 @@ final class InProcessClientIT {
         assertFalse(closer.join(Duration.ofMillis(200)));
         server.node().kv().propose(new Command.LeaseRevoke(lease)).get();
 
-        Client.await(waiting);
+        RpcClient.await(waiting);
         closer.join();
     }
 
@@ -313,11 +325,11 @@ final class InProcessClientIT {
         else server.close();
 
         assertFails("UNAVAILABLE", watch::next);
-        assertFails("UNAVAILABLE", () -> Client.await(keepAlive.completion()));
+        assertFails("UNAVAILABLE", () -> RpcClient.await(keepAlive.completion()));
         assertFails("the member has stopped", () -> client.kv().range(serializable("k")));
         assertFails("the member has stopped", () -> client.watch("k"));
         assertFails(
                 "the member has stopped",
-                () -> connect(ClientConfig.inProcess()).kv().put("k", "v"));
+                () -> connect(ClientConfig.builder().build()).kv().put("k", "v"));
     }
 }

@@ -19,11 +19,12 @@ import com.google.protobuf.UnknownFieldSet;
 
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Client;
+import io.quorate.api.client.CompactedException;
 import io.quorate.api.client.Keys;
-import io.quorate.api.client.RetryPolicy;
 import io.quorate.api.client.Watch;
-import io.quorate.api.client.WatchCanceledException;
 import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.client.internal.Clients;
+import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.grpc.server.InProcessChannel;
 import io.quorate.api.proto.Compare;
@@ -52,6 +53,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -93,15 +95,20 @@ final class JavaClientIT {
     private Client connect(EtcdServer server, UnaryOperator<ClientConfig> change) {
         var config =
                 change.apply(
-                        ClientConfig.inProcess()
-                                .withTimeouts(Duration.ofMinutes(1), Duration.ZERO)
-                                .withRetries(10_000, Duration.ofMillis(20)));
+                        ClientConfig.builder()
+                                .connectTimeout(Duration.ofMinutes(1))
+                                .retryTimeout(ChronoUnit.FOREVER.getDuration())
+                                .backoff(Duration.ofMillis(20), Duration.ofMillis(20))
+                                .build());
         if (!inProcess) {
-            return Client.connect(config.withEndpoints(MemberUrl.toStrings(server.clientUrls())));
+            return Client.connect(
+                    config.toBuilder().endpoints(MemberUrl.toStrings(server.clientUrls())).build());
         }
         // Follows the member through its replacements, as the channel of a ManagedServer does.
-        return Client.connect(
-                config, new InProcessChannel(() -> current.channel().server().get(), () -> false));
+        return Clients.over(
+                new RpcClient(
+                        config,
+                        new InProcessChannel(() -> current.channel().server().get(), () -> false)));
     }
 
     static RangeRequest serializable(String key) {
@@ -125,9 +132,7 @@ final class JavaClientIT {
             ByteString held = client.locks().lock(name, first).getKey();
             var request = LockRequest.newBuilder().setName(name).setLease(second).build();
             try (Watch watch = client.watch(waiters.build())) {
-                var waiting =
-                        client.callAsync(
-                                LockGrpc.getLockMethod(), request, RetryPolicy.NON_IDEMPOTENT);
+                var waiting = client.callAsync(LockGrpc.getLockMethod(), request);
                 assertEquals(
                         Event.EventType.PUT, watch.next().orElseThrow().getEvents(0).getType());
                 assertTrue(waiting.cancel(false));
@@ -137,14 +142,10 @@ final class JavaClientIT {
             try (Client impatient =
                     connect(
                             server,
-                            c -> c.withTimeouts(c.connectTimeout(), Duration.ofMillis(100)))) {
+                            c -> c.toBuilder().callTimeout(Duration.ofMillis(100)).build())) {
                 assertFails(
                         "DEADLINE_EXCEEDED",
-                        () ->
-                                impatient.call(
-                                        LockGrpc.getLockMethod(),
-                                        request,
-                                        RetryPolicy.NON_IDEMPOTENT));
+                        () -> impatient.call(LockGrpc.getLockMethod(), request));
             }
             client.locks().unlock(held);
 
@@ -183,8 +184,9 @@ final class JavaClientIT {
                         .with(ADMISSION_PLUGIN, "acme");
         try (EtcdServer server = start(config);
                 Client anonymous = connect(server);
-                Client forger = connect(server, c -> c.withAuthToken("forged.1"));
-                Client root = connect(server, c -> c.withCredentials("root", "secret"))) {
+                Client forger = connect(server, c -> c.toBuilder().authToken("forged.1").build());
+                Client root =
+                        connect(server, c -> c.toBuilder().credentials("root", "secret").build())) {
             assertFails("user name is empty", () -> anonymous.kv().put("k", "v"));
             assertFails("user name is empty", () -> anonymous.kv().range(serializable("k")));
             assertFails("invalid auth token", () -> forger.kv().put("k", "v"));
@@ -227,8 +229,22 @@ final class JavaClientIT {
     @Test
     void sizeNestingAndMemoryLimitsApply() throws Exception {
         try (EtcdServer server = start();
-                Client client = connect(server, c -> c.withMaxMessageBytes(8 << 20, 8 << 20));
-                Client small = connect(server, c -> c.withMaxMessageBytes(100, 100))) {
+                Client client =
+                        connect(
+                                server,
+                                c ->
+                                        c.toBuilder()
+                                                .maxSendBytes(8 << 20)
+                                                .maxReceiveBytes(8 << 20)
+                                                .build());
+                Client small =
+                        connect(
+                                server,
+                                c ->
+                                        c.toBuilder()
+                                                .maxSendBytes(100)
+                                                .maxReceiveBytes(100)
+                                                .build())) {
             long revision = client.kv().put("k", "x".repeat(200)).getHeader().getRevision();
             assertFails("request is too large", () -> client.kv().put("k", "x".repeat(1_700_000)));
             assertFails(
@@ -307,7 +323,7 @@ final class JavaClientIT {
                 var put =
                         PutRequest.newBuilder().setKey(Keys.of("large/" + i)).setValue(largeValue);
                 // Retry, because a disk stall under this much data can exceed the request timeout.
-                client.call(KVGrpc.getPutMethod(), put.build(), RetryPolicy.IDEMPOTENT);
+                client.call(KVGrpc.getPutMethod(), put.build());
             }
             assertEquals(50, client.kv().prefix("large/").size());
             int streamedKeyCount = 0;
@@ -372,7 +388,7 @@ final class JavaClientIT {
             long compactRevision;
             try (Watch watch = client.watch(request.build())) {
                 compactRevision =
-                        assertThrows(WatchCanceledException.class, watch::next).compactRevision();
+                        assertThrows(CompactedException.class, watch::next).compactRevision();
             }
             assertEquals(6, compactRevision);
             try (Watch watch = client.watch(request.setStartRevision(compactRevision).build())) {

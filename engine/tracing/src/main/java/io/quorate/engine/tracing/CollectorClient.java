@@ -1,9 +1,7 @@
 package io.quorate.engine.tracing;
 
-import io.grpc.CallOptions;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import io.grpc.stub.ClientCalls;
 import io.opentelemetry.common.ComponentLoader;
 import io.opentelemetry.exporter.otlp.trace.OtlpGrpcSpanExporter;
 import io.opentelemetry.sdk.common.CompletableResultCode;
@@ -14,11 +12,10 @@ import io.opentelemetry.sdk.common.export.GrpcStatusCode;
 import io.opentelemetry.sdk.common.export.MemoryMode;
 import io.opentelemetry.sdk.common.export.MessageWriter;
 import io.opentelemetry.sdk.trace.export.SpanExporter;
+import io.quorate.api.client.Client;
 import io.quorate.api.client.connection.ClientConfig;
-import io.quorate.api.client.connection.ConnectionPool;
+import io.quorate.api.client.connection.ConnectionException;
 import io.quorate.api.common.MemberScope;
-import io.quorate.api.http.grpc.client.GrpcClientConnection;
-import io.quorate.api.http.grpc.client.GrpcClientSettings;
 
 import org.jspecify.annotations.Nullable;
 
@@ -32,7 +29,6 @@ import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -64,16 +60,20 @@ final class CollectorClient implements GrpcSender {
     private final String address;
     private final Duration timeout;
     private final ExecutorService executor;
-    private final ConnectionPool connections;
+    private final ClientConfig config;
+
+    // Guarded by this.
+    private Client client;
+    private boolean closed;
 
     CollectorClient(String address) {
         this(address, DEFAULT_TIMEOUT);
     }
 
     /**
-     * Creates a client. Its threads exit when idle.
+     * Creates a client, which starts no thread before its first request.
      *
-     * @param timeout applies separately to connecting and to each request
+     * @param timeout applies to each request, including its connection
      * @throws IllegalArgumentException if the address is malformed
      */
     CollectorClient(String address, Duration timeout) {
@@ -84,18 +84,15 @@ final class CollectorClient implements GrpcSender {
         var pool = (ThreadPoolExecutor) Executors.newCachedThreadPool(threads);
         pool.setKeepAliveTime(1, TimeUnit.SECONDS);
         this.executor = pool;
-        var timer = new ScheduledThreadPoolExecutor(1, threads);
-        timer.setKeepAliveTime(1, TimeUnit.SECONDS);
-        timer.allowCoreThreadTimeOut(true);
-        this.connections =
-                new ConnectionPool(
-                        ClientConfig.of(toEndpoint(address)),
-                        GrpcClientSettings.DEFAULTS.withMaxMessageBytes(
-                                MAX_RESPONSE_BYTES, MAX_REQUEST_BYTES),
-                        executor,
-                        timer,
-                        threads,
-                        /* channel= */ null);
+        this.config =
+                ClientConfig.builder()
+                        .endpoints(toEndpoint(address))
+                        .retryTimeout(Duration.ZERO)
+                        .keepAlive(Duration.ZERO, timeout)
+                        .maxSendBytes(MAX_REQUEST_BYTES)
+                        .maxReceiveBytes(MAX_RESPONSE_BYTES)
+                        .build();
+        this.client = Client.connect(config);
     }
 
     /** Converts a gRPC target, in which Go takes an empty or unspecified host for loopback. */
@@ -138,33 +135,39 @@ final class CollectorClient implements GrpcSender {
     }
 
     private GrpcResponse export(byte[] request) throws InterruptedException {
-        GrpcClientConnection connection;
-        try {
-            connection = connections.nextConnection().get(timeout.toNanos(), TimeUnit.NANOSECONDS);
-        } catch (ExecutionException | TimeoutException e) {
-            // The messages of the outer exceptions are written for clients of a member.
-            Throwable cause = e;
-            while (cause.getCause() != null) cause = cause.getCause();
-            return new Response(
-                    Status.UNAVAILABLE.withDescription(
-                            " cannot connect to --distributed-tracing-address=%s: %s"
-                                    .formatted(address, cause)));
-        }
         try {
             // A deadline would not end a write that is blocked because the collector is not
             // reading.
-            executor.submit(() ->
-                            ClientCalls.blockingUnaryCall(
-                                    connection, EXPORT, CallOptions.DEFAULT, request))
+            executor.submit(() -> client().call(EXPORT, request))
                     .get(timeout.toNanos(), TimeUnit.NANOSECONDS);
             return new Response(Status.OK);
         } catch (ExecutionException e) {
-            return new Response(Status.fromThrowable(e));
+            return new Response(describe(Status.fromThrowable(e)));
         } catch (TimeoutException e) {
-            connection.disconnected("the export timed out");
+            reconnect();
             return new Response(
                     Status.DEADLINE_EXCEEDED.withDescription("the collector did not respond"));
         }
+    }
+
+    /** The message of a failed connection is written for clients of a member. */
+    private Status describe(Status status) {
+        if (!(status.getCause() instanceof ConnectionException failure)) return status;
+        Throwable cause = failure;
+        while (cause.getCause() != null) cause = cause.getCause();
+        return status.withDescription(
+                " cannot connect to --distributed-tracing-address=%s: %s"
+                        .formatted(address, cause));
+    }
+
+    private synchronized Client client() {
+        return client;
+    }
+
+    private synchronized void reconnect() {
+        // Closing a connection writes to it.
+        executor.execute(client::close);
+        if (!closed) client = Client.connect(config);
     }
 
     @Override
@@ -174,9 +177,9 @@ final class CollectorClient implements GrpcSender {
     }
 
     /** Fails the request in flight and all later ones. Idempotent; does not block. */
-    void close() {
-        // Closing a connection writes to it.
-        executor.execute(connections::close);
+    synchronized void close() {
+        closed = true;
+        executor.execute(client::close);
     }
 
     private record Response(Status status) implements GrpcResponse {

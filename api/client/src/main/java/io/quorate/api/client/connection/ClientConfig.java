@@ -1,61 +1,31 @@
 package io.quorate.api.client.connection;
 
+import static java.util.Objects.requireNonNull;
+
+import io.quorate.api.client.endpoint.ClientEndpoint;
+
+import org.jspecify.annotations.Nullable;
+
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.ThreadFactory;
-import java.util.function.Consumer;
+
+import javax.net.ssl.SSLContext;
 
 /**
- * The configuration of a {@code Client}. Immutable: start with {@link #of} or {@link #inProcess}
- * and use the {@code with} methods.
+ * The configuration of a {@code Client}. Immutable. The defaults suit a cluster in one region, and
+ * let the client survive a bad member.
  *
- * @param endpoints at least one of {@code http://host:port}, {@code https://host:port} or {@code
- *     host:port}. Requests are distributed round-robin, and an unreachable endpoint is skipped
- *     temporarily. Empty for an in-process client
- * @param tls applies to {@code https} endpoints and to endpoints without a scheme. If empty, {@code
- *     https} uses the default trust roots
- * @param credentials the user name and password, which are exchanged for an auth token before the
- *     first request
- * @param authToken a token that was obtained elsewhere, such as a JWT. It is sent with every
- *     request and never renewed. Mutually exclusive with {@code credentials}
- * @param connectTimeout the timeout for connecting to one endpoint: name resolution, TCP connect
- *     and TLS handshake
- * @param callTimeout the timeout of each unary RPC, including its retries; zero for none
- * @param keepAliveInterval the idle time after which a connection with active RPCs is probed with
- *     an HTTP/2 PING; zero disables pings. Values below 10 s are raised to 10 s, because servers
- *     close connections that ping more often
- * @param keepAliveTimeout how long to wait for a response to that PING
- * @param keepAliveWithoutCalls whether to also ping connections without active RPCs
- * @param maxSendBytes the maximum size of a request message
- * @param maxReceiveBytes the maximum size of a response message
- * @param requireLeader whether a member without a leader must reject requests and cancel watches
- *     instead of serving possibly stale data
- * @param retries the maximum number of attempts after the first, for requests that are safe to
- *     retry
- * @param retryBackoff the mean delay before a retry, applied each time all endpoints have been
- *     tried
- * @param threadFactory creates one reader thread per connection and one thread per short task, such
- *     as connecting; virtual threads by default
+ * {@snippet :
+ * var config = ClientConfig.builder()
+ *         .endpoints("https://a:2379", "https://b:2379", "https://c:2379")
+ *         .tls(sslContext)
+ *         .credentials("app", password)
+ *         .build();
+ * }
  */
-public record ClientConfig(
-        List<String> endpoints,
-        Optional<ClientTlsConfig> tls,
-        Optional<Credentials> credentials,
-        Optional<AuthToken> authToken,
-        Duration connectTimeout,
-        Duration callTimeout,
-        Duration keepAliveInterval,
-        Duration keepAliveTimeout,
-        boolean keepAliveWithoutCalls,
-        int maxSendBytes,
-        int maxReceiveBytes,
-        boolean requireLeader,
-        int retries,
-        Duration retryBackoff,
-        ThreadFactory threadFactory) {
-
+public final class ClientConfig {
     /**
      * The credentials of a user. {@link #toString} omits the password.
      *
@@ -74,216 +44,343 @@ public record ClientConfig(
         }
     }
 
-    /**
-     * An auth token. {@link #toString} omits the value.
-     *
-     * @param value one or more printable ASCII characters, as gRPC metadata requires
-     */
-    public record AuthToken(String value) {
-        public AuthToken {
-            if (!value.matches("[ -~]+")) {
-                throw new IllegalArgumentException(
-                        "the auth token must consist of printable ASCII characters");
-            }
-        }
+    private final List<String> endpoints;
+    private final @Nullable ClientTlsConfig tls;
+    private final @Nullable Credentials credentials;
+    private final @Nullable String authToken;
+    private final Duration connectTimeout;
+    private final Duration callTimeout;
+    private final Duration retryTimeout;
+    private final Duration initialBackoff;
+    private final Duration maxBackoff;
+    private final Duration keepAliveInterval;
+    private final Duration keepAliveTimeout;
+    private final boolean keepAliveWithoutCalls;
+    private final int maxSendBytes;
+    private final int maxReceiveBytes;
 
-        @Override
-        public String toString() {
-            return "AuthToken[redacted]";
-        }
-    }
-
-    public ClientConfig {
-        // Ignores blank entries, because lists built by scripts often have a trailing comma.
-        endpoints = endpoints.stream().filter(endpoint -> !endpoint.isBlank()).toList();
-        Objects.requireNonNull(tls, "tls");
-        Objects.requireNonNull(credentials, "credentials");
-        Objects.requireNonNull(threadFactory, "threadFactory");
-        if (authToken.isPresent() && credentials.isPresent()) {
-            throw new IllegalArgumentException("credentials and authToken are mutually exclusive");
-        }
-        for (String endpoint : endpoints) {
-            ClientEndpoint.parse(endpoint, tls.isPresent());
-        }
-        if (connectTimeout.isNegative() || connectTimeout.isZero()) {
-            throw new IllegalArgumentException("connectTimeout must be positive");
-        }
-        if (callTimeout.isNegative()
-                || keepAliveInterval.isNegative()
-                || keepAliveTimeout.isNegative()
-                || retryBackoff.isNegative()) {
-            throw new IllegalArgumentException("timeouts and intervals must not be negative");
-        }
-        if (maxSendBytes < 1 || maxReceiveBytes < 1 || retries < 0) {
-            throw new IllegalArgumentException(
-                    "message size limits must be positive, and retries must not be negative");
-        }
+    private ClientConfig(Builder builder) {
+        endpoints = builder.endpoints;
+        tls = builder.tls;
+        credentials = builder.credentials;
+        authToken = builder.authToken;
+        connectTimeout = builder.connectTimeout;
+        callTimeout = builder.callTimeout;
+        retryTimeout = builder.retryTimeout;
+        initialBackoff = builder.initialBackoff;
+        maxBackoff = builder.maxBackoff;
+        keepAliveInterval = builder.keepAliveInterval;
+        keepAliveTimeout = builder.keepAliveTimeout;
+        keepAliveWithoutCalls = builder.keepAliveWithoutCalls;
+        maxSendBytes = builder.maxSendBytes;
+        maxReceiveBytes = builder.maxReceiveBytes;
     }
 
     /**
-     * Returns a configuration with the defaults of etcd's clientv3: requests of at most 2 MiB,
-     * responses of any size, no RPC timeout and no keepalive pings.
+     * Returns the default configuration for the given endpoints.
      *
      * @throws IllegalArgumentException if there is no endpoint, or one is malformed
      */
     public static ClientConfig of(String... endpoints) {
-        return inProcess().withEndpoints(List.of(endpoints));
+        return builder().endpoints(endpoints).build();
     }
 
-    /** Returns the defaults of {@link #of} without endpoints, for a member in this process. */
-    public static ClientConfig inProcess() {
-        return new ClientConfig(
-                List.of(),
-                Optional.empty(),
-                Optional.empty(),
-                Optional.empty(),
-                Duration.ofSeconds(5),
-                Duration.ZERO,
-                Duration.ZERO,
-                Duration.ofSeconds(20),
-                false,
-                2 << 20,
-                Integer.MAX_VALUE,
-                false,
-                100,
-                Duration.ofMillis(25),
-                Thread.ofVirtual().name("quorate-client-", 0).factory());
+    /** Returns a builder with the defaults. */
+    public static Builder builder() {
+        return new Builder();
     }
 
-    /** Returns a copy with the given endpoints, of which there must be at least one. */
-    public ClientConfig withEndpoints(List<String> newEndpoints) {
-        if (newEndpoints.stream().allMatch(String::isBlank)) {
-            throw new IllegalArgumentException("no endpoints");
-        }
-        return copyWith(builder -> builder.endpoints = newEndpoints);
+    /** Returns a builder with the settings of this configuration. */
+    public Builder toBuilder() {
+        var builder = new Builder();
+        builder.endpoints = endpoints;
+        builder.tls = tls;
+        builder.credentials = credentials;
+        builder.authToken = authToken;
+        builder.connectTimeout = connectTimeout;
+        builder.callTimeout = callTimeout;
+        builder.retryTimeout = retryTimeout;
+        builder.initialBackoff = initialBackoff;
+        builder.maxBackoff = maxBackoff;
+        builder.keepAliveInterval = keepAliveInterval;
+        builder.keepAliveTimeout = keepAliveTimeout;
+        builder.keepAliveWithoutCalls = keepAliveWithoutCalls;
+        builder.maxSendBytes = maxSendBytes;
+        builder.maxReceiveBytes = maxReceiveBytes;
+        return builder;
     }
 
-    /** Returns a copy with the given TLS configuration. */
-    public ClientConfig withTls(ClientTlsConfig tlsConfig) {
-        return copyWith(builder -> builder.tls = Optional.of(tlsConfig));
+    /** Returns the value of {@link Builder#endpoints(List)}. */
+    public List<String> endpoints() {
+        return endpoints;
     }
 
-    /** Returns a copy that authenticates as the given user. */
-    public ClientConfig withCredentials(String user, String password) {
-        return copyWith(
-                builder -> builder.credentials = Optional.of(new Credentials(user, password)));
+    /** Returns the value of {@link Builder#tls(ClientTlsConfig)}. */
+    public Optional<ClientTlsConfig> tls() {
+        return Optional.ofNullable(tls);
+    }
+
+    /** Returns the value of {@link Builder#credentials}. */
+    public Optional<Credentials> credentials() {
+        return Optional.ofNullable(credentials);
+    }
+
+    /** Returns the value of {@link Builder#authToken}. */
+    public Optional<String> authToken() {
+        return Optional.ofNullable(authToken);
+    }
+
+    /** Returns the value of {@link Builder#connectTimeout}. */
+    public Duration connectTimeout() {
+        return connectTimeout;
+    }
+
+    /** Returns the value of {@link Builder#callTimeout}. */
+    public Duration callTimeout() {
+        return callTimeout;
+    }
+
+    /** Returns the value of {@link Builder#retryTimeout}. */
+    public Duration retryTimeout() {
+        return retryTimeout;
+    }
+
+    /** Returns the first value of {@link Builder#backoff}. */
+    public Duration initialBackoff() {
+        return initialBackoff;
+    }
+
+    /** Returns the second value of {@link Builder#backoff}. */
+    public Duration maxBackoff() {
+        return maxBackoff;
+    }
+
+    /** Returns the interval of {@link Builder#keepAlive}. */
+    public Duration keepAliveInterval() {
+        return keepAliveInterval;
+    }
+
+    /** Returns the timeout of {@link Builder#keepAlive}. */
+    public Duration keepAliveTimeout() {
+        return keepAliveTimeout;
+    }
+
+    /** Returns the value of {@link Builder#keepAliveWithoutCalls}. */
+    public boolean keepAliveWithoutCalls() {
+        return keepAliveWithoutCalls;
+    }
+
+    /** Returns the value of {@link Builder#maxSendBytes}. */
+    public int maxSendBytes() {
+        return maxSendBytes;
+    }
+
+    /** Returns the value of {@link Builder#maxReceiveBytes}. */
+    public int maxReceiveBytes() {
+        return maxReceiveBytes;
+    }
+
+    /** Shows the endpoints and the user, and no secret. */
+    @Override
+    public String toString() {
+        return "ClientConfig[" + endpoints + (credentials == null ? "" : ", " + credentials) + "]";
     }
 
     /**
-     * Returns a copy with the given {@link #authToken}.
-     *
-     * @throws IllegalArgumentException if the token is malformed, or credentials are set
+     * Collects the settings of a {@link ClientConfig}. Each method throws {@link
+     * IllegalArgumentException} for a value outside its range. Not thread-safe.
      */
-    public ClientConfig withAuthToken(String token) {
-        return copyWith(builder -> builder.authToken = Optional.of(new AuthToken(token)));
-    }
+    public static final class Builder {
+        /** Keeps sums of timeouts in nanoseconds from overflowing. */
+        private static final Duration LONGEST = Duration.ofDays(10 * 365);
 
-    /** Returns a copy with the given {@link #connectTimeout} and {@link #callTimeout}. */
-    public ClientConfig withTimeouts(Duration newConnectTimeout, Duration newCallTimeout) {
-        return copyWith(builder -> {
-            builder.connectTimeout = newConnectTimeout;
-            builder.callTimeout = newCallTimeout;
-        });
-    }
-
-    /** Returns a copy with the given {@link #keepAliveInterval} and {@link #keepAliveTimeout}. */
-    public ClientConfig withKeepAlive(Duration interval, Duration timeout) {
-        return copyWith(builder -> {
-            builder.keepAliveInterval = interval;
-            builder.keepAliveTimeout = timeout;
-        });
-    }
-
-    /** Returns a copy with the given {@link #keepAliveWithoutCalls}. */
-    public ClientConfig withKeepAliveWithoutCalls(boolean enabled) {
-        return copyWith(builder -> builder.keepAliveWithoutCalls = enabled);
-    }
-
-    /** Returns a copy with the given {@link #maxSendBytes} and {@link #maxReceiveBytes}. */
-    public ClientConfig withMaxMessageBytes(int sendBytes, int receiveBytes) {
-        return copyWith(builder -> {
-            builder.maxSendBytes = sendBytes;
-            builder.maxReceiveBytes = receiveBytes;
-        });
-    }
-
-    /** Returns a copy with the given {@link #requireLeader}. */
-    public ClientConfig withRequireLeader(boolean require) {
-        return copyWith(builder -> builder.requireLeader = require);
-    }
-
-    /** Returns a copy with the given {@link #retries} and {@link #retryBackoff}. */
-    public ClientConfig withRetries(int maxRetries, Duration backoff) {
-        return copyWith(builder -> {
-            builder.retries = maxRetries;
-            builder.retryBackoff = backoff;
-        });
-    }
-
-    /** Returns a copy with the given thread factory. */
-    public ClientConfig withThreadFactory(ThreadFactory factory) {
-        return copyWith(builder -> builder.threadFactory = factory);
-    }
-
-    private ClientConfig copyWith(Consumer<Builder> change) {
-        Builder builder = new Builder(this);
-        change.accept(builder);
-        return builder.build();
-    }
-
-    /** A mutable copy of a configuration. */
-    private static final class Builder {
-        private List<String> endpoints;
-        private Optional<ClientTlsConfig> tls;
-        private Optional<Credentials> credentials;
-        private Optional<AuthToken> authToken;
-        private Duration connectTimeout;
-        private Duration callTimeout;
-        private Duration keepAliveInterval;
-        private Duration keepAliveTimeout;
+        private List<String> endpoints = List.of();
+        private @Nullable ClientTlsConfig tls;
+        private @Nullable Credentials credentials;
+        private @Nullable String authToken;
+        private Duration connectTimeout = Duration.ofSeconds(5);
+        private Duration callTimeout = Duration.ZERO;
+        private Duration retryTimeout = Duration.ofSeconds(15);
+        private Duration initialBackoff = Duration.ofMillis(50);
+        private Duration maxBackoff = Duration.ofSeconds(2);
+        private Duration keepAliveInterval = Duration.ofSeconds(10);
+        private Duration keepAliveTimeout = Duration.ofSeconds(3);
         private boolean keepAliveWithoutCalls;
-        private int maxSendBytes;
-        private int maxReceiveBytes;
-        private boolean requireLeader;
-        private int retries;
-        private Duration retryBackoff;
-        private ThreadFactory threadFactory;
+        private int maxSendBytes = 2 << 20;
+        private int maxReceiveBytes = Integer.MAX_VALUE;
 
-        private Builder(ClientConfig config) {
-            endpoints = config.endpoints;
-            tls = config.tls;
-            credentials = config.credentials;
-            authToken = config.authToken;
-            connectTimeout = config.connectTimeout;
-            callTimeout = config.callTimeout;
-            keepAliveInterval = config.keepAliveInterval;
-            keepAliveTimeout = config.keepAliveTimeout;
-            keepAliveWithoutCalls = config.keepAliveWithoutCalls;
-            maxSendBytes = config.maxSendBytes;
-            maxReceiveBytes = config.maxReceiveBytes;
-            requireLeader = config.requireLeader;
-            retries = config.retries;
-            retryBackoff = config.retryBackoff;
-            threadFactory = config.threadFactory;
+        private Builder() {}
+
+        /** Sets the endpoints; see {@link #endpoints(List)}. */
+        public Builder endpoints(String... addresses) {
+            return endpoints(List.of(addresses));
         }
 
-        private ClientConfig build() {
-            return new ClientConfig(
-                    endpoints,
-                    tls,
-                    credentials,
-                    authToken,
-                    connectTimeout,
-                    callTimeout,
-                    keepAliveInterval,
-                    keepAliveTimeout,
-                    keepAliveWithoutCalls,
-                    maxSendBytes,
-                    maxReceiveBytes,
-                    requireLeader,
-                    retries,
-                    retryBackoff,
-                    threadFactory);
+        /**
+         * Sets the endpoints. An in-process client needs none.
+         *
+         * @param addresses at least one of {@code http://host:port}, {@code https://host:port},
+         *     {@code host:port}, {@code unix:path} and {@code unixs:path}. A host can be a member,
+         *     a name with the addresses of several members, or a TCP load balancer. Blank entries
+         *     are ignored
+         */
+        public Builder endpoints(List<String> addresses) {
+            List<String> given = addresses.stream().filter(text -> !text.isBlank()).toList();
+            require(!given.isEmpty(), "no endpoints");
+            given.forEach(text -> ClientEndpoint.parse(text, false));
+            endpoints = given;
+            return this;
+        }
+
+        /**
+         * Sets the TLS configuration of {@code https} endpoints and of endpoints without a scheme.
+         * Without one, {@code https} trusts the system's roots.
+         */
+        public Builder tls(ClientTlsConfig config) {
+            tls = requireNonNull(config, "config");
+            return this;
+        }
+
+        /**
+         * Uses TLS with the key stores of a context; see {@link
+         * ClientTlsConfig.Builder#sslContext}.
+         */
+        public Builder tls(SSLContext context) {
+            return tls(
+                    ClientTlsConfig.builder()
+                            .sslContext(requireNonNull(context, "context"))
+                            .build());
+        }
+
+        /** Sets the user. The client logs in on first use, and again when its token is rejected. */
+        public Builder credentials(String user, String password) {
+            credentials = new Credentials(user, password);
+            return this;
+        }
+
+        /**
+         * Sets a token that was obtained elsewhere, such as a JWT. It is never renewed.
+         *
+         * @param token one or more printable ASCII characters, as gRPC metadata requires
+         */
+        public Builder authToken(String token) {
+            require(
+                    token.matches("[ -~]+"),
+                    "the auth token must consist of printable ASCII characters");
+            authToken = token;
+            return this;
+        }
+
+        /**
+         * Sets the timeout for each step of connecting to one endpoint: TCP, TLS, HTTP/2 and the
+         * login. After a tenth of it, the client also tries the next endpoint. The default is 5 s.
+         *
+         * @param timeout positive
+         */
+        public Builder connectTimeout(Duration timeout) {
+            connectTimeout = positive(timeout, "connectTimeout");
+            return this;
+        }
+
+        /**
+         * Sets the timeout of each request, including its retries. It does not limit watches, or
+         * waits for locks and elections.
+         *
+         * @param timeout zero for none, which is the default
+         */
+        public Builder callTimeout(Duration timeout) {
+            callTimeout = notNegative(timeout, "callTimeout");
+            return this;
+        }
+
+        /**
+         * Sets how long after its first failure a request is still retried. Watches, lease renewals
+         * and waits for locks that have started are retried without this limit. The default is 15
+         * s.
+         *
+         * @param timeout zero for no retries
+         */
+        public Builder retryTimeout(Duration timeout) {
+            retryTimeout = notNegative(timeout, "retryTimeout");
+            return this;
+        }
+
+        /**
+         * Sets the delays between retries, and between connection attempts to one endpoint. The
+         * first retry is immediate. The delay then doubles from {@code initial} to {@code max}, and
+         * jitter shortens it by up to half. The defaults are 50 ms and 2 s.
+         *
+         * @param initial positive
+         * @param max at least {@code initial}
+         */
+        public Builder backoff(Duration initial, Duration max) {
+            require(
+                    max.compareTo(initial) >= 0,
+                    "the maximum backoff must not be below the initial one");
+            initialBackoff = positive(initial, "the initial backoff");
+            maxBackoff = positive(max, "the maximum backoff");
+            return this;
+        }
+
+        /**
+         * Sets how the client detects a frozen member. It sends an HTTP/2 PING on a connection that
+         * has RPCs and has been silent for the interval. It closes the connection if the silence
+         * then lasts for the timeout. The defaults are 10 s and 3 s.
+         *
+         * @param interval zero disables pings. A value below 10 s counts as 10 s. The interval
+         *     doubles each time that a server complains about too many pings
+         * @param timeout positive
+         */
+        public Builder keepAlive(Duration interval, Duration timeout) {
+            keepAliveInterval = notNegative(interval, "the keepalive interval");
+            keepAliveTimeout = positive(timeout, "the keepalive timeout");
+            return this;
+        }
+
+        /** Sets whether connections without RPCs are pinged too. Members reject such pings. */
+        public Builder keepAliveWithoutCalls(boolean enabled) {
+            keepAliveWithoutCalls = enabled;
+            return this;
+        }
+
+        /** Sets the maximum size of a request, which must be positive. The default is 2 MiB. */
+        public Builder maxSendBytes(int bytes) {
+            require(bytes > 0, "maxSendBytes must be positive");
+            maxSendBytes = bytes;
+            return this;
+        }
+
+        /** Sets the maximum size of a response, which must be positive. The default is 2 GiB. */
+        public Builder maxReceiveBytes(int bytes) {
+            require(bytes > 0, "maxReceiveBytes must be positive");
+            maxReceiveBytes = bytes;
+            return this;
+        }
+
+        /**
+         * Returns the configuration.
+         *
+         * @throws IllegalArgumentException if both credentials and a token are set
+         */
+        public ClientConfig build() {
+            require(
+                    authToken == null || credentials == null,
+                    "credentials and authToken are mutually exclusive");
+            return new ClientConfig(this);
+        }
+
+        private static Duration positive(Duration value, String name) {
+            require(value.isPositive(), name + " must be positive");
+            return notNegative(value, name);
+        }
+
+        private static Duration notNegative(Duration value, String name) {
+            require(!value.isNegative(), name + " must not be negative");
+            return value.compareTo(LONGEST) > 0 ? LONGEST : value;
+        }
+
+        private static void require(boolean condition, String message) {
+            if (!condition) throw new IllegalArgumentException(message);
         }
     }
 }

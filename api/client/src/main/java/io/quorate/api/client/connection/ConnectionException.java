@@ -65,11 +65,17 @@ public final class ConnectionException extends IOException {
     private final Reason reason;
     private final String problem;
 
-    ConnectionException(
-            ClientEndpoint endpoint, Reason reason, String detail, @Nullable Throwable cause) {
+    /**
+     * Creates an exception.
+     *
+     * @param address the host and port, or the path of a socket
+     * @param detail what went wrong, as a clause in lower case
+     */
+    public ConnectionException(
+            String address, Reason reason, String detail, @Nullable Throwable cause) {
         super(cause);
         this.reason = reason;
-        this.problem = "connection to " + endpoint.displayAddress() + " failed: " + detail;
+        this.problem = "connection to " + address + " failed: " + detail;
     }
 
     /** Returns why the connection failed. */

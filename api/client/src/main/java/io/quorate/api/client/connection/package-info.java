@@ -1,8 +1,2 @@
-/**
- * Client configuration and connection management: endpoints, TLS, one HTTP/2 connection per
- * endpoint, and the diagnosis of connection failures.
- *
- * <p>Applications use {@code ClientConfig}, {@code ClientTlsConfig} and {@code
- * ConnectionException}. Connections are established on demand by background tasks.
- */
+/** The configuration of a client, and the reasons for which it may fail to connect. */
 package io.quorate.api.client.connection;

@@ -33,6 +33,10 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
+
 /**
  * Tests TLS with PEM files against grpc-java's server. The certificates are generated with keytool.
  */
@@ -198,12 +202,11 @@ final class ClientTlsConfigIT {
     }
 
     private Client newClient(String endpoint, Optional<ClientTlsConfig> tls) {
-        ClientConfig config =
-                ClientConfig.of(endpoint)
-                        .withRetries(0, Duration.ofMillis(1))
-                        // The first handshake in a JVM is slow.
-                        .withTimeouts(Duration.ofSeconds(30), Duration.ZERO);
-        Client client = Client.connect(tls.map(config::withTls).orElse(config));
+        var config = ClientConfig.builder().endpoints(endpoint).retryTimeout(Duration.ZERO);
+        // The first handshake in a JVM is slow.
+        config.connectTimeout(Duration.ofSeconds(30));
+        tls.ifPresent(config::tls);
+        Client client = Client.connect(config.build());
         clients.add(client);
         return client;
     }
@@ -235,6 +238,41 @@ final class ClientTlsConfigIT {
         assertEquals(3, cluster.revision());
     }
 
+    private static ClientTlsConfig keyStores(String trusted, String own) throws Exception {
+        var trust = TrustManagerFactory.getInstance("PKIX");
+        trust.init(KeyStore.getInstance(file(trusted + ".p12").toFile(), PASSWORD));
+        var keys = KeyManagerFactory.getInstance("PKIX");
+        keys.init(KeyStore.getInstance(file(own + ".p12").toFile(), PASSWORD), PASSWORD);
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(keys.getKeyManagers(), trust.getTrustManagers(), null);
+        return ClientConfig.builder().tls(context).build().tls().orElseThrow();
+    }
+
+    @Test
+    void sslContextSuppliesKeysAndTrust() throws Exception {
+        String endpoint = startServer("server", true);
+        newClient(endpoint, Optional.of(keyStores("server", "client"))).kv().put("a", "1");
+        String error = assertRequestFails(endpoint, Optional.of(keyStores("other", "client")));
+        assertTrue(error.endsWith(ConnectionException.Reason.UNKNOWN_AUTHORITY.nextStep()), error);
+    }
+
+    @Test
+    void sslContextStillChecksTheHostName() throws Exception {
+        String error =
+                assertRequestFails(
+                        startServer("other", false), Optional.of(keyStores("other", "client")));
+        assertTrue(error.endsWith(ConnectionException.Reason.HOST_NAME_MISMATCH.nextStep()), error);
+    }
+
+    @Test
+    void sslContextCannotBeCombinedWithFiles() throws Exception {
+        var tls =
+                ClientTlsConfig.builder()
+                        .sslContext(SSLContext.getDefault())
+                        .trustedCa(file("server.crt"));
+        assertThrows(IllegalArgumentException.class, tls::build);
+    }
+
     @Test
     void readsPkcs1RsaKey() throws Exception {
         assertEquals(Pem.privateKey(file("server.key")), Pem.privateKey(file("server.old.key")));
@@ -260,24 +298,16 @@ final class ClientTlsConfigIT {
         String endpoint = startServer("other", false);
         assertRequestFails(endpoint, Optional.of(ClientTlsConfig.forCaFile(file("other.crt"))));
         ClientTlsConfig tlsWithServerName =
-                new ClientTlsConfig(
-                        Optional.of(file("other.crt")),
-                        Optional.empty(),
-                        Optional.empty(),
-                        false,
-                        Optional.of("elsewhere.example"));
+                ClientTlsConfig.builder()
+                        .trustedCa(file("other.crt"))
+                        .serverName("elsewhere.example")
+                        .build();
         newClient(endpoint, Optional.of(tlsWithServerName)).kv().get("a");
     }
 
     @Test
     void verificationCanBeSkipped() throws IOException {
-        ClientTlsConfig insecureTls =
-                new ClientTlsConfig(
-                        Optional.empty(),
-                        Optional.empty(),
-                        Optional.empty(),
-                        true,
-                        Optional.empty());
+        ClientTlsConfig insecureTls = ClientTlsConfig.builder().insecureSkipVerify(true).build();
         newClient(startServer("other", false), Optional.of(insecureTls)).kv().get("a");
     }
 

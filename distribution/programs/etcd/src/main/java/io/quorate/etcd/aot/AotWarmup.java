@@ -129,12 +129,16 @@ public final class AotWarmup {
             ClientTlsConfig tls = ClientTlsConfig.forCaFile(certificateFiles.get().certificate());
             clientFutures.add(
                     startClient(
-                            ClientConfig.of(member.secureUrl).withTls(tls),
+                            ClientConfig.builder().endpoints(member.secureUrl).tls(tls).build(),
                             member.name + "/secure/"));
         }
         clientFutures.forEach(CompletableFuture::join);
         WarmupWorkload.runConnections(
-                ClientConfig.of(members.getFirst().plainUrl).withTimeouts(TIMEOUT, TIMEOUT));
+                ClientConfig.builder()
+                        .endpoints(members.getFirst().plainUrl)
+                        .connectTimeout(TIMEOUT)
+                        .callTimeout(TIMEOUT)
+                        .build());
         WarmupWorkload.runHttp(members.getFirst().plainUrl);
         var proxy = OptionalModules.find(ProxyProvider.class, ProxyProvider.MODULE);
         if (proxy.isPresent()) proxy.get().warmUp(members.getFirst().plainUrl);
@@ -142,7 +146,13 @@ public final class AotWarmup {
 
     private static CompletableFuture<Void> startClient(ClientConfig config, String prefix) {
         return CompletableFuture.runAsync(
-                () -> WarmupWorkload.runGrpc(config.withTimeouts(TIMEOUT, TIMEOUT), prefix),
+                () ->
+                        WarmupWorkload.runGrpc(
+                                config.toBuilder()
+                                        .connectTimeout(TIMEOUT)
+                                        .callTimeout(TIMEOUT)
+                                        .build(),
+                                prefix),
                 Thread.ofVirtual()::start);
     }
 

@@ -3,6 +3,7 @@ package io.quorate.etcdctl.connection;
 import io.grpc.MethodDescriptor;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.connection.ClientTlsConfig;
+import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.common.Redaction;
 import io.quorate.api.tls.ClientSslContexts;
@@ -20,26 +21,21 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ThreadFactory;
 
 /**
  * The context of one command: its global flags and environment variables, the client configuration
  * and the printer.
  */
 public final class CommandContext {
-    /** Platform threads spare a short command the start of the virtual thread scheduler. */
-    private static final ThreadFactory THREADS =
-            Thread.ofPlatform().daemon().name("etcdctl-", 0).factory();
-
     public static final String CLIENT_LOGGER_NAME = "etcd-client";
     private static final String HEALTH_LOGGER_NAME = "client";
 
     private static final int DEFAULT_MAX_SEND_BYTES = 2 << 20;
-    private static final Duration RETRY_BACKOFF = Duration.ofMillis(50);
 
     /** gRPC's limit for a connection attempt and for a ping, which applies if a flag sets none. */
     private static final Duration GRPC_TIMEOUT = Duration.ofSeconds(20);
@@ -167,7 +163,11 @@ public final class CommandContext {
      * partitioned member.
      */
     public EtcdctlClient connectForWatch() {
-        return connect(config.withRequireLeader(true), Duration.ZERO);
+        return new EtcdctlClient(
+                config,
+                RpcClient.Profile.TOOL_REQUIRING_LEADER,
+                invocation.terminal(),
+                CLIENT_LOGGER_NAME);
     }
 
     /** Returns a client for another cluster, without a request timeout. */
@@ -177,14 +177,15 @@ public final class CommandContext {
 
     /** Returns a client for a single endpoint. */
     public EtcdctlClient connectToMember(String endpoint) {
-        return connect(config.withEndpoints(List.of(endpoint)), timeout());
+        return connect(config.toBuilder().endpoints(endpoint).build(), timeout());
     }
 
     /**
      * Like {@link #connectToMember}, but with the logger name that etcdctl uses for health checks.
      */
     public EtcdctlClient connectForHealthCheck(String endpoint) {
-        return connect(config.withEndpoints(List.of(endpoint)), timeout(), HEALTH_LOGGER_NAME);
+        return connect(
+                config.toBuilder().endpoints(endpoint).build(), timeout(), HEALTH_LOGGER_NAME);
     }
 
     private EtcdctlClient connect(ClientConfig clientConfig, Duration timeout) {
@@ -193,7 +194,7 @@ public final class CommandContext {
 
     private EtcdctlClient connect(ClientConfig clientConfig, Duration timeout, String loggerName) {
         return new EtcdctlClient(
-                clientConfig.withTimeouts(clientConfig.connectTimeout(), timeout),
+                clientConfig.toBuilder().callTimeout(timeout).build(),
                 invocation.terminal(),
                 loggerName);
     }
@@ -213,9 +214,9 @@ public final class CommandContext {
                                 flags.getString("password"),
                                 "Password: ",
                                 terminal);
-        ClientConfig config = baseConfig(flags);
+        ClientConfig.Builder config = baseConfig(flags);
         try {
-            if (!token.isEmpty()) config = config.withAuthToken(token);
+            if (!token.isEmpty()) config.authToken(token);
         } catch (IllegalArgumentException e) {
             throw ExitException.badArguments("invalid --auth-jwt-token: " + e.getMessage());
         }
@@ -233,33 +234,28 @@ public final class CommandContext {
         return withConnectionOptions(baseConfig(flags), List.of(endpoint), tlsOptions, credentials);
     }
 
-    /** Returns the limits and timeouts, with a placeholder for the endpoints. */
-    private static ClientConfig baseConfig(FlagValues flags) {
-        return ClientConfig.of("127.0.0.1:2379")
-                .withTimeouts(positiveOr(flags, "dial-timeout", GRPC_TIMEOUT), Duration.ZERO)
-                .withKeepAlive(
+    /** Returns the limits and timeouts. */
+    private static ClientConfig.Builder baseConfig(FlagValues flags) {
+        return ClientConfig.builder()
+                .connectTimeout(positiveOr(flags, "dial-timeout", GRPC_TIMEOUT))
+                .keepAlive(
                         positiveOr(flags, "keepalive-time", Duration.ZERO),
                         positiveOr(flags, "keepalive-timeout", GRPC_TIMEOUT))
-                .withMaxMessageBytes(
-                        limitOrDefault(flags.getLong("max-request-bytes"), DEFAULT_MAX_SEND_BYTES),
-                        limitOrDefault(flags.getLong("max-recv-bytes"), Integer.MAX_VALUE))
-                .withRetries(Integer.MAX_VALUE, RETRY_BACKOFF)
-                .withThreadFactory(THREADS);
+                .maxSendBytes(
+                        limitOrDefault(flags.getLong("max-request-bytes"), DEFAULT_MAX_SEND_BYTES))
+                .maxReceiveBytes(limitOrDefault(flags.getLong("max-recv-bytes"), Integer.MAX_VALUE))
+                .retryTimeout(ChronoUnit.FOREVER.getDuration());
     }
 
     private static ClientConfig withConnectionOptions(
-            ClientConfig config,
+            ClientConfig.Builder config,
             List<String> endpoints,
             TlsOptions tlsOptions,
             Optional<ClientConfig.Credentials> credentials) {
-        ClientConfig result = config;
-        Optional<ClientTlsConfig> tls = tlsOptions.toClientTlsConfig();
-        if (tls.isPresent()) result = result.withTls(tls.get());
-        if (credentials.isPresent()) {
-            result = result.withCredentials(credentials.get().user(), credentials.get().password());
-        }
+        tlsOptions.toClientTlsConfig().ifPresent(config::tls);
+        credentials.ifPresent(login -> config.credentials(login.user(), login.password()));
         try {
-            return result.withEndpoints(endpoints);
+            return config.endpoints(endpoints).build();
         } catch (IllegalArgumentException badEndpoint) {
             throw new ExitException(
                     ExitException.BAD_CONNECTION,
@@ -332,12 +328,13 @@ public final class CommandContext {
                                 + "]");
             }
             var tls =
-                    new ClientTlsConfig(
-                            requireReadableFile(cacert),
-                            requireReadableFile(cert),
-                            requireReadableFile(key),
-                            skipVerify,
-                            serverName.isEmpty() ? Optional.empty() : Optional.of(serverName));
+                    ClientTlsConfig.builder()
+                            .trustedCa(requireReadableFile(cacert).orElse(null))
+                            .certificate(requireReadableFile(cert).orElse(null))
+                            .key(requireReadableFile(key).orElse(null))
+                            .insecureSkipVerify(skipVerify)
+                            .serverName(serverName.isEmpty() ? null : serverName)
+                            .build();
             requireValidKeyPair(tls.certificate(), tls.key());
             return Optional.of(tls);
         }

@@ -5,10 +5,12 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.BidiStream;
 import io.quorate.api.client.Client;
-import io.quorate.api.client.LoginException;
 import io.quorate.api.client.ResponseStream;
-import io.quorate.api.client.RetryPolicy;
 import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.client.internal.Clients;
+import io.quorate.api.client.rpc.LoginException;
+import io.quorate.api.client.rpc.RetryPolicy;
+import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.cli.terminal.ExitException;
 import io.quorate.cli.terminal.LogLine;
@@ -22,6 +24,7 @@ import java.util.Optional;
 public final class EtcdctlClient implements AutoCloseable {
     private static final String LOG_CALLER = "client/EtcdctlClient.java";
 
+    private final RpcClient transport;
     private final Client delegate;
     private final Terminal terminal;
     private final String loggerName;
@@ -34,11 +37,17 @@ public final class EtcdctlClient implements AutoCloseable {
      *     failure exits the tool; with any other, it is an ordinary RPC failure.
      */
     public EtcdctlClient(ClientConfig config, Terminal terminal, String loggerName) {
-        this.delegate = Client.connect(config);
+        this(config, RpcClient.Profile.TOOL, terminal, loggerName);
+    }
+
+    EtcdctlClient(
+            ClientConfig config, RpcClient.Profile profile, Terminal terminal, String loggerName) {
+        this.transport = new RpcClient(config, profile);
+        this.delegate = Clients.over(transport);
         this.terminal = terminal;
         this.loggerName = loggerName;
         this.hints = new ConnectionHints(terminal);
-        delegate.onConnectionFailure(hints::report);
+        transport.onConnectionFailures(failures -> failures.forEach(hints::report));
     }
 
     /** Returns the underlying client, for watches and lease keep-alives. */
@@ -59,7 +68,7 @@ public final class EtcdctlClient implements AutoCloseable {
     private <ReqT, RespT> RespT call(
             MethodDescriptor<ReqT, RespT> method, ReqT request, RetryPolicy retryPolicy) {
         try {
-            return delegate.call(method, request, retryPolicy);
+            return transport.newCall(method, request, retryPolicy).execute();
         } catch (StatusRuntimeException e) {
             if (isAuthenticationFailure(e)) throw logAndConvertAuthFailure(e);
             logFailure(method, e);
@@ -116,11 +125,14 @@ public final class EtcdctlClient implements AutoCloseable {
                 + (schemeEnd < 0 ? firstEndpoint : firstEndpoint.substring(schemeEnd + 3));
     }
 
-    /** Starts a server-streaming call. */
+    /** Starts a server-streaming call, which is not retried. */
     public <ReqT, RespT> ResponseStream<RespT> stream(
             MethodDescriptor<ReqT, RespT> method, ReqT request, Duration timeout) {
         try {
-            return delegate.stream(method, request, timeout);
+            BidiStream<ReqT, RespT> stream = delegate.open(method, timeout);
+            stream.send(request);
+            stream.halfClose();
+            return stream;
         } catch (StatusRuntimeException e) {
             if (isAuthenticationFailure(e)) throw logAndConvertAuthFailure(e);
             throw new RpcException(e.getStatus());

@@ -223,12 +223,12 @@ final class V2Context {
                             + "]");
         }
         String domain = insecureDiscovery() ? "" : discoveryDomain();
-        return new ClientTlsConfig(
-                requireReadableFile(caFile),
-                requireReadableFile(certificate),
-                requireReadableFile(key),
-                false,
-                domain.isEmpty() ? Optional.empty() : Optional.of(domain));
+        return ClientTlsConfig.builder()
+                .trustedCa(requireReadableFile(caFile).orElse(null))
+                .certificate(requireReadableFile(certificate).orElse(null))
+                .key(requireReadableFile(key).orElse(null))
+                .serverName(domain.isEmpty() ? null : domain)
+                .build();
     }
 
     private static Optional<Path> requireReadableFile(String name) {

@@ -8,8 +8,10 @@ import io.grpc.Context;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Client;
-import io.quorate.api.client.RetryPolicy;
 import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.client.internal.Clients;
+import io.quorate.api.client.rpc.RetryPolicy;
+import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.http.memory.ServerMemory;
@@ -67,6 +69,7 @@ public final class Upstream implements AutoCloseable {
 
     private static final long HEALTH_PROBE_TIMEOUT_SECONDS = 1;
 
+    private final RpcClient transport;
     private final Client client;
     private final MemoryPool streamMemory;
     private final ResponseMemory responseMemory;
@@ -81,7 +84,12 @@ public final class Upstream implements AutoCloseable {
     public Upstream(ClientConfig config, Duration syncInterval, ServerMemory memory) {
         this.streamMemory = memory.connections();
         this.responseMemory = new ResponseMemory(memory, config.maxReceiveBytes());
-        this.client = Client.connect(config);
+        this.transport =
+                new RpcClient(
+                        config,
+                        RpcClient.Profile.TOOL,
+                        Thread.ofVirtual().name("upstream").factory());
+        this.client = Clients.over(transport);
         this.syncThread =
                 syncInterval.isPositive()
                         ? Optional.of(
@@ -133,14 +141,15 @@ public final class Upstream implements AutoCloseable {
      */
     public String checkHealth() {
         try {
-            Client.await(
-                    client.callAsync(
+            transport
+                    .newCall(
                             KVGrpc.getRangeMethod(),
                             HEALTH_PROBE,
                             RetryPolicy.IDEMPOTENT,
                             CallerMetadata.PROXY.toMetadata(),
                             CallOptions.DEFAULT.withDeadlineAfter(
-                                    HEALTH_PROBE_TIMEOUT_SECONDS, TimeUnit.SECONDS)));
+                                    HEALTH_PROBE_TIMEOUT_SECONDS, TimeUnit.SECONDS))
+                    .execute();
             return "";
         } catch (StatusRuntimeException e) {
             String description = String.valueOf(e.getStatus().getDescription());
@@ -181,16 +190,18 @@ public final class Upstream implements AutoCloseable {
             CallOptions options) {
         Context context = Context.current();
         CompletableFuture<RespT> future =
-                client.callAsync(
-                        method,
-                        request,
-                        retryPolicy,
-                        caller.toMetadata(),
-                        options.withDeadline(context.getDeadline()));
+                transport
+                        .newCall(
+                                method,
+                                request,
+                                retryPolicy,
+                                caller.toMetadata(),
+                                options.withDeadline(context.getDeadline()))
+                        .start();
         Context.CancellationListener onCancel = cancelled -> future.cancel(false);
         context.addListener(onCancel, Runnable::run);
         try {
-            return Client.await(future);
+            return RpcClient.await(future);
         } catch (StatusRuntimeException e) {
             throw ResponseMemory.explain(e.getStatus()).asRuntimeException(e.getTrailers());
         } finally {
@@ -207,7 +218,8 @@ public final class Upstream implements AutoCloseable {
     public <ReqT, RespT> ClientCall<ReqT, RespT> newStreamingCall(
             MethodDescriptor<ReqT, RespT> method, CallOptions options) {
         var deadline = Context.current().getDeadline();
-        return client.channel(deadline).newCall(method, options.withDeadline(deadline));
+        return RpcClient.await(transport.connect(deadline))
+                .newCall(method, options.withDeadline(deadline));
     }
 
     @Override

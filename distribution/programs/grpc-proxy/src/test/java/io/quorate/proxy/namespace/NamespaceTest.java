@@ -17,6 +17,13 @@ import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RequestOp;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.TxnResponse;
+import io.quorate.api.proto.election.CampaignRequest;
+import io.quorate.api.proto.election.ElectionGrpc;
+import io.quorate.api.proto.election.LeaderKey;
+import io.quorate.api.proto.election.ResignRequest;
+import io.quorate.api.proto.lock.LockGrpc;
+import io.quorate.api.proto.lock.LockRequest;
+import io.quorate.api.proto.lock.UnlockRequest;
 import io.quorate.api.proto.mvcc.KeyValue;
 import io.quorate.proxy.GrpcProxy;
 import io.quorate.proxy.TestProxies;
@@ -159,12 +166,13 @@ final class NamespaceTest {
             clientA.kv().delete("w/x");
             watch.expect("0 @2: w/x=2 (2)", "0 @3: del w/x was 2 (3)");
         }
-        ByteString lockKey = clientA.locks().lock(Keys.of("l"), leaseId).getKey();
+        ByteString lockKey = lock(clientA, "l", leaseId);
         assertTrue(lockKey.startsWith(Keys.of("l/")), lockKey.toStringUtf8());
         assertEquals(1, directClient.kv().prefix("a/l/").size());
         assertEquals(List.of(lockKey), clientA.leases().timeToLive(leaseId, true).getKeysList());
         assertEquals(List.of(), clientB.leases().timeToLive(leaseId, true).getKeysList());
-        clientA.locks().unlock(lockKey);
+        clientA.call(
+                LockGrpc.getUnlockMethod(), UnlockRequest.newBuilder().setKey(lockKey).build());
         assertFalse(directClient.kv().get("a/" + lockKey.toStringUtf8()).isPresent());
         clientB.kv().delete("w/x");
     }
@@ -175,9 +183,9 @@ final class NamespaceTest {
         ByteString name = Keys.of("e");
         long leaseA = clientA.leases().grant(60).getID();
         long leaseB = clientB.leases().grant(60).getID();
-        var leaderA = clientA.elections().campaign(name, leaseA, Keys.of("one")).getLeader();
+        var leaderA = campaign(clientA, name, leaseA, "one");
         // This would block forever if both namespaces shared the election.
-        var leaderB = clientB.elections().campaign(name, leaseB, Keys.of("two")).getLeader();
+        var leaderB = campaign(clientB, name, leaseB, "two");
         clientA.elections().proclaim(leaderA, Keys.of("three"));
         KeyValue leaderKv = clientA.elections().leader(name).getKv();
         assertEquals(leaderA.getKey(), leaderKv.getKey());
@@ -185,8 +193,23 @@ final class NamespaceTest {
         try (var leaderStream = clientA.elections().observe(name)) {
             assertEquals(leaderKv, leaderStream.next().orElseThrow().getKv());
         }
-        clientA.elections().resign(leaderA);
-        clientB.elections().resign(leaderB);
+        clientA.call(
+                ElectionGrpc.getResignMethod(),
+                ResignRequest.newBuilder().setLeader(leaderA).build());
+        clientB.call(
+                ElectionGrpc.getResignMethod(),
+                ResignRequest.newBuilder().setLeader(leaderB).build());
         assertEquals(List.of(), directClient.kv().prefix("a/e/"));
+    }
+
+    private static ByteString lock(Client caller, String name, long lease) {
+        var request = LockRequest.newBuilder().setName(Keys.of(name)).setLease(lease).build();
+        return caller.call(LockGrpc.getLockMethod(), request).getKey();
+    }
+
+    private static LeaderKey campaign(Client caller, ByteString name, long lease, String value) {
+        var request =
+                CampaignRequest.newBuilder().setName(name).setLease(lease).setValue(Keys.of(value));
+        return caller.call(ElectionGrpc.getCampaignMethod(), request.build()).getLeader();
     }
 }

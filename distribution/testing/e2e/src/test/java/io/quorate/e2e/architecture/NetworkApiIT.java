@@ -53,7 +53,8 @@ final class NetworkApiIT {
     @Test
     void hostsAreResolvedInOnePlace() throws IOException {
         assertEquals(
-                Set.of("api/dns/DnsResolver", "api/common/HostLookup"),
+                // IpLiteral passes only text in brackets, which the JDK parses and never resolves.
+                Set.of("api/dns/DnsResolver", "api/common/HostLookup", "api/common/IpLiteral"),
                 classesReferencing("java/net/InetAddress\\.get(All)?ByName"),
                 "use HostLookup");
     }

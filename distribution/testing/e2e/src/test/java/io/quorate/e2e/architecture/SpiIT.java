@@ -1,6 +1,5 @@
 package io.quorate.e2e.architecture;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.e2e.framework.Binaries;
@@ -10,23 +9,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.lang.annotation.Annotation;
 import java.lang.classfile.ClassFile;
 import java.lang.classfile.constantpool.ClassEntry;
 import java.lang.classfile.constantpool.PoolEntry;
-import java.lang.module.Configuration;
 import java.lang.module.ModuleFinder;
-import java.lang.module.ModuleReader;
-import java.lang.module.ModuleReference;
-import java.lang.reflect.AccessFlag;
 import java.lang.reflect.AnnotatedElement;
-import java.lang.reflect.Constructor;
-import java.lang.reflect.Field;
-import java.lang.reflect.Member;
-import java.lang.reflect.Method;
-import java.lang.reflect.Type;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -48,24 +36,15 @@ class SpiIT {
     private static final List<String> COMMON_TYPES =
             List.of("HostLookup", "InvalidValueException", "IpLiteral", "MemberUrl");
 
-    private static final Path BASELINE = Path.of("src/test/resources/spi.txt");
-
     /** The public exported types, by name. */
     private final TreeMap<String, Class<?>> types = loadSpiTypes();
 
     @Test
     void spiSignaturesMatchBaseline() throws IOException {
-        Set<String> signatures = new TreeSet<>();
-        for (Class<?> type : types.values()) {
-            if (!isExperimental(type)) collectSignatures(type, signatures);
-        }
-        Path actualFile = Files.write(Path.of("target/spi.txt"), signatures);
-        Set<String> baseline = new TreeSet<>(readResource("/spi.txt").lines().toList());
-        assertEquals(
-                List.of(),
-                differences(baseline, signatures),
-                "the SPI has changed. Removing or changing a signature breaks existing plugins and requires a new SPI_MAJOR. Adding one requires a new SPI_MINOR, unless the current one is unreleased. See package-info.java in spi/plugin for the rules. If the change is intended, copy %s to distribution/testing/e2e/%s"
-                        .formatted(actualFile.toAbsolutePath(), BASELINE));
+        ExportedApi.assertMatchesBaseline(
+                "spi.txt",
+                ExportedApi.signatures(types.values(), SPI_PREFIX),
+                "The SPI has changed. Removing or changing a signature breaks existing plugins and requires a new SPI_MAJOR. Adding one requires a new SPI_MINOR, unless the current one is unreleased. See package-info.java in spi/plugin for the rules.");
     }
 
     @Test
@@ -77,7 +56,7 @@ class SpiIT {
             elements.addAll(List.of(type.getDeclaredFields()));
             for (AnnotatedElement element : elements) {
                 for (Annotation annotation : element.getAnnotations()) {
-                    if (!isExperimental(annotation)) continue;
+                    if (!ExportedApi.isExperimental(annotation)) continue;
                     String deadlineVersion =
                             (String)
                                     annotation
@@ -128,12 +107,6 @@ class SpiIT {
         }
     }
 
-    private static List<String> differences(Set<String> baseline, Set<String> signatures) {
-        Stream<String> removed = baseline.stream().filter(line -> !signatures.contains(line));
-        Stream<String> added = signatures.stream().filter(line -> !baseline.contains(line));
-        return Stream.concat(removed.map("removed: "::concat), added.map("new: "::concat)).toList();
-    }
-
     private static int compareVersions(String left, String right) {
         return Arrays.compare(
                 Arrays.stream(left.split("\\.")).mapToInt(Integer::parseInt).toArray(),
@@ -158,8 +131,6 @@ class SpiIT {
                 + provider.getField("SPI_MINOR").get(null);
     }
 
-    // ---- reading the jars
-
     private static TreeMap<String, Class<?>> loadSpiTypes() {
         ModuleFinder finder = ModuleFinder.of(Binaries.home().resolve("lib"));
         Set<String> modules =
@@ -168,21 +139,11 @@ class SpiIT {
                         .filter(name ->
                                 name.startsWith(SPI_PREFIX) || name.equals(TRANSPORT_COMMON))
                         .collect(Collectors.toCollection(TreeSet::new));
-        ModuleLayer boot = ModuleLayer.boot();
-        Configuration configuration =
-                boot.configuration().resolve(finder, ModuleFinder.of(), modules);
-        ModuleLayer layer =
-                boot.defineModulesWithOneLoader(
-                        configuration, ClassLoader.getPlatformClassLoader());
+        ModuleLayer layer = ExportedApi.load(finder, modules);
         TreeMap<String, Class<?>> types = new TreeMap<>();
         for (String name : modules) {
-            Module module = layer.findModule(name).orElseThrow();
-            for (String className : classNames(finder.find(name).orElseThrow())) {
-                Class<?> loadedClass = Class.forName(module, className);
-                boolean exported = module.isExported(loadedClass.getPackageName());
-                if (exported && isPubliclyAccessible(loadedClass)) {
-                    types.put(className, loadedClass);
-                }
+            for (Class<?> type : ExportedApi.types(layer.findModule(name).orElseThrow())) {
+                types.put(type.getName(), type);
             }
         }
         Module common = layer.findModule("io.quorate.api.common").orElseThrow();
@@ -191,90 +152,5 @@ class SpiIT {
             types.put(type.getName(), type);
         }
         return types;
-    }
-
-    private static List<String> classNames(ModuleReference module) {
-        try (ModuleReader reader = module.open();
-                Stream<String> files = reader.list()) {
-            return files.filter(file -> file.endsWith(".class") && !file.endsWith("-info.class"))
-                    .map(file -> file.substring(0, file.length() - 6).replace('/', '.'))
-                    .toList();
-        } catch (IOException e) {
-            throw new AssertionError(e);
-        }
-    }
-
-    private static boolean isPubliclyAccessible(Class<?> type) {
-        if (type.isAnonymousClass() || type.isLocalClass()) return false;
-        boolean isPublic = type.accessFlags().contains(AccessFlag.PUBLIC);
-        return isPublic
-                && (type.getDeclaringClass() == null
-                        || isPubliclyAccessible(type.getDeclaringClass()));
-    }
-
-    // ---- describing a type
-
-    /**
-     * Adds one line for the type and one per member, each prefixed with the type name for sorting.
-     */
-    private static void collectSignatures(Class<?> type, Set<String> lines) {
-        StringBuilder declaration = new StringBuilder(type.toGenericString());
-        appendTypeClause(declaration, " extends ", Stream.ofNullable(type.getGenericSuperclass()));
-        appendTypeClause(declaration, " implements ", Arrays.stream(type.getGenericInterfaces()));
-        if (type.isSealed()) {
-            appendTypeClause(
-                    declaration, " permits ", Arrays.stream(type.getPermittedSubclasses()));
-        }
-        lines.add(signatureLine(type, declaration.toString()));
-        for (Field field : type.getDeclaredFields()) {
-            if (isPublicApi(field)) lines.add(signatureLine(type, field.toGenericString()));
-        }
-        for (Constructor<?> constructor : type.getDeclaredConstructors()) {
-            if (isPublicApi(constructor)) {
-                lines.add(signatureLine(type, constructor.toGenericString()));
-            }
-        }
-        for (Method method : type.getDeclaredMethods()) {
-            if (isPublicApi(method)) lines.add(signatureLine(type, method.toGenericString()));
-        }
-    }
-
-    private static String signatureLine(Class<?> type, String signature) {
-        String name = type.getName();
-        String text =
-                signature.replace(name + ".", "").replace(SPI_PREFIX, "").replace("java.lang.", "");
-        return name.replace(SPI_PREFIX, "") + ": " + text;
-    }
-
-    private static void appendTypeClause(
-            StringBuilder text, String keyword, Stream<? extends Type> types) {
-        String names = types.map(Type::getTypeName).collect(Collectors.joining(", "));
-        if (!names.isEmpty()) text.append(keyword).append(names);
-    }
-
-    private static <M extends Member & AnnotatedElement> boolean isPublicApi(M member) {
-        Set<AccessFlag> flags = member.accessFlags();
-        boolean visible = flags.contains(AccessFlag.PUBLIC) || flags.contains(AccessFlag.PROTECTED);
-        boolean objectMethod = Set.of("equals", "hashCode", "toString").contains(member.getName());
-        return visible && !objectMethod && !member.isSynthetic() && !isExperimental(member);
-    }
-
-    private static boolean isExperimental(AnnotatedElement element) {
-        boolean annotated = Arrays.stream(element.getAnnotations()).anyMatch(SpiIT::isExperimental);
-        return annotated
-                || element instanceof Class<?> type
-                        && type.getDeclaringClass() != null
-                        && isExperimental(type.getDeclaringClass());
-    }
-
-    /** Compares by name, because the annotation is loaded from the server's jars. */
-    private static boolean isExperimental(Annotation annotation) {
-        return annotation.annotationType().getName().equals(SPI_PREFIX + "plugin.Experimental");
-    }
-
-    private static String readResource(String name) throws IOException {
-        try (InputStream in = SpiIT.class.getResourceAsStream(name)) {
-            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-        }
     }
 }

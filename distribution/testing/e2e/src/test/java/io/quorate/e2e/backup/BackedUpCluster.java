@@ -117,9 +117,12 @@ final class BackedUpCluster {
                         Path.of(certificates.certificate("root")),
                         Path.of(certificates.key("root")));
         return Client.connect(
-                ClientConfig.of(targets.stream().map(Member::endpoint).toArray(String[]::new))
-                        .withTls(tls)
-                        .withTimeouts(timeout, timeout));
+                ClientConfig.builder()
+                        .endpoints(targets.stream().map(Member::endpoint).toArray(String[]::new))
+                        .tls(tls)
+                        .connectTimeout(timeout)
+                        .callTimeout(timeout)
+                        .build());
     }
 
     /** Sends an HTTP request as root. The exit code is 0 only for a successful response. */

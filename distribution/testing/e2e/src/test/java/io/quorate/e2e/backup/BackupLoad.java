@@ -10,7 +10,6 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Client;
 import io.quorate.api.client.Keys;
-import io.quorate.api.client.RetryPolicy;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.AuthUserAddRequest;
 import io.quorate.api.proto.AuthUserListRequest;
@@ -121,8 +120,7 @@ final class BackupLoad implements AutoCloseable {
         List<String> users =
                 restored.call(
                                 AuthGrpc.getUserListMethod(),
-                                AuthUserListRequest.getDefaultInstance(),
-                                RetryPolicy.IDEMPOTENT)
+                                AuthUserListRequest.getDefaultInstance())
                         .getUsersList();
         assertNamesUpTo(step, users::contains, "users " + context);
         assertEquals(-1, restored.leases().timeToLive(step + 2, false).getTTL(), context);
@@ -199,8 +197,7 @@ final class BackupLoad implements AutoCloseable {
     private void administer() {
         long step = completedSteps.get() + 1;
         var user = AuthUserAddRequest.newBuilder().setName(name(step)).setPassword("password");
-        create(() ->
-                client.call(AuthGrpc.getUserAddMethod(), user.build(), RetryPolicy.NON_IDEMPOTENT));
+        create(() -> client.call(AuthGrpc.getUserAddMethod(), user.build()));
         if (!v2Writer.test(name(step))) return;
         create(() -> client.leases().grant(3600, step));
         // The comparison keeps an attempt that timed out from overwriting a later step.

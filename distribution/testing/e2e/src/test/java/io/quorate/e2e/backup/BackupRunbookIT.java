@@ -286,9 +286,12 @@ final class BackupRunbookIT {
                         Path.of(certificates.key("root")));
         Duration timeout = Duration.ofSeconds(60);
         return Client.connect(
-                ClientConfig.of(first.member().endpoint())
-                        .withTls(tls)
-                        .withTimeouts(timeout, timeout));
+                ClientConfig.builder()
+                        .endpoints(first.member().endpoint())
+                        .tls(tls)
+                        .connectTimeout(timeout)
+                        .callTimeout(timeout)
+                        .build());
     }
 
     private static void assertContains(String expected, String output) {

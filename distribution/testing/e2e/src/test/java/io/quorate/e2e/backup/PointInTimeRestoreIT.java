@@ -250,9 +250,12 @@ final class PointInTimeRestoreIT {
 
     private static Client connect(Member member) {
         return Client.connect(
-                ClientConfig.of(member.endpoint())
-                        .withCredentials("root", BackedUpCluster.ROOT_PASSWORD)
-                        .withTimeouts(TIMEOUT, TIMEOUT));
+                ClientConfig.builder()
+                        .endpoints(member.endpoint())
+                        .credentials("root", BackedUpCluster.ROOT_PASSWORD)
+                        .connectTimeout(TIMEOUT)
+                        .callTimeout(TIMEOUT)
+                        .build());
     }
 
     /** Restores each member separately, and starts it with the flags that it had before. */

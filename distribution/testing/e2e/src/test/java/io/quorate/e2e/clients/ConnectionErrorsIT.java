@@ -166,10 +166,13 @@ final class ConnectionErrorsIT {
 
     private static Client connect(String endpoint, ClientTlsConfig tls) {
         return Client.connect(
-                ClientConfig.of(endpoint)
-                        .withTls(tls)
-                        .withTimeouts(TIMEOUT, TIMEOUT)
-                        .withRetries(0, Duration.ofMillis(1)));
+                ClientConfig.builder()
+                        .endpoints(endpoint)
+                        .tls(tls)
+                        .connectTimeout(TIMEOUT)
+                        .callTimeout(TIMEOUT)
+                        .retryTimeout(Duration.ZERO)
+                        .build());
     }
 
     private static void assertFails(

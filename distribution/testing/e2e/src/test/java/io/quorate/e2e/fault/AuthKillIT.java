@@ -10,7 +10,6 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Client;
-import io.quorate.api.client.RetryPolicy;
 import io.quorate.api.client.Watch;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.proto.AuthDisableRequest;
@@ -147,9 +146,12 @@ final class AuthKillIT {
     private Client connectAs(FaultInjectingCluster cluster, String user) {
         Client client =
                 Client.connect(
-                        ClientConfig.of(cluster.endpoints())
-                                .withTimeouts(REQUEST_TIMEOUT, REQUEST_TIMEOUT)
-                                .withCredentials(user, "password"));
+                        ClientConfig.builder()
+                                .endpoints(cluster.endpoints())
+                                .connectTimeout(REQUEST_TIMEOUT)
+                                .callTimeout(REQUEST_TIMEOUT)
+                                .credentials(user, "password")
+                                .build());
         clients.add(client);
         return client;
     }
@@ -262,7 +264,7 @@ final class AuthKillIT {
 
     private static <ReqT, RespT> Status call(
             Client client, MethodDescriptor<ReqT, RespT> method, ReqT request) {
-        return statusOf(() -> client.call(method, request, RetryPolicy.NON_IDEMPOTENT));
+        return statusOf(() -> client.call(method, request));
     }
 
     private static Status statusOf(Runnable call) {
@@ -360,7 +362,12 @@ final class AuthKillIT {
         Set<String> states = new HashSet<>();
         for (Member member : cluster.members()) {
             Duration timeout = Duration.ofSeconds(60);
-            var config = ClientConfig.of(member.endpoint()).withTimeouts(timeout, timeout);
+            var config =
+                    ClientConfig.builder()
+                            .endpoints(member.endpoint())
+                            .connectTimeout(timeout)
+                            .callTimeout(timeout)
+                            .build();
             try (Client client = Client.connect(config)) {
                 awaitCondition(() -> statusOf(() -> client.kv().get(LAST_KEY)).isOk());
                 long revision = client.kv().get(LAST_KEY).orElseThrow().getModRevision();
@@ -377,25 +384,20 @@ final class AuthKillIT {
 
     private static String authState(Client client) {
         var status =
-                client.call(
-                        AuthGrpc.getAuthStatusMethod(),
-                        AuthStatusRequest.getDefaultInstance(),
-                        RetryPolicy.IDEMPOTENT);
+                client.call(AuthGrpc.getAuthStatusMethod(), AuthStatusRequest.getDefaultInstance());
         List<Object> parts = new ArrayList<>();
         parts.add(status.getEnabled() + " at " + status.getAuthRevision());
         for (String user : List.of("root", "u0", "u1")) {
             parts.add(
                     client.call(
                                     AuthGrpc.getUserGetMethod(),
-                                    AuthUserGetRequest.newBuilder().setName(user).build(),
-                                    RetryPolicy.IDEMPOTENT)
+                                    AuthUserGetRequest.newBuilder().setName(user).build())
                             .getRolesList());
         }
         parts.add(
                 client.call(
                                 AuthGrpc.getRoleGetMethod(),
-                                AuthRoleGetRequest.newBuilder().setRole("r").build(),
-                                RetryPolicy.IDEMPOTENT)
+                                AuthRoleGetRequest.newBuilder().setRole("r").build())
                         .getPermList());
         return parts.toString();
     }

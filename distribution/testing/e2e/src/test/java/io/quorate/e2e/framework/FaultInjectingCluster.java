@@ -134,14 +134,23 @@ public final class FaultInjectingCluster implements AutoCloseable {
 
     private static Client connect(String... endpoints) {
         return Client.connect(
-                ClientConfig.of(endpoints).withTimeouts(REQUEST_TIMEOUT, REQUEST_TIMEOUT));
+                ClientConfig.builder()
+                        .endpoints(endpoints)
+                        .connectTimeout(REQUEST_TIMEOUT)
+                        .callTimeout(REQUEST_TIMEOUT)
+                        .build());
     }
 
     /** Returns the status of a member, or empty if it does not respond within a second. */
     public static Optional<StatusResponse> status(Member member) {
         Duration timeout = Duration.ofSeconds(1);
         try (Client client =
-                Client.connect(ClientConfig.of(member.endpoint()).withTimeouts(timeout, timeout))) {
+                Client.connect(
+                        ClientConfig.builder()
+                                .endpoints(member.endpoint())
+                                .connectTimeout(timeout)
+                                .callTimeout(timeout)
+                                .build())) {
             return Optional.of(client.maintenance().status());
         } catch (StatusRuntimeException unavailable) {
             return Optional.empty();

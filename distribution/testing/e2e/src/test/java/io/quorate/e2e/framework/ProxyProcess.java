@@ -73,7 +73,12 @@ public final class ProxyProcess implements AutoCloseable {
 
     /** Returns a client of the proxy with the given request timeout. */
     public Client client(Duration timeout) {
-        return Client.connect(ClientConfig.of(endpoint).withTimeouts(timeout, timeout));
+        return Client.connect(
+                ClientConfig.builder()
+                        .endpoints(endpoint)
+                        .connectTimeout(timeout)
+                        .callTimeout(timeout)
+                        .build());
     }
 
     @Override

@@ -87,8 +87,10 @@ final class InPlaceMigrationIT {
         load =
                 new MigrationLoad(
                         members(),
-                        config(members().getFirst(), MigrationLoad.USER)
-                                .withTimeouts(LOAD_TIMEOUT, LOAD_TIMEOUT),
+                        config(members().getFirst(), MigrationLoad.USER).toBuilder()
+                                .connectTimeout(LOAD_TIMEOUT)
+                                .callTimeout(LOAD_TIMEOUT)
+                                .build(),
                         LOAD_INTERVAL);
         verifyCluster("etcd");
 
@@ -228,11 +230,13 @@ final class InPlaceMigrationIT {
     }
 
     private ClientConfig config(Member member, String user) {
-        return ClientConfig.of(member.endpoint())
-                .withTls(
+        return ClientConfig.builder()
+                .endpoints(member.endpoint())
+                .tls(
                         ClientTlsConfig.forMutualTls(
                                 Path.of(certificates.ca()),
                                 Path.of(certificates.certificate(user)),
-                                Path.of(certificates.key(user))));
+                                Path.of(certificates.key(user))))
+                .build();
     }
 }

@@ -176,8 +176,10 @@ final class LiveMigrationIT {
     private static void verifyPermissionsEnforced(Member member) {
         try (Client userClient =
                 Client.connect(
-                        ClientConfig.of(member.endpoint())
-                                .withCredentials(MigrationLoad.USER, MixedCluster.PASSWORD))) {
+                        ClientConfig.builder()
+                                .endpoints(member.endpoint())
+                                .credentials(MigrationLoad.USER, MixedCluster.PASSWORD)
+                                .build())) {
             retryUntilSuccessOrError(
                     () ->
                             fail(

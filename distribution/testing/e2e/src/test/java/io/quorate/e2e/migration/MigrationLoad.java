@@ -72,7 +72,8 @@ final class MigrationLoad implements AutoCloseable {
      */
     MigrationLoad(List<Member> members, ClientConfig config, Duration interval) {
         this.interval = interval;
-        client = Client.connect(config.withCredentials(USER, MixedCluster.PASSWORD));
+        client =
+                Client.connect(config.toBuilder().credentials(USER, MixedCluster.PASSWORD).build());
         useMembers(members);
         leaseKeepAlive = client.leases().keepAlive(retry(() -> client.leases().grant(60)).getID());
         var leasedPut =

@@ -175,7 +175,10 @@ final class MixedCluster implements AutoCloseable {
         clients.put(
                 member,
                 Client.connect(
-                        ClientConfig.of(member.endpoint()).withCredentials("root", PASSWORD)));
+                        ClientConfig.builder()
+                                .endpoints(member.endpoint())
+                                .credentials("root", PASSWORD)
+                                .build()));
         return member;
     }
 

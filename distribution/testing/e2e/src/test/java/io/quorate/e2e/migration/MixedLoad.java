@@ -7,7 +7,6 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Client;
-import io.quorate.api.client.RetryPolicy;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.proto.AlarmMember;
 import io.quorate.api.proto.AlarmRequest;
@@ -62,9 +61,13 @@ final class MixedLoad implements AutoCloseable {
 
     MixedLoad(String endpoint, long seed) {
         ClientConfig config =
-                ClientConfig.of(endpoint).withTimeouts(REQUEST_TIMEOUT, REQUEST_TIMEOUT);
-        rootClient = Client.connect(config.withCredentials(ROOT, ROOT));
-        userClient = Client.connect(config.withCredentials(USER, USER));
+                ClientConfig.builder()
+                        .endpoints(endpoint)
+                        .connectTimeout(REQUEST_TIMEOUT)
+                        .callTimeout(REQUEST_TIMEOUT)
+                        .build();
+        rootClient = Client.connect(config.toBuilder().credentials(ROOT, ROOT).build());
+        userClient = Client.connect(config.toBuilder().credentials(USER, USER).build());
         random = new Random(seed);
         generator = new OperationGenerator(random.nextLong(), true);
     }
@@ -99,7 +102,7 @@ final class MixedLoad implements AutoCloseable {
         Wait.until(
                 () -> {
                     try {
-                        client.call(method, request, RetryPolicy.NON_IDEMPOTENT);
+                        client.call(method, request);
                         return true;
                     } catch (StatusRuntimeException e) {
                         return !OUTCOME_UNKNOWN.contains(e.getStatus().getCode());
@@ -256,7 +259,7 @@ final class MixedLoad implements AutoCloseable {
     }
 
     private <ReqT, RespT> RespT callAsRoot(MethodDescriptor<ReqT, RespT> method, ReqT request) {
-        return rootClient.call(method, request, RetryPolicy.NON_IDEMPOTENT);
+        return rootClient.call(method, request);
     }
 
     @Override

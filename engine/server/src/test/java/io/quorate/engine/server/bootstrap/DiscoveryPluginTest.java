@@ -14,6 +14,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.client.Client;
 import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.client.internal.Clients;
+import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.common.ConfigException;
 import io.quorate.engine.node.membership.MemberIds;
 import io.quorate.engine.server.EtcdServer;
@@ -108,7 +110,9 @@ class DiscoveryPluginTest {
         ServerConfig config = withoutAdvertisedUrls().with(MEMBERSHIP_SECRET_FILE, secret);
 
         try (Server server = ManagedServer.start(config, _ -> {});
-                Client client = Client.connect(ClientConfig.inProcess(), server.channel())) {
+                Client client =
+                        Clients.over(
+                                new RpcClient(ClientConfig.builder().build(), server.channel()))) {
             assertEquals(2, client.kv().put("k", "v").getHeader().getRevision());
             server.ready().get(60, TimeUnit.SECONDS);
         }

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.client.Client;
-import io.quorate.api.client.RetryPolicy;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.proto.AuthDisableRequest;
 import io.quorate.api.proto.AuthEnableRequest;
@@ -135,19 +134,16 @@ class RegistryDiscoveryTest extends DiscoveryContract {
     void registryWorksWithAuthEnabled() {
         ClientConfig anonymousConfig = ClientConfig.of(service.clientUrl().text());
         try (Client client = Client.connect(anonymousConfig);
-                Client rootClient = Client.connect(anonymousConfig.withCredentials("root", "pw"))) {
+                Client rootClient =
+                        Client.connect(
+                                anonymousConfig.toBuilder().credentials("root", "pw").build())) {
             client.call(
                     AuthGrpc.getUserAddMethod(),
-                    AuthUserAddRequest.newBuilder().setName("root").setPassword("pw").build(),
-                    RetryPolicy.NON_IDEMPOTENT);
+                    AuthUserAddRequest.newBuilder().setName("root").setPassword("pw").build());
             client.call(
                     AuthGrpc.getUserGrantRoleMethod(),
-                    AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build(),
-                    RetryPolicy.NON_IDEMPOTENT);
-            client.call(
-                    AuthGrpc.getAuthEnableMethod(),
-                    AuthEnableRequest.getDefaultInstance(),
-                    RetryPolicy.NON_IDEMPOTENT);
+                    AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build());
+            client.call(AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance());
             try {
                 Map<String, String> settings = Map.of("url", createTokenUrl(1));
                 TestDiscoveryEnv env =
@@ -155,9 +151,7 @@ class RegistryDiscoveryTest extends DiscoveryContract {
                 assertEquals("a=http://a:1", provider().discover(env).toString());
             } finally {
                 rootClient.call(
-                        AuthGrpc.getAuthDisableMethod(),
-                        AuthDisableRequest.getDefaultInstance(),
-                        RetryPolicy.NON_IDEMPOTENT);
+                        AuthGrpc.getAuthDisableMethod(), AuthDisableRequest.getDefaultInstance());
             }
         }
     }

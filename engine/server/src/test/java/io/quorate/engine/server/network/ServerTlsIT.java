@@ -195,8 +195,10 @@ final class ServerTlsIT extends ClusterTestBase {
     private Client connect(String name, LiveMember server) {
         Path trustedCertFile = directory.resolve(name + "/fixtures/client/cert.pem");
         return Client.connect(
-                ClientConfig.of(server.clientUrl().text())
-                        .withTls(ClientTlsConfig.forCaFile(trustedCertFile)));
+                ClientConfig.builder()
+                        .endpoints(server.clientUrl().text())
+                        .tls(ClientTlsConfig.forCaFile(trustedCertFile))
+                        .build());
     }
 
     private String httpsGet(String name, MemberUrl url, String path) throws Exception {

@@ -6,6 +6,8 @@ import org.jspecify.annotations.Nullable;
 
 import java.time.Duration;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 
@@ -20,7 +22,7 @@ public final class KeepAliveManager {
         /** Returns the time of the most recent read. */
         long lastReadNanos();
 
-        /** Returns false while keepalive pings are not needed. */
+        /** Returns false while keepalive pings are not needed; see {@link #resume}. */
         boolean shouldPing();
 
         void sendKeepAlivePing();
@@ -31,6 +33,10 @@ public final class KeepAliveManager {
         Future<?> schedule(Runnable task, long nanos);
     }
 
+    /** A call on a connection that was idle gets this long to respond before a PING follows it. */
+    private static final long RESUME_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final AtomicBoolean dormant = new AtomicBoolean();
     private final Connection connection;
     private final Deadline.Ticker ticker;
     private final long intervalNanos;
@@ -54,6 +60,13 @@ public final class KeepAliveManager {
     public void start() {
         if (intervalNanos > 0) {
             schedule(this::checkIdle, intervalNanos);
+        }
+    }
+
+    /** Signals that {@link Connection#shouldPing} may have become true. */
+    public void resume() {
+        if (dormant.get() && dormant.compareAndSet(true, false)) {
+            schedule(this::checkIdle, RESUME_DELAY_NANOS);
         }
     }
 
@@ -87,17 +100,21 @@ public final class KeepAliveManager {
             return;
         }
         if (!connection.shouldPing()) {
-            schedule(this::checkIdle, intervalNanos);
+            dormant.set(true);
+            if (connection.shouldPing()) resume();
             return;
         }
-        connection.sendKeepAlivePing();
         long sentNanos = ticker.nanoTime();
-        schedule(() -> checkPingResponse(sentNanos), timeoutNanos);
+        connection.sendKeepAlivePing();
+        schedule(() -> checkPingResponse(sentNanos), Math.min(intervalNanos, timeoutNanos));
     }
 
     private void checkPingResponse(long sentNanos) {
+        long remainingNanos = timeoutNanos - (ticker.nanoTime() - sentNanos);
         if (connection.lastReadNanos() - sentNanos >= 0) {
-            schedule(this::checkIdle, intervalNanos);
+            checkIdle();
+        } else if (remainingNanos > 0) {
+            schedule(() -> checkPingResponse(sentNanos), Math.min(intervalNanos, remainingNanos));
         } else {
             connection.onKeepAliveTimeout();
         }

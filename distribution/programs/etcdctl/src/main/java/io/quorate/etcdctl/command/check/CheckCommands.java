@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Keys;
-import io.quorate.api.client.RetryPolicy;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.InvalidValueException;
@@ -169,8 +168,7 @@ public final class CheckCommands {
         for (Optional<PutRequest> put = putSource.next(); put.isPresent(); put = putSource.next()) {
             long start = System.nanoTime();
             try {
-                client.delegate()
-                        .call(KVGrpc.getPutMethod(), put.get(), RetryPolicy.NON_IDEMPOTENT);
+                client.delegate().call(KVGrpc.getPutMethod(), put.get());
                 stats.recordSuccess((System.nanoTime() - start) / 1e9);
             } catch (StatusRuntimeException e) {
                 stats.recordFailure(new RpcException(e.getStatus()).getMessage());
@@ -246,7 +244,7 @@ public final class CheckCommands {
     private static EtcdctlClient connectWithCleanupTimeout(CommandContext context) {
         ClientConfig config = context.config();
         return new EtcdctlClient(
-                config.withTimeouts(config.connectTimeout(), CLEANUP_TIMEOUT),
+                config.toBuilder().callTimeout(CLEANUP_TIMEOUT).build(),
                 context.terminal(),
                 CommandContext.CLIENT_LOGGER_NAME);
     }

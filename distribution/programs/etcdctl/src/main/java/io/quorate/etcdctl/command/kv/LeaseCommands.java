@@ -1,8 +1,8 @@
 package io.quorate.etcdctl.command.kv;
 
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.BidiStream;
-import io.quorate.api.client.LeaseKeepAlive;
 import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.proto.LeaseGrantRequest;
@@ -19,6 +19,9 @@ import io.quorate.cli.terminal.ExitException;
 import io.quorate.etcdctl.connection.CommandContext;
 import io.quorate.etcdctl.connection.EtcdctlClient;
 import io.quorate.etcdctl.connection.RpcException;
+
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
 
 /** The {@code lease} commands. */
 public final class LeaseCommands {
@@ -153,17 +156,16 @@ public final class LeaseCommands {
     /** Renews the lease every third of its TTL until it expires or is revoked. */
     private static void keepAliveUntilExpired(
             CommandContext context, EtcdctlClient client, long id) {
-        LeaseKeepAlive keepAlive =
-                client.delegate()
-                        .leases()
-                        .keepAlive(
-                                id,
-                                response -> {
-                                    context.printer().keepAlive(response);
-                                    context.terminal().flush();
-                                });
-        // Whether the keep-alive ends normally or fails, the lease must be considered lost.
-        keepAlive.completion().exceptionally(failure -> null).join();
+        Consumer<LeaseKeepAliveResponse> print =
+                response -> {
+                    context.printer().keepAlive(response);
+                    context.terminal().flush();
+                };
+        try {
+            client.delegate().leases().keepAlive(id, print).completion().join();
+        } catch (StatusRuntimeException | CompletionException lost) {
+            // Like etcd's etcdctl, this command does not tell the causes apart.
+        }
         if (context.printer().isSimple()) {
             context.terminal().println("lease " + GoFormat.hex16(id) + " expired or revoked.");
         }

@@ -1,6 +1,8 @@
 package io.quorate.etcdctl.command.kv;
 
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.CompactedException;
 import io.quorate.api.client.Watch;
 import io.quorate.api.client.WatchCanceledException;
 import io.quorate.api.common.GoFormat;
@@ -183,10 +185,8 @@ public final class WatchCommand {
             Watch watch = client.delegate().watch(request);
             watches.add(watch);
             return Optional.of(watch);
-        } catch (WatchCanceledException e) {
-            printCanceled(e);
         } catch (StatusRuntimeException e) {
-            printCanceled(new RpcException(e.getStatus()));
+            printCanceled(e);
         }
         return Optional.empty();
     }
@@ -198,18 +198,24 @@ public final class WatchCommand {
                     response = watch.next()) {
                 handleResponse(spec, response.get());
             }
-        } catch (WatchCanceledException e) {
-            printCanceled(e);
         } catch (StatusRuntimeException e) {
-            printCanceled(new RpcException(e.getStatus()));
+            printCanceled(e);
         } finally {
             watches.remove(watch);
         }
     }
 
-    private void printCanceled(WatchCanceledException e) {
-        printCanceled(String.valueOf(e.getMessage()));
-        context.printer().watch(withoutInternalFields(e.response()));
+    private void printCanceled(StatusRuntimeException failure) {
+        switch (failure) {
+            case CompactedException e -> printCanceled(e.getStatus(), e.response());
+            case WatchCanceledException e -> printCanceled(e.getStatus(), e.response());
+            default -> printCanceled(new RpcException(failure.getStatus()));
+        }
+    }
+
+    private void printCanceled(Status reason, WatchResponse response) {
+        printCanceled(String.valueOf(reason.getDescription()));
+        context.printer().watch(withoutInternalFields(response));
         context.terminal().flush();
     }
 

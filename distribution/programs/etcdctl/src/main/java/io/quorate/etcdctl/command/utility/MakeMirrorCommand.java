@@ -3,6 +3,7 @@ package io.quorate.etcdctl.command.utility;
 import com.google.protobuf.ByteString;
 
 import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.CompactedException;
 import io.quorate.api.client.Keys;
 import io.quorate.api.client.Watch;
 import io.quorate.api.client.WatchCanceledException;
@@ -181,8 +182,9 @@ public final class MakeMirrorCommand {
                     response = watch.next()) {
                 applyEvents(response.get());
             }
-        } catch (WatchCanceledException e) {
-            throw new ExitException(ExitException.ERROR, String.valueOf(e.getMessage()));
+        } catch (CompactedException | WatchCanceledException e) {
+            throw new ExitException(
+                    ExitException.ERROR, String.valueOf(e.getStatus().getDescription()));
         } catch (StatusRuntimeException e) {
             throw new RpcException(e.getStatus());
         }

@@ -62,8 +62,12 @@ public final class GrpcClientConnection extends Channel {
         /** Called when the server's first SETTINGS frame arrives. */
         default void onEstablished() {}
 
-        /** Called when the connection stops accepting new calls. Active calls continue. */
-        default void onGoAway() {}
+        /**
+         * Called when the connection stops accepting new calls. Active calls continue.
+         *
+         * @param reason ends with the debug data of the server's GOAWAY frame, if there was one
+         */
+        default void onGoAway(String reason) {}
 
         /**
          * Called when all calls have ended and the sink is closed.
@@ -457,7 +461,7 @@ public final class GrpcClientConnection extends Channel {
         writer.disableNewStreams();
         if (goingAway.compareAndSet(false, true)) {
             closeStatus = Status.UNAVAILABLE.withDescription(description);
-            listener.onGoAway();
+            listener.onGoAway(description);
         }
     }
 
@@ -521,6 +525,7 @@ public final class GrpcClientConnection extends Channel {
      */
     boolean startCall(GrpcClientCall<?, ?> call, byte[] headers) {
         calls.add(call);
+        keepAlive.resume();
         if (!draining && writer.openClientStream(call.outboundStream(), headers) && !closed.get()) {
             drainIfStreamIdsExhausted();
             return true;

@@ -72,7 +72,7 @@ public final class ConnectionPair {
                             }
 
                             @Override
-                            public void onGoAway() {
+                            public void onGoAway(String reason) {
                                 clientConnectionEvents.add("goingAway");
                             }
 

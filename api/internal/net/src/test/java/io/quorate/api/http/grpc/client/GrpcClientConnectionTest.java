@@ -21,6 +21,8 @@ import io.quorate.api.http.http2.Http2Writer;
 import io.quorate.api.http.http2.frame.Http2Frames;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
@@ -564,6 +566,27 @@ final class GrpcClientConnectionTest {
         return Stream.of(thread.getLockedMonitors())
                 .map(monitor -> String.valueOf(monitor.getLockedStackFrame()))
                 .toList();
+    }
+
+    /** The server freezes after the given time. The call starts then, or was open before. */
+    @ParameterizedTest
+    @CsvSource({"0,true", "9,true", "10,true", "21,true", "11,false", "25,false"})
+    void frozenServerIsDetectedWithinIntervalPlusTimeout(int seconds, boolean callWasOpen) {
+        var clientSettings =
+                GrpcClientSettings.DEFAULTS.withKeepAlive(
+                        Duration.ofSeconds(10), Duration.ofSeconds(3), false);
+        var pair = newConnectionPair(GrpcServerSettings.DEFAULTS, clientSettings);
+        var earlyCall = callWasOpen ? pair.startCall(STREAM) : null;
+        pair.runUntilIdle();
+        for (int i = 0; i < seconds; i++) pair.advanceTime(1, TimeUnit.SECONDS);
+        var call = callWasOpen ? earlyCall : pair.startCall(STREAM);
+
+        // A connection that was idle is probed a second after the call starts.
+        for (int i = 0; i < (callWasOpen ? 13 : 4); i++)
+            pair.scheduler.advanceTime(1, TimeUnit.SECONDS);
+        pair.runUntilIdle();
+
+        assertEquals(Status.Code.UNAVAILABLE, call.status.getCode());
     }
 
     @Test

@@ -1,4 +1,4 @@
-package io.quorate.api.client;
+package io.quorate.api.client.rpc;
 
 /**
  * Indicates that an RPC was never sent because the implicit Authenticate RPC with the configured

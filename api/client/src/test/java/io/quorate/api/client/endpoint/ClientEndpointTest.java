@@ -1,7 +1,9 @@
-package io.quorate.api.client.connection;
+package io.quorate.api.client.endpoint;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.quorate.api.client.connection.ClientConfig;
 
 import org.junit.jupiter.api.Test;
 

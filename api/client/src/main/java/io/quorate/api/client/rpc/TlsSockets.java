@@ -1,6 +1,9 @@
-package io.quorate.api.client.connection;
+package io.quorate.api.client.rpc;
 
+import io.quorate.api.client.connection.ClientTlsConfig;
+import io.quorate.api.client.connection.ConnectionException;
 import io.quorate.api.client.connection.ConnectionException.Reason;
+import io.quorate.api.client.endpoint.ClientEndpoint;
 import io.quorate.api.tls.ClientSslContexts;
 import io.quorate.api.tls.ServerNames;
 import io.quorate.api.tls.TlsProvider;
@@ -15,17 +18,23 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 
 /** Layers TLS with the ALPN protocol {@code h2} over a connected socket. Thread-safe. */
-final class TlsSockets {
-    private static final ClientTlsConfig DEFAULTS =
-            new ClientTlsConfig(
-                    Optional.empty(), Optional.empty(), Optional.empty(), false, Optional.empty());
-
+public final class TlsSockets {
     private final Optional<ClientTlsConfig> tls;
     private final ClientSslContexts contexts;
 
     TlsSockets(Optional<ClientTlsConfig> tls) {
         this.tls = tls;
-        this.contexts = tls.orElse(DEFAULTS).contexts();
+        this.contexts = contextsOf(tls.orElseGet(() -> ClientTlsConfig.builder().build()));
+    }
+
+    /** Returns a source of contexts that loads the private key again only when its files change. */
+    public static ClientSslContexts contextsOf(ClientTlsConfig files) {
+        return new ClientSslContexts(
+                files.trustedCa(),
+                files.certificate(),
+                files.key(),
+                files.keyPassphraseFile(),
+                files.insecureSkipVerify());
     }
 
     Optional<ClientTlsConfig> config() {
@@ -41,10 +50,14 @@ final class TlsSockets {
     SSLSocket wrap(Socket socket, ClientEndpoint endpoint) throws IOException {
         SSLContext context;
         try {
-            context = contexts.create();
+            Optional<SSLContext> given = tls.flatMap(ClientTlsConfig::sslContext);
+            context = given.isPresent() ? given.get() : contexts.create();
         } catch (IOException | GeneralSecurityException e) {
             throw new ConnectionException(
-                    endpoint, Reason.INVALID_TLS_FILES, "TLS settings: " + e.getMessage(), e);
+                    endpoint.displayAddress(),
+                    Reason.INVALID_TLS_FILES,
+                    "TLS settings: " + e.getMessage(),
+                    e);
         }
         Optional<String> configuredName = tls.flatMap(ClientTlsConfig::serverName);
         String serverName = stripTrailingDot(configuredName.orElse(endpoint.serverName()));
@@ -74,7 +87,7 @@ final class TlsSockets {
         if (!"h2".equals(tlsSocket.getApplicationProtocol())) {
             tlsSocket.close();
             throw new ConnectionException(
-                    endpoint,
+                    endpoint.displayAddress(),
                     Reason.HANDSHAKE_FAILED,
                     "the server does not speak HTTP/2 (no ALPN h2)",
                     null);

@@ -1,6 +1,9 @@
-package io.quorate.api.client.connection;
+package io.quorate.api.client.rpc;
 
+import io.quorate.api.client.connection.ClientTlsConfig;
+import io.quorate.api.client.connection.ConnectionException;
 import io.quorate.api.client.connection.ConnectionException.Reason;
+import io.quorate.api.client.endpoint.ClientEndpoint;
 
 import java.io.IOException;
 import java.net.SocketTimeoutException;
@@ -16,7 +19,13 @@ import java.util.regex.Pattern;
  */
 final class ConnectionFailures {
     private static final Pattern HOST_NAME_MISMATCH_PATTERN =
-            Pattern.compile("is valid for |not valid for any names|any IP SANs|legacy Common Name");
+            Pattern.compile(
+                    "is valid for |not valid for any names|any IP SANs|legacy Common Name"
+                            + "|No subject alternative|No name matching");
+    private static final Pattern UNKNOWN_AUTHORITY_PATTERN =
+            Pattern.compile("signed by unknown authority|unable to find valid certification path");
+    private static final Pattern EXPIRED_PATTERN =
+            Pattern.compile("has expired or is not yet valid|validity check failed|NotAfter: ");
     private static final Pattern CERTIFICATE_ALERT_PATTERN =
             Pattern.compile("Received fatal alert: (\\w*certificate|unknown_ca)");
     private static final Pattern NOT_TLS_PATTERN =
@@ -30,7 +39,7 @@ final class ConnectionFailures {
     static ConnectionException fromDial(ClientEndpoint endpoint, Throwable e) {
         Reason reason =
                 e instanceof UnknownHostException ? Reason.UNKNOWN_HOST : Reason.UNREACHABLE;
-        return new ConnectionException(endpoint, reason, messageOf(e), e);
+        return new ConnectionException(endpoint.displayAddress(), reason, messageOf(e), e);
     }
 
     /**
@@ -49,7 +58,10 @@ final class ConnectionFailures {
             if (cause instanceof CertificateException) {
                 String message = messageOf(cause);
                 return new ConnectionException(
-                        endpoint, classifyServerCertificateError(message), message, e);
+                        endpoint.displayAddress(),
+                        classifyServerCertificateError(message),
+                        message,
+                        e);
             }
         }
         String message = messageOf(e);
@@ -64,7 +76,8 @@ final class ConnectionFailures {
                             ? classifyClientCertificateError(tls)
                             : Reason.SERVER_WITHOUT_TLS;
         }
-        return new ConnectionException(endpoint, reason, "TLS handshake: " + message, e);
+        return new ConnectionException(
+                endpoint.displayAddress(), reason, "TLS handshake: " + message, e);
     }
 
     /**
@@ -76,19 +89,22 @@ final class ConnectionFailures {
             ClientEndpoint endpoint, Optional<ClientTlsConfig> tls, String message) {
         Reason reason =
                 endpoint.tls() ? classifyClientCertificateError(tls) : Reason.CLIENT_WITHOUT_TLS;
-        return new ConnectionException(endpoint, reason, message, null);
+        return new ConnectionException(endpoint.displayAddress(), reason, message, null);
     }
 
+    /** Recognizes the messages of Go's rules, and those of the JDK's trust manager. */
     private static Reason classifyServerCertificateError(String message) {
         // Checked first, because the hint in this message may quote any of the other messages.
-        if (message.contains("signed by unknown authority")) return Reason.UNKNOWN_AUTHORITY;
-        if (message.contains("has expired or is not yet valid")) return Reason.CERTIFICATE_EXPIRED;
+        if (UNKNOWN_AUTHORITY_PATTERN.matcher(message).find()) return Reason.UNKNOWN_AUTHORITY;
+        if (EXPIRED_PATTERN.matcher(message).find()) return Reason.CERTIFICATE_EXPIRED;
         return HOST_NAME_MISMATCH_PATTERN.matcher(message).find()
                 ? Reason.HOST_NAME_MISMATCH
                 : Reason.INVALID_SERVER_CERTIFICATE;
     }
 
     private static Reason classifyClientCertificateError(Optional<ClientTlsConfig> tls) {
+        // An application's context does not tell whether it has a certificate.
+        if (tls.flatMap(ClientTlsConfig::sslContext).isPresent()) return Reason.HANDSHAKE_FAILED;
         return tls.flatMap(ClientTlsConfig::certificate).isPresent()
                 ? Reason.CLIENT_CERTIFICATE_REJECTED
                 : Reason.CLIENT_CERTIFICATE_MISSING;

@@ -1,9 +1,10 @@
-package io.quorate.api.client.connection;
+package io.quorate.api.client.rpc;
 
 import static java.util.Objects.requireNonNull;
 
 import io.grpc.Deadline;
 import io.grpc.Status;
+import io.quorate.api.client.endpoint.ClientEndpoint;
 import io.quorate.api.common.HostLookup;
 import io.quorate.api.http.grpc.client.GrpcClientConnection;
 import io.quorate.api.http.grpc.client.GrpcClientSettings;
@@ -18,11 +19,13 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.StandardSocketOptions;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
@@ -49,69 +52,84 @@ final class SocketConnection implements ByteSink {
      * write request sent to such a process would be lost, and the client could not prove that a
      * retry is safe.
      *
+     * @param attempt selects the address of the host that is tried first, so that successive
+     *     attempts reach different members
      * @param timeout applies separately to the TCP connect, the TLS handshake and the wait for
      *     SETTINGS
-     * @param readerThreadFactory creates the reader thread
+     * @param executor runs the reader, and the writes that it causes
+     * @param onTooManyPings runs if the server closes the connection because of keepalive pings
      * @throws IOException if no address of the host accepts the connection in time, the TLS
      *     handshake fails, or the server does not speak HTTP/2
      */
     static GrpcClientConnection open(
             ClientEndpoint endpoint,
+            int attempt,
             TlsSockets tls,
             Duration timeout,
             GrpcClientSettings settings,
             Executor executor,
             ScheduledExecutorService timer,
-            ThreadFactory readerThreadFactory)
+            Runnable onTooManyPings)
             throws IOException {
         int timeoutMillis = Math.clamp(timeout.toMillis(), 1, Integer.MAX_VALUE);
         Socket rawSocket =
                 endpoint.unixSocket().isPresent()
                         ? ChannelSocket.connect(endpoint.unixSocket().get(), timeoutMillis)
-                        : connectTcp(endpoint, timeout);
-        SocketConnection socket;
+                        : connectTcp(endpoint, attempt, timeoutMillis);
         try {
             rawSocket.setSoTimeout(timeoutMillis);
-            socket =
+            var socket =
                     new SocketConnection(
                             rawSocket, endpoint.tls() ? tls.wrap(rawSocket, endpoint) : rawSocket);
             rawSocket.setSoTimeout(0);
+            CompletableFuture<Void> settingsReceived = new CompletableFuture<>();
+            GrpcClientConnection connection =
+                    new GrpcClientConnection(
+                            socket,
+                            settings,
+                            endpoint.authority(),
+                            endpoint.tls(),
+                            executor,
+                            timer,
+                            Deadline.getSystemTicker(),
+                            new Events(endpoint, tls, settingsReceived, onTooManyPings));
+            try {
+                executor.execute(() -> socket.readLoop(connection));
+            } catch (RuntimeException | Error e) {
+                connection.failed(e);
+                throw e;
+            }
+            connection.flush();
+            awaitSettings(settingsReceived, timeout, connection);
+            return connection;
         } catch (IOException | RuntimeException | Error e) {
             rawSocket.close();
             throw e;
         }
-        CompletableFuture<Void> settingsReceived = new CompletableFuture<>();
-        GrpcClientConnection connection =
-                new GrpcClientConnection(
-                        socket,
-                        settings,
-                        endpoint.authority(),
-                        endpoint.tls(),
-                        executor,
-                        timer,
-                        Deadline.getSystemTicker(),
-                        new GrpcClientConnection.Listener() {
-                            @Override
-                            public void onEstablished() {
-                                settingsReceived.complete(null);
-                            }
+    }
 
-                            @Override
-                            public void onClosed(Status reason) {
-                                settingsReceived.completeExceptionally(
-                                        ConnectionFailures.fromPreface(
-                                                endpoint, tls.config(), reason.getDescription()));
-                            }
-                        });
-        try {
-            readerThreadFactory.newThread(() -> socket.readLoop(connection)).start();
-        } catch (RuntimeException | Error e) {
-            connection.failed(e);
-            throw e;
+    private record Events(
+            ClientEndpoint endpoint,
+            TlsSockets tls,
+            CompletableFuture<Void> settingsReceived,
+            Runnable onTooManyPings)
+            implements GrpcClientConnection.Listener {
+        @Override
+        public void onEstablished() {
+            settingsReceived.complete(null);
         }
-        connection.flush();
-        awaitSettings(settingsReceived, timeout, connection);
-        return connection;
+
+        @Override
+        public void onGoAway(String reason) {
+            if (reason.endsWith("too_many_pings")) onTooManyPings.run();
+        }
+
+        @Override
+        public void onClosed(Status reason) {
+            settingsReceived.completeExceptionally(
+                    ConnectionFailures.fromPreface(
+                            endpoint, tls.config(), reason.getDescription()));
+        }
     }
 
     private static void awaitSettings(
@@ -135,10 +153,12 @@ final class SocketConnection implements ByteSink {
         throw failure;
     }
 
-    private static Socket connectTcp(ClientEndpoint endpoint, Duration timeout) throws IOException {
-        int timeoutMillis = Math.clamp(timeout.toMillis(), 1, Integer.MAX_VALUE);
+    private static Socket connectTcp(ClientEndpoint endpoint, int attempt, int timeoutMillis)
+            throws IOException {
+        List<InetAddress> addresses = new ArrayList<>(HostLookup.addresses(endpoint.host()));
+        Collections.rotate(addresses, -attempt);
         IOException firstFailure = null;
-        for (InetAddress address : HostLookup.addresses(endpoint.host())) {
+        for (InetAddress address : addresses) {
             Socket socket = new Socket();
             try {
                 socket.setTcpNoDelay(true);

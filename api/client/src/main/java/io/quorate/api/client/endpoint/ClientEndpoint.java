@@ -1,4 +1,4 @@
-package io.quorate.api.client.connection;
+package io.quorate.api.client.endpoint;
 
 import io.quorate.api.common.GoUrl;
 import io.quorate.api.common.HostLookup;
@@ -19,7 +19,7 @@ import java.util.Optional;
  * @param tls whether the connection uses TLS
  * @param unixSocket the path of the Unix domain socket; empty for TCP
  */
-record ClientEndpoint(String host, int port, boolean tls, Optional<Path> unixSocket) {
+public record ClientEndpoint(String host, int port, boolean tls, Optional<Path> unixSocket) {
     private static final int DEFAULT_PORT = 80;
     private static final int DEFAULT_TLS_PORT = 443;
 
@@ -32,7 +32,7 @@ record ClientEndpoint(String host, int port, boolean tls, Optional<Path> unixSoc
      * @throws IllegalArgumentException if the endpoint is malformed; the message is suitable for
      *     users
      */
-    static ClientEndpoint parse(String text, boolean tlsConfigured) {
+    public static ClientEndpoint parse(String text, boolean tlsConfigured) {
         String address = text.strip();
         if (address.startsWith("unix:")) {
             return parseUnixSocket(text, address.substring(5), tlsConfigured);
@@ -96,14 +96,14 @@ record ClientEndpoint(String host, int port, boolean tls, Optional<Path> unixSoc
     }
 
     /** Returns the address for messages: the socket path, or the host and port. */
-    String displayAddress() {
+    public String displayAddress() {
         return unixSocket.isPresent()
                 ? unixSocket.get().toString()
                 : MemberUrl.hostPort(host, port);
     }
 
     /** Returns the value of the {@code :authority} pseudo-header. */
-    String authority() {
+    public String authority() {
         // Uses a fixed value, because a file name may contain characters that are invalid in an
         // authority, and servers ignore the authority.
         if (unixSocket.isPresent()) return "localhost";
@@ -111,7 +111,7 @@ record ClientEndpoint(String host, int port, boolean tls, Optional<Path> unixSoc
     }
 
     /** Returns the name that the server's certificate must match. */
-    String serverName() {
+    public String serverName() {
         return unixSocket.isPresent() ? host : IpLiteral.withoutZone(HostLookup.toAscii(host));
     }
 }

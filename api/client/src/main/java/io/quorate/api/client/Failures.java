@@ -1,0 +1,36 @@
+package io.quorate.api.client;
+
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.rpc.Statuses;
+import io.quorate.api.proto.WatchResponse;
+
+import java.util.concurrent.CompletionException;
+
+/** Gives the failures of the transport their public types. */
+final class Failures {
+    private Failures() {}
+
+    /** Returns the exception for a request that cannot have changed anything. */
+    static StatusRuntimeException of(Throwable failure) {
+        return of(failure, false);
+    }
+
+    static StatusRuntimeException of(Throwable failure, boolean mayHaveBeenApplied) {
+        if (failure instanceof CompletionException && failure.getCause() != null) {
+            return of(failure.getCause(), mayHaveBeenApplied);
+        }
+        if (failure instanceof RequestFailedException typed && !mayHaveBeenApplied) return typed;
+        Status status = Status.fromThrowable(failure);
+        Metadata trailers = Status.trailersFromThrowable(failure);
+        // By text alone, because the Election service reports every error as UNKNOWN.
+        String text = Statuses.text(status);
+        if (text.equals(Statuses.LEASE_NOT_FOUND.getDescription()))
+            return new LeaseNotFoundException();
+        if (mayHaveBeenApplied) return new OutcomeUnknownException(status, trailers);
+        return text.equals(Statuses.COMPACTED.getDescription())
+                ? new CompactedException(WatchResponse.getDefaultInstance())
+                : new RequestFailedException(status, trailers);
+    }
+}

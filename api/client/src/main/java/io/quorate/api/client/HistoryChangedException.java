@@ -1,0 +1,17 @@
+package io.quorate.api.client;
+
+import io.grpc.Status;
+
+/**
+ * Thrown if a watch finds that the cluster was replaced, or that its revision has gone back, as
+ * after a restore from a backup. Discard everything that was read before, and read it again.
+ */
+public final class HistoryChangedException extends RequestFailedException {
+    private static final long serialVersionUID = 1;
+
+    HistoryChangedException(String finding) {
+        super(
+                Status.FAILED_PRECONDITION.withDescription(
+                        finding + "; read the keys again, and start a new watch"));
+    }
+}

@@ -1,0 +1,2 @@
+/** The syntax of client endpoints. */
+package io.quorate.api.client.endpoint;

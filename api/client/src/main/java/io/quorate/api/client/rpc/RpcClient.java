@@ -1,0 +1,393 @@
+package io.quorate.api.client.rpc;
+
+import static java.util.Objects.requireNonNull;
+
+import io.grpc.CallOptions;
+import io.grpc.Deadline;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.client.connection.ConnectionException;
+import io.quorate.api.http.grpc.client.GrpcClientConnection;
+import io.quorate.api.http.grpc.client.GrpcClientSettings;
+import io.quorate.api.http.grpc.server.InProcessChannel;
+import io.quorate.api.http.grpc.server.InProcessServer;
+
+import org.jspecify.annotations.Nullable;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * Sends RPCs to the members of a cluster: it selects a connection, logs in, and decides which
+ * failures are worth another attempt. Thread-safe. No method waits for the network.
+ *
+ * <p>Its threads never run code of the application. They are platform threads, because an
+ * application can starve virtual threads: it only has to keep their carriers busy or pinned.
+ */
+public final class RpcClient implements AutoCloseable {
+    /** Where Quorate's programs must behave like etcd's, and not like the Java client. */
+    public enum Profile {
+        /** Leaves a member that has no leader, and checks that a watch stays in one history. */
+        APPLICATION,
+        /** Waits on a member that has no leader, like etcd's Go client. */
+        TOOL,
+        /** Fails a watch on a member that has no leader, like {@code etcdctl watch}. */
+        TOOL_REQUIRING_LEADER
+    }
+
+    static final Metadata.Key<String> TOKEN_KEY =
+            Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
+    private static final Metadata.Key<String> REQUIRE_LEADER_KEY =
+            Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
+
+    /** The minimum of grpc-go. Servers close connections that ping much more often. */
+    private static final Duration MIN_KEEP_ALIVE_INTERVAL = Duration.ofSeconds(10);
+
+    private static final ThreadFactory THREADS =
+            Thread.ofPlatform().daemon().name("quorate-client").factory();
+
+    private final ClientConfig config;
+    private final Profile profile;
+    private final @Nullable InProcessChannel channel;
+    private final ThreadPoolExecutor executor;
+    private final ScheduledThreadPoolExecutor timer =
+            new ScheduledThreadPoolExecutor(
+                    1, Thread.ofPlatform().daemon().name("quorate-client-timer").factory());
+    private final Connections connections;
+    private final @Nullable Login login;
+    private volatile List<String> endpoints;
+    private volatile Consumer<List<ConnectionException>> failureListener = failures -> {};
+
+    /**
+     * Creates a client that connects through sockets, on its first request.
+     *
+     * @throws IllegalArgumentException if the configuration has no endpoints
+     */
+    public RpcClient(ClientConfig config, Profile profile) {
+        this(config, profile, THREADS);
+    }
+
+    /** Like {@link #RpcClient(ClientConfig, Profile)}, with other threads for connections. */
+    public RpcClient(ClientConfig config, Profile profile, ThreadFactory threads) {
+        this(config, profile, threads, null);
+    }
+
+    /** Creates a client of a member in this process. Endpoints, TLS and pings do not apply. */
+    public RpcClient(ClientConfig config, InProcessChannel channel) {
+        this(config, Profile.APPLICATION, THREADS, channel);
+    }
+
+    private RpcClient(
+            ClientConfig config,
+            Profile profile,
+            ThreadFactory threads,
+            @Nullable InProcessChannel channel) {
+        if (channel == null && config.endpoints().isEmpty()) {
+            throw new IllegalArgumentException("no endpoints");
+        }
+        this.config = config;
+        this.profile = profile;
+        this.channel = channel;
+        this.endpoints = config.endpoints();
+        this.executor = newThreadPool(Integer.MAX_VALUE, threads);
+        timer.setRemoveOnCancelPolicy(true);
+        GrpcClientSettings settings =
+                GrpcClientSettings.DEFAULTS.withMaxMessageBytes(
+                        config.maxReceiveBytes(), config.maxSendBytes());
+        this.connections =
+                channel != null
+                        ? new InProcessConnection(channel, settings, executor, timer)
+                        : new ConnectionPool(
+                                config,
+                                withKeepAlive(settings, config),
+                                executor,
+                                timer,
+                                failures -> failureListener.accept(failures));
+        this.login = config.credentials().map(user -> new Login(this, user)).orElse(null);
+    }
+
+    private static GrpcClientSettings withKeepAlive(
+            GrpcClientSettings settings, ClientConfig config) {
+        Duration interval = config.keepAliveInterval();
+        if (interval.isPositive() && interval.compareTo(MIN_KEEP_ALIVE_INTERVAL) < 0) {
+            interval = MIN_KEEP_ALIVE_INTERVAL;
+        }
+        return settings.withKeepAlive(
+                interval, config.keepAliveTimeout(), config.keepAliveWithoutCalls());
+    }
+
+    /**
+     * Returns a pool whose idle threads exit. It also runs tasks after its shutdown, because calls
+     * can end later than their client.
+     *
+     * @param maxThreads {@code Integer.MAX_VALUE} if no task may wait for another
+     */
+    public static ThreadPoolExecutor newThreadPool(int maxThreads, ThreadFactory threads) {
+        boolean queues = maxThreads < Integer.MAX_VALUE;
+        var pool =
+                new ThreadPoolExecutor(
+                        queues ? maxThreads : 0,
+                        maxThreads,
+                        10,
+                        TimeUnit.SECONDS,
+                        queues ? new LinkedBlockingQueue<>() : new SynchronousQueue<>(),
+                        threads,
+                        (task, closedPool) -> threads.newThread(task).start());
+        pool.allowCoreThreadTimeOut(true);
+        return pool;
+    }
+
+    public ClientConfig config() {
+        return config;
+    }
+
+    /** Returns whether this client has the profile {@link Profile#APPLICATION}. */
+    public boolean failsOver() {
+        return profile == Profile.APPLICATION;
+    }
+
+    /** Returns the current endpoints: the configured ones, unless they have been replaced. */
+    public List<String> endpoints() {
+        return endpoints;
+    }
+
+    /** Replaces the endpoints, or throws and keeps the current ones. */
+    public void setEndpoints(List<String> newEndpoints) {
+        if (!(connections instanceof ConnectionPool pool)) {
+            throw new IllegalStateException("the client is in-process");
+        }
+        if (newEndpoints.isEmpty()) throw new IllegalArgumentException("no endpoints");
+        pool.replaceEndpoints(newEndpoints);
+        endpoints = List.copyOf(newEndpoints);
+    }
+
+    /**
+     * Sets the listener for rounds in which no endpoint was reached. It must not block or throw.
+     */
+    public void onConnectionFailures(Consumer<List<ConnectionException>> listener) {
+        failureListener = listener;
+    }
+
+    // ---- Calls
+
+    /** Returns a unary call that has not started, with the deadline of the configuration. */
+    public <ReqT, RespT> RetryingUnaryCall<ReqT, RespT> newCall(
+            MethodDescriptor<ReqT, RespT> method, ReqT request, RetryPolicy policy) {
+        Duration timeout = policy == RetryPolicy.PERSISTENT ? Duration.ZERO : config.callTimeout();
+        var options = CallOptions.DEFAULT.withDeadline(deadlineAfter(timeout));
+        return newCall(method, request, policy, new Metadata(), options);
+    }
+
+    /**
+     * Returns a unary call that has not started, for example on behalf of a proxy's client.
+     *
+     * @param metadata sent with each attempt, in addition to this client's own; not modified
+     * @param options the deadline applies to all attempts together; the executor is ignored
+     */
+    public <ReqT, RespT> RetryingUnaryCall<ReqT, RespT> newCall(
+            MethodDescriptor<ReqT, RespT> method,
+            ReqT request,
+            RetryPolicy policy,
+            Metadata metadata,
+            CallOptions options) {
+        return new RetryingUnaryCall<>(this, method, request, policy, metadata, options);
+    }
+
+    /** Returns the deadline for a timeout, or null if it is zero. */
+    public static @Nullable Deadline deadlineAfter(Duration timeout) {
+        return timeout.isZero()
+                ? null
+                : Deadline.after(TimeUnit.NANOSECONDS.convert(timeout), TimeUnit.NANOSECONDS);
+    }
+
+    /**
+     * Returns a connection for one attempt. The future fails with UNAVAILABLE once every endpoint
+     * has failed. A caller that stops waiting must cancel it.
+     */
+    public CompletableFuture<GrpcClientConnection> connect(@Nullable Deadline deadline) {
+        return limit(connections.acquire(), deadline);
+    }
+
+    /**
+     * Returns the headers for an attempt, after a login if no token is cached.
+     *
+     * @param needsLeader whether the RPC is useless on a member that has no leader
+     */
+    public CompletableFuture<Metadata> headers(
+            GrpcClientConnection connection, boolean needsLeader, @Nullable Deadline deadline) {
+        var headers = new Metadata();
+        if (needsLeader && profile != Profile.TOOL) requireLeader(headers);
+        config.authToken().ifPresent(token -> headers.put(TOKEN_KEY, token));
+        if (login == null) return CompletableFuture.completedFuture(headers);
+        return limit(
+                login.token(connection)
+                        .thenApply(token -> {
+                            token.ifPresent(value -> headers.put(TOKEN_KEY, value));
+                            return headers;
+                        }),
+                deadline);
+    }
+
+    /** Makes a member reject or end the RPC while it has no leader. */
+    public static void requireLeader(Metadata headers) {
+        if (!headers.containsKey(REQUIRE_LEADER_KEY)) headers.put(REQUIRE_LEADER_KEY, "true");
+    }
+
+    /**
+     * Returns how long a caller waits for work that is retried in the background. Without a call
+     * timeout, that is enough to notice a frozen member and then to use up the retry timeout.
+     */
+    public Duration giveUpTimeout() {
+        return config.callTimeout().isZero()
+                ? config.retryTimeout()
+                        .plus(config.keepAliveInterval())
+                        .plus(config.keepAliveTimeout())
+                : config.callTimeout();
+    }
+
+    private <T> CompletableFuture<T> limit(CompletableFuture<T> step, @Nullable Deadline deadline) {
+        if (deadline == null || step.isDone()) return step;
+        Future<?> timeout =
+                schedule(
+                        () -> step.completeExceptionally(timeoutStatus().asRuntimeException()),
+                        deadline.timeRemaining(TimeUnit.NANOSECONDS));
+        var unused = step.whenComplete((result, failure) -> timeout.cancel(false));
+        return step;
+    }
+
+    private Status timeoutStatus() {
+        if (timer.isShutdown()) return Statuses.CLIENT_CLOSED;
+        List<ConnectionException> failures = connections.latestFailures();
+        return Statuses.DEADLINE_EXCEEDED.withCause(failures.isEmpty() ? null : failures.getLast());
+    }
+
+    /**
+     * Blocks until a future of this client completes, and returns its result.
+     *
+     * @throws StatusRuntimeException if the future fails or is cancelled. An interrupt cancels it
+     */
+    public static <T> T await(CompletableFuture<T> future) {
+        try {
+            return future.get();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            if (!future.cancel(false) && !future.isCompletedExceptionally()) return future.join();
+            throw Statuses.INTERRUPTED.withCause(e).asRuntimeException();
+        } catch (CancellationException e) {
+            throw Status.CANCELLED
+                    .withDescription("cancelled by the caller")
+                    .withCause(e)
+                    .asRuntimeException();
+        } catch (ExecutionException e) {
+            Metadata trailers = Status.trailersFromThrowable(e);
+            throw Status.fromThrowable(requireNonNull(e.getCause()))
+                    .asRuntimeException(trailers == null ? new Metadata() : trailers);
+        }
+    }
+
+    // ---- Failures
+
+    /** Learns from a failed attempt, so that the next one has a better member or a new token. */
+    public void onFailure(GrpcClientConnection connection, Metadata headers, Status status) {
+        if (status.getCode() == Status.Code.UNAVAILABLE) avoid(connection);
+        if (login != null && isAuthRenewable(status)) login.discard(headers.get(TOKEN_KEY));
+    }
+
+    /** Sends later RPCs elsewhere, because the member behind a connection may be bad. */
+    public void avoid(GrpcClientConnection connection) {
+        connections.avoid(connection);
+    }
+
+    /** Returns whether another attempt can succeed, and is safe under the policy. */
+    public boolean isRetryable(Status status, RetryPolicy policy) {
+        if (connections.isClosed()) return false;
+        if (isAuthRenewable(status)) return true;
+        String text = Statuses.text(status);
+        if (text.equals(Statuses.NO_LEADER) && profile == Profile.TOOL_REQUIRING_LEADER)
+            return false;
+        if (text.equals(Statuses.PROPOSAL_DROPPED)) return failsOver();
+        if (status.getCode() != Status.Code.UNAVAILABLE) {
+            return policy == RetryPolicy.PERSISTENT && Statuses.isTemporary(status);
+        }
+        // A proxy's client requires a leader in order to get this error.
+        return policy != RetryPolicy.NON_IDEMPOTENT
+                || (Statuses.hadNoEffect(status)
+                        && (failsOver() || !text.equals(Statuses.NO_LEADER)));
+    }
+
+    /**
+     * Tokens expire, and a member that has joined from a snapshot lacks earlier ones. A change to
+     * users or roles also fails the requests of clients that authenticate with a certificate.
+     */
+    private boolean isAuthRenewable(Status status) {
+        return switch (Statuses.text(status)) {
+            case Statuses.INVALID_AUTH_TOKEN, Statuses.USER_NAME_EMPTY -> login != null;
+            case Statuses.AUTH_REVISION_OLD -> config.authToken().isEmpty();
+            default -> false;
+        };
+    }
+
+    /** Returns the backoff for the attempts of one call or stream. */
+    public Backoff newBackoff() {
+        return new Backoff(config);
+    }
+
+    // ---- Threads
+
+    /** Returns the executor for tasks of the client, which may block. */
+    public Executor executor() {
+        return executor;
+    }
+
+    /**
+     * Runs a task on the timer's thread, so it must not block. Once the client is closed, the task
+     * runs at once, on any thread.
+     */
+    public Future<?> schedule(Runnable task, long delayNanos) {
+        try {
+            return timer.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+        } catch (RejectedExecutionException closed) {
+            return executor.submit(task);
+        }
+    }
+
+    /** Returns the server in this process, if there is one and it is ready. */
+    Optional<InProcessServer> inProcessServer() {
+        return channel == null ? Optional.empty() : channel.server().get();
+    }
+
+    /** Returns whether this client is closed, or its member in this process has stopped. */
+    public boolean isClosed() {
+        return connections.isClosed();
+    }
+
+    /** Cancels all RPCs with CANCELLED and closes the connections. Idempotent. */
+    @Override
+    public void close() {
+        connections.close();
+        timer.shutdown();
+        // The delayed tasks close sockets and fail waiting calls. They need not keep the thread.
+        for (Runnable task : List.copyOf(timer.getQueue())) {
+            task.run();
+            timer.remove(task);
+        }
+        executor.shutdown();
+    }
+}

@@ -1,0 +1,78 @@
+package io.quorate.api.client.rpc;
+
+import io.grpc.Status;
+import io.quorate.api.http.grpc.client.NotProcessedException;
+
+import java.util.EnumSet;
+import java.util.Objects;
+import java.util.Set;
+
+/** The statuses that the client creates or recognizes. etcd's errors differ only in their text. */
+public final class Statuses {
+    public static final Status CLIENT_CLOSED =
+            Status.CANCELLED.withDescription("the client was closed");
+    public static final Status DEADLINE_EXCEEDED =
+            Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
+    public static final Status INTERRUPTED = Status.CANCELLED.withDescription("interrupted");
+    public static final Status LEASE_NOT_FOUND =
+            Status.NOT_FOUND.withDescription("etcdserver: requested lease not found");
+    public static final Status COMPACTED =
+            Status.OUT_OF_RANGE.withDescription(
+                    "etcdserver: mvcc: required revision has been compacted");
+
+    public static final String NO_LEADER = "etcdserver: no leader";
+    public static final String INVALID_AUTH_TOKEN = "etcdserver: invalid auth token";
+    public static final String AUTH_REVISION_OLD = "etcdserver: revision of auth store is old";
+    public static final String TOO_MANY_REQUESTS = "etcdserver: too many requests";
+
+    /** Occurs if authentication was enabled after the client had found it disabled. */
+    static final String USER_NAME_EMPTY = "etcdserver: user name is empty";
+
+    /** The response of a member that is out of space to a request that had no effect. */
+    static final String REFUSED = "there is no connection available";
+
+    /** The response of etcd while it has no leader, or while the leader hands over. */
+    static final String PROPOSAL_DROPPED = "raft proposal dropped";
+
+    private static final Set<Status.Code> REJECTIONS =
+            EnumSet.of(
+                    Status.Code.INVALID_ARGUMENT,
+                    Status.Code.NOT_FOUND,
+                    Status.Code.ALREADY_EXISTS,
+                    Status.Code.PERMISSION_DENIED,
+                    Status.Code.FAILED_PRECONDITION,
+                    Status.Code.OUT_OF_RANGE,
+                    Status.Code.UNIMPLEMENTED,
+                    Status.Code.UNAUTHENTICATED);
+
+    /** The last two come from a member or a proxy of etcd that is stopping. */
+    private static final Set<String> TEMPORARY_ERRORS =
+            Set.of(TOO_MANY_REQUESTS, "context canceled", "etcdserver: request canceled");
+
+    private Statuses() {}
+
+    /** Returns the description of a status, or an empty string. */
+    public static String text(Status status) {
+        return Objects.requireNonNullElse(status.getDescription(), "");
+    }
+
+    /**
+     * Returns whether a request that failed with this status has certainly changed nothing.
+     * RESOURCE_EXHAUSTED does not show that: etcd applies the write that exceeds its quota, and a
+     * response can be too large after its write was applied.
+     */
+    public static boolean hadNoEffect(Status status) {
+        String text = text(status);
+        return REJECTIONS.contains(status.getCode())
+                || NotProcessedException.isCauseOf(status)
+                || text.equals(NO_LEADER)
+                || text.equals(REFUSED)
+                || text.equals(PROPOSAL_DROPPED)
+                || text.startsWith("trying to send message larger than max");
+    }
+
+    /** Returns whether a failure can pass with time, although a member was available. */
+    static boolean isTemporary(Status status) {
+        return status.getCode() == Status.Code.INTERNAL || TEMPORARY_ERRORS.contains(text(status));
+    }
+}
