@@ -5,7 +5,7 @@ package io.quorate.server;
  *
  * <p>This is not a lock: a leader that is partitioned or paused may not know yet that it has been
  * replaced. For work that only one process may do, use {@link
- * io.quorate.api.client.Client#elections}.
+ * io.quorate.api.client.Client#election}.
  *
  * @param memberId the unsigned ID of this member; 0 until it is ready
  * @param leaderId the unsigned ID of the leader; 0 if the member knows none, or has stopped

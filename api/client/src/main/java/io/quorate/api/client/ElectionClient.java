@@ -14,8 +14,8 @@ import io.quorate.api.proto.election.ResignResponse;
 import java.time.Duration;
 
 /**
- * Elections on leases that the caller manages. They use the keys of etcd's Election service.
- * Thread-safe. See {@link Client} for blocking and error handling.
+ * Elections on leases that the caller manages; {@link Client#election} is simpler. They use the
+ * keys of etcd's Election service. Thread-safe. See {@link Client} for blocking and error handling.
  */
 public final class ElectionClient {
     private final Client client;
@@ -35,7 +35,7 @@ public final class ElectionClient {
      */
     public CampaignResponse campaign(ByteString name, long leaseId, ByteString value) {
         long lease = LockClient.leaseOrDefault(client, leaseId);
-        LockQueue.Entry entry = client.lockQueue().join(name, lease, value);
+        LockQueue.Entry entry = client.lockQueue().join(name, lease, value, true);
         return CampaignResponse.newBuilder()
                 .setHeader(entry.awaitTurn())
                 .setLeader(

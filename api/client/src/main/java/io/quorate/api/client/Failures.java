@@ -12,6 +12,12 @@ import java.util.concurrent.CompletionException;
 final class Failures {
     private Failures() {}
 
+    /** Restores the interrupt status, and returns the exception to throw. */
+    static RequestFailedException interrupted(InterruptedException e) {
+        Thread.currentThread().interrupt();
+        return new RequestFailedException(Statuses.INTERRUPTED.withCause(e));
+    }
+
     /** Returns the exception for a request that cannot have changed anything. */
     static StatusRuntimeException of(Throwable failure) {
         return of(failure, false);

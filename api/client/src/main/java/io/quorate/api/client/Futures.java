@@ -1,8 +1,11 @@
 package io.quorate.api.client;
 
+import io.grpc.Deadline;
 import io.grpc.Status;
 import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.client.rpc.Statuses;
+
+import org.jspecify.annotations.Nullable;
 
 import java.time.Duration;
 import java.util.concurrent.CancellationException;
@@ -12,13 +15,44 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Waits for work that must go on even if the waiting thread is interrupted. */
+/** Waits for the futures of the client. */
 final class Futures {
     private Futures() {}
 
+    /**
+     * Waits for a future, without cancelling it, and returns whether it is done.
+     *
+     * @param deadline null for none
+     * @throws RequestFailedException CANCELLED after an interrupt
+     */
+    static boolean awaitDone(CompletableFuture<?> future, @Nullable Deadline deadline) {
+        try {
+            if (deadline == null) future.get();
+            else future.get(deadline.timeRemaining(TimeUnit.NANOSECONDS), TimeUnit.NANOSECONDS);
+        } catch (InterruptedException e) {
+            throw Failures.interrupted(e);
+        } catch (ExecutionException | CancellationException | TimeoutException e) {
+            // The caller inspects the future.
+        }
+        return future.isDone();
+    }
+
+    /** Returns the result of a completed future, or throws its failure with a public type. */
+    static <T> T resultOf(CompletableFuture<T> done) {
+        try {
+            return done.join();
+        } catch (CompletionException e) {
+            throw Failures.of(e);
+        }
+    }
+
+    static Deadline deadlineAfter(Duration timeout) {
+        return Deadline.after(TimeUnit.NANOSECONDS.convert(timeout), TimeUnit.NANOSECONDS);
+    }
+
     /** Waits until a future is done or the timeout has passed. Keeps the interrupt status. */
     static void awaitUninterruptibly(CompletableFuture<?> future, Duration timeout) {
-        long deadlineNanos = System.nanoTime() + timeout.toNanos();
+        long deadlineNanos = System.nanoTime() + TimeUnit.NANOSECONDS.convert(timeout);
         boolean interrupted = Thread.interrupted();
         while (!future.isDone() && deadlineNanos - System.nanoTime() > 0) {
             try {

@@ -3,8 +3,9 @@ package io.quorate.api.client;
 import io.grpc.Status;
 
 /**
- * Thrown if a watch finds that the cluster was replaced, or that its revision has gone back, as
- * after a restore from a backup. Discard everything that was read before, and read it again.
+ * Thrown if a watch, a scan or a session finds that the cluster was replaced, or that its revision
+ * has gone back, as after a restore from a backup. Discard everything that was read before, and
+ * read it again.
  */
 public final class HistoryChangedException extends RequestFailedException {
     private static final long serialVersionUID = 1;
@@ -12,6 +13,6 @@ public final class HistoryChangedException extends RequestFailedException {
     HistoryChangedException(String finding) {
         super(
                 Status.FAILED_PRECONDITION.withDescription(
-                        finding + "; read the keys again, and start a new watch"));
+                        finding + "; discard what was read before, and read it again"));
     }
 }

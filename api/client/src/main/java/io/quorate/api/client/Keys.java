@@ -2,6 +2,8 @@ package io.quorate.api.client;
 
 import com.google.protobuf.ByteString;
 
+import io.quorate.api.client.rpc.KeyPrefix;
+
 /** Helpers for keys and key ranges. The API represents a range as {@code [key, range_end)}. */
 public final class Keys {
     private static final ByteString ZERO_BYTE = ByteString.copyFrom(new byte[1]);
@@ -27,14 +29,7 @@ public final class Keys {
      * #unboundedEnd}.
      */
     public static ByteString prefixEnd(ByteString prefix) {
-        byte[] end = prefix.toByteArray();
-        for (int i = end.length - 1; i >= 0; i--) {
-            if (end[i] != (byte) 0xff) {
-                end[i]++;
-                return ByteString.copyFrom(end, 0, i + 1);
-            }
-        }
-        return ZERO_BYTE;
+        return KeyPrefix.prefixEnd(prefix);
     }
 
     /**

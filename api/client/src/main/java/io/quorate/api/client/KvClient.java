@@ -16,9 +16,12 @@ import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.TxnResponse;
 import io.quorate.api.proto.mvcc.KeyValue;
 
+import org.jspecify.annotations.Nullable;
+
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * Client for the KV service. Reads are linearizable unless the request sets {@code serializable}.
@@ -51,6 +54,11 @@ public final class KvClient {
                 .getKvsList();
     }
 
+    /** Starts to read the keys with a prefix in pages, all at the current revision. */
+    public Scan scan(String prefix) {
+        return new Scan(this, Keys.of(prefix));
+    }
+
     /** Reads a key or a range of keys. */
     public RangeResponse range(RangeRequest request) {
         return client.call(KVGrpc.getRangeMethod(), request);
@@ -71,6 +79,20 @@ public final class KvClient {
         return put(PutRequest.newBuilder().setKey(Keys.of(key)).setValue(Keys.of(value)).build());
     }
 
+    /**
+     * Sets the value of a key that is deleted when the lease ends; see {@link Session#leaseId}.
+     *
+     * @throws LeaseNotFoundException if the lease has ended already
+     */
+    public PutResponse put(String key, String value, long leaseId) {
+        return put(
+                PutRequest.newBuilder()
+                        .setKey(Keys.of(key))
+                        .setValue(Keys.of(value))
+                        .setLease(leaseId)
+                        .build());
+    }
+
     public PutResponse put(PutRequest request) {
         return client.call(KVGrpc.getPutMethod(), request);
     }
@@ -87,6 +109,50 @@ public final class KvClient {
 
     public DeleteRangeResponse delete(DeleteRangeRequest request) {
         return client.call(KVGrpc.getDeleteRangeMethod(), request);
+    }
+
+    /**
+     * Sets the value of a key only if it has the expected one. The key keeps its lease.
+     *
+     * @param expected null to require that the key does not exist
+     * @return whether the value was set
+     */
+    public boolean compareAndSet(String key, @Nullable String expected, String value) {
+        var put = PutRequest.newBuilder().setKey(Keys.of(key)).setValue(Keys.of(value));
+        Txn txn = expected == null ? txn().ifAbsent(key) : txn().ifValue(key, expected);
+        return txn.put(put.setIgnoreLease(expected != null)).commit().getSucceeded();
+    }
+
+    /**
+     * Replaces the value of a key with a function of it, atomically. If another client writes the
+     * key in between, the function is applied again to the new value. The key keeps its lease.
+     *
+     * @param change receives empty if the key does not exist. It must have no side effects
+     * @return the value that was written
+     * @throws OutcomeUnknownException if the change may have been applied. It is not repeated
+     */
+    public String update(String key, Function<Optional<String>, String> change) {
+        return updateBytes(key, old -> Keys.of(change.apply(old.map(ByteString::toStringUtf8))))
+                .toStringUtf8();
+    }
+
+    /** Like {@link #update}, for binary values. */
+    public ByteString updateBytes(String key, Function<Optional<ByteString>, ByteString> change) {
+        Optional<KeyValue> current = get(key);
+        while (true) {
+            ByteString value = change.apply(current.map(KeyValue::getValue));
+            var put = PutRequest.newBuilder().setKey(Keys.of(key)).setValue(value);
+            Txn txn = current.isPresent() ? txn().ifUnchanged(current.get()) : txn().ifAbsent(key);
+            TxnResponse response =
+                    txn.put(put.setIgnoreLease(current.isPresent())).otherwise().get(key).commit();
+            if (response.getSucceeded()) return value;
+            current = response.getResponses(0).getResponseRange().getKvsList().stream().findFirst();
+        }
+    }
+
+    /** Starts to build a transaction. */
+    public Txn txn() {
+        return new Txn(this::txn);
     }
 
     /** Executes a transaction atomically. */

@@ -57,21 +57,24 @@ public final class LeaseClient {
      *     until it is closed
      */
     public LeaseRevokeResponse revoke(long id) {
+        return Futures.awaitRelease(startRevoke(id), client.rpc());
+    }
+
+    CompletableFuture<LeaseRevokeResponse> startRevoke(long id) {
         renewer.onRevoke(id);
         RpcClient rpc = client.rpc();
         var request = LeaseRevokeRequest.newBuilder().setID(id).build();
         var call = rpc.newCall(LeaseGrpc.getLeaseRevokeMethod(), request, RetryPolicy.PERSISTENT);
-        try {
-            // On another thread, because an interrupt can close the socket of a virtual thread.
-            return Futures.awaitRelease(
-                    CompletableFuture.supplyAsync(call::start, rpc.executor())
-                            .thenCompose(started -> started),
-                    rpc);
-        } catch (LeaseNotFoundException e) {
-            // The retry may have found the work of the first attempt.
-            if (call.hasLostAttempt()) return LeaseRevokeResponse.getDefaultInstance();
-            throw e;
-        }
+        // On another thread, because an interrupt can close the socket of a virtual thread.
+        return CompletableFuture.supplyAsync(call::start, rpc.executor())
+                .thenCompose(started -> started)
+                .exceptionallyCompose(failure ->
+                        // The retry may have found the work of the first attempt.
+                        call.hasLostAttempt()
+                                        && Failures.of(failure) instanceof LeaseNotFoundException
+                                ? CompletableFuture.completedFuture(
+                                        LeaseRevokeResponse.getDefaultInstance())
+                                : CompletableFuture.failedFuture(failure));
     }
 
     /**

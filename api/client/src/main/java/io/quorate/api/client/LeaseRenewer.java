@@ -64,8 +64,6 @@ final class LeaseRenewer implements AutoCloseable {
             Status.DEADLINE_EXCEEDED.withDescription(
                     "no lease renewal was answered in time, so the lease may have expired");
 
-    private static final System.Logger LOG = System.getLogger("io.quorate.api.client");
-
     private final ReentrantLock lock = new ReentrantLock();
     private final RpcClient rpc;
     private final Executor callbacks;
@@ -366,11 +364,8 @@ final class LeaseRenewer implements AutoCloseable {
 
         private void runListener() {
             for (var response = takeUndelivered(); response != null; response = takeUndelivered()) {
-                try {
-                    requireNonNull(listener).accept(response);
-                } catch (RuntimeException | Error e) {
-                    LOG.log(System.Logger.Level.ERROR, "lease keep-alive listener failed", e);
-                }
+                LeaseKeepAliveResponse renewal = response;
+                Client.runListener(() -> requireNonNull(listener).accept(renewal));
             }
         }
 

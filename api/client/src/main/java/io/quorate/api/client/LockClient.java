@@ -7,8 +7,9 @@ import io.quorate.api.proto.lock.LockResponse;
 import io.quorate.api.proto.lock.UnlockResponse;
 
 /**
- * Locks on leases that the caller manages. They use the keys of etcd's Lock service, so they also
- * exclude its clients. Thread-safe. See {@link Client} for blocking and error handling.
+ * Locks on leases that the caller manages; {@link Client#lock} is simpler. They use the keys of
+ * etcd's Lock service, so they also exclude its clients. Thread-safe. See {@link Client} for
+ * blocking and error handling.
  */
 public final class LockClient {
     /** The TTL that etcd's Lock service uses. */
@@ -42,7 +43,8 @@ public final class LockClient {
      */
     public LockResponse lock(ByteString name, long leaseId) {
         LockQueue.Entry entry =
-                client.lockQueue().join(name, leaseOrDefault(client, leaseId), ByteString.EMPTY);
+                client.lockQueue()
+                        .join(name, leaseOrDefault(client, leaseId), ByteString.EMPTY, true);
         return LockResponse.newBuilder().setHeader(entry.awaitTurn()).setKey(entry.key()).build();
     }
 

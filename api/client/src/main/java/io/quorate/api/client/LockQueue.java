@@ -2,6 +2,7 @@ package io.quorate.api.client;
 
 import com.google.protobuf.ByteString;
 
+import io.grpc.Deadline;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.rpc.RetryPolicy;
@@ -28,10 +29,12 @@ import org.jspecify.annotations.Nullable;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadFactory;
+import java.util.regex.Pattern;
 
 /**
  * The FIFO wait queue of locks and elections: the keys under {@code NAME/}, ordered by create
@@ -61,6 +64,11 @@ final class LockQueue {
     /** How long a caller that stops waiting for its turn still waits for the key's deletion. */
     private static final Duration WITHDRAWAL_WAIT = Duration.ofSeconds(1);
 
+    private static final Pattern SUFFIX = Pattern.compile("(-[0-9]+)?");
+
+    /** The page size for skipping keys that are not part of the queue. */
+    private static final int SKIP_PAGE_KEYS = 64;
+
     private static final ThreadFactory THREADS = Thread.ofVirtual().name("quorate-lock").factory();
 
     private final Client client;
@@ -72,8 +80,22 @@ final class LockQueue {
         this.rpc = client.rpc();
     }
 
-    /** Joins the queue of a name. Does not wait for a response. */
-    Entry join(ByteString name, long lease, ByteString value) {
+    /** Returns whether a key is {@code PREFIX + LEASE}, with or without this client's suffix. */
+    static boolean isQueueKey(ByteString prefix, KeyValue kv) {
+        String expected = Long.toString(kv.getLease(), 16);
+        String actual = kv.getKey().substring(prefix.size()).toStringUtf8();
+        return kv.getLease() != 0
+                && actual.startsWith(expected)
+                && SUFFIX.matcher(actual.substring(expected.length())).matches();
+    }
+
+    /**
+     * Joins the queue of a name. Does not wait for a response.
+     *
+     * @param waitsForAnyKey whether every key under {@code NAME/} counts, as in etcd. That includes
+     *     data, and the keys of the lock {@code NAME/OTHER}
+     */
+    Entry join(ByteString name, long lease, ByteString value, boolean waitsForAnyKey) {
         if (Thread.currentThread().isInterrupted())
             throw new RequestFailedException(Statuses.INTERRUPTED);
         ByteString prefix = name.concat(Keys.of("/"));
@@ -81,7 +103,7 @@ final class LockQueue {
             ByteString key =
                     prefix.concat(Keys.of(Long.toString(lease, 16) + (i == 0 ? "" : "-" + i)));
             if (entriesByKey.containsKey(key)) continue;
-            var entry = new Entry(prefix, key, lease, value);
+            var entry = new Entry(prefix, key, lease, value, waitsForAnyKey);
             if (entriesByKey.putIfAbsent(key, entry) == null) {
                 entry.start();
                 return entry;
@@ -105,6 +127,17 @@ final class LockQueue {
         return createRevision == 0 ? deleteCurrent(key) : delete(key, createRevision);
     }
 
+    /** Withdraws all waiters. The future completes once the keys of all that have left are gone. */
+    CompletableFuture<Void> withdrawWaiters() {
+        var closed = new RequestFailedException(Statuses.CLIENT_CLOSED);
+        entriesByKey.values().forEach(entry -> entry.fail(closed));
+        return CompletableFuture.allOf(
+                entriesByKey.values().stream()
+                        .filter(Entry::hasLeft)
+                        .map(Entry::leave)
+                        .toArray(CompletableFuture<?>[]::new));
+    }
+
     private CompletableFuture<ResponseHeader> deleteCurrent(ByteString key) {
         return persistently(TxnRequest.newBuilder().addSuccess(get(key)))
                 .start()
@@ -120,12 +153,15 @@ final class LockQueue {
     }
 
     private CompletableFuture<ResponseHeader> delete(ByteString key, long createRevision) {
-        var delete =
-                RequestOp.newBuilder()
-                        .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key));
-        return persistently(ifCreatedAt(key, createRevision).addSuccess(delete))
-                .start()
-                .thenApply(TxnResponse::getHeader);
+        return deletion(key, createRevision).start().thenApply(TxnResponse::getHeader);
+    }
+
+    private RetryingUnaryCall<TxnRequest, TxnResponse> deletion(
+            ByteString key, long createRevision) {
+        var delete = DeleteRangeRequest.newBuilder().setKey(key);
+        return persistently(
+                ifCreatedAt(key, createRevision)
+                        .addSuccess(RequestOp.newBuilder().setRequestDeleteRange(delete)));
     }
 
     private RetryingUnaryCall<TxnRequest, TxnResponse> persistently(TxnRequest.Builder txn) {
@@ -133,12 +169,7 @@ final class LockQueue {
     }
 
     private static TxnRequest.Builder ifCreatedAt(ByteString key, long revision) {
-        return TxnRequest.newBuilder()
-                .addCompare(
-                        Compare.newBuilder()
-                                .setKey(key)
-                                .setTarget(Compare.CompareTarget.CREATE)
-                                .setCreateRevision(revision));
+        return TxnRequest.newBuilder().addCompare(Txn.createdAt(key, revision));
     }
 
     private static RequestOp.Builder get(ByteString key) {
@@ -146,7 +177,7 @@ final class LockQueue {
     }
 
     /** Blocks until a key may have had an event of the given type after the revision. */
-    private void awaitEvent(ByteString key, Event.EventType type, long revision) {
+    void awaitEvent(ByteString key, Event.EventType type, long revision) {
         var request =
                 WatchCreateRequest.newBuilder()
                         .setKey(key)
@@ -168,6 +199,7 @@ final class LockQueue {
         private final ByteString key;
         private final long lease;
         private final ByteString value;
+        private final boolean waitsForAnyKey;
         private final RetryingUnaryCall<TxnRequest, TxnResponse> write;
 
         /** Completes once the write has ended, and {@link #createRevision} is final. */
@@ -175,6 +207,12 @@ final class LockQueue {
 
         /** Completes when the entry is first in the queue. Fails if it never will be. */
         private final CompletableFuture<ResponseHeader> turn = new CompletableFuture<>();
+
+        /** Completes when the entry has found a predecessor, or with {@link #turn}. */
+        private final CompletableFuture<Void> placed = new CompletableFuture<>();
+
+        /** Completes with the reason if the key is gone, or can no longer be watched. */
+        private final CompletableFuture<Throwable> lost = new CompletableFuture<>();
 
         /** Completes when the entry starts to leave, which stops its threads. */
         private final CompletableFuture<Void> left = new CompletableFuture<>();
@@ -184,7 +222,13 @@ final class LockQueue {
         /** 0 unless the write has succeeded. */
         private volatile long createRevision;
 
-        private Entry(ByteString prefix, ByteString key, long lease, ByteString value) {
+        private Entry(
+                ByteString prefix,
+                ByteString key,
+                long lease,
+                ByteString value,
+                boolean waitsForAnyKey) {
+            this.waitsForAnyKey = waitsForAnyKey;
             this.prefix = prefix;
             this.key = key;
             this.lease = lease;
@@ -214,7 +258,7 @@ final class LockQueue {
                                     .setSortOrder(RangeRequest.SortOrder.DESCEND)
                                     .setMaxCreateRevision(maxCreateRevision)
                                     .setLimit(limit)
-                                    .setKeysOnly(true));
+                                    .setKeysOnly(waitsForAnyKey));
         }
 
         ByteString key() {
@@ -225,7 +269,22 @@ final class LockQueue {
             return createRevision;
         }
 
+        CompletableFuture<Void> placed() {
+            return placed;
+        }
+
+        CompletableFuture<Throwable> lost() {
+            return lost;
+        }
+
+        /** Returns the conditions under which the key is still this entry's. */
+        TxnRequest.Builder ifOwned() {
+            return ifCreatedAt(key, createRevision)
+                    .addCompare(Txn.compare(key, Compare.CompareTarget.LEASE).setLease(lease));
+        }
+
         private void start() {
+            var unusedTurn = turn.whenComplete((header, failure) -> placed.complete(null));
             var unused =
                     write.start()
                             .whenComplete((response, failure) -> {
@@ -240,7 +299,7 @@ final class LockQueue {
                 createRevision = response.getHeader().getRevision();
                 List<KeyValue> newest = response.getResponses(1).getResponseRange().getKvsList();
                 if (newest.size() == 1) turn.complete(response.getHeader());
-                else fork(() -> waitInQueue(newest.getLast().getKey(), createRevision));
+                else fork(() -> waitInQueue(newest.getLast(), createRevision));
             } else {
                 // The key is that of a lost attempt, or of an earlier client with the same lease.
                 KeyValue existing = response.getResponses(0).getResponseRange().getKvs(0);
@@ -267,26 +326,37 @@ final class LockQueue {
         }
 
         private void adopt(KeyValue existing) {
-            if (!existing.getValue().equals(value)) {
+            if (!existing.getValue().equals(value) || existing.getLease() != lease) {
                 persistently(ifCreatedAt(key, createRevision).addSuccess(put())).execute();
             }
             waitInQueue(null, 0);
         }
 
-        private void waitInQueue(@Nullable ByteString knownPredecessor, long revision) {
-            if (knownPredecessor != null)
-                awaitEvent(knownPredecessor, Event.EventType.DELETE, revision);
+        /** Waits for one older key after the other, newest first, until there is none. */
+        private void waitInQueue(@Nullable KeyValue knownOlderKey, long knownRevision) {
+            List<KeyValue> older = knownOlderKey == null ? List.of() : List.of(knownOlderKey);
+            long revision = knownRevision;
+            long unchecked = createRevision - 1;
             while (true) {
-                TxnResponse position = readIfPresent(newestKeys(1, createRevision - 1));
-                List<KeyValue> ahead = position.getResponses(0).getResponseRange().getKvsList();
-                if (ahead.isEmpty()) {
+                Optional<KeyValue> predecessor =
+                        older.stream()
+                                .filter(kv -> waitsForAnyKey || isQueueKey(prefix, kv))
+                                .findFirst();
+                if (predecessor.isPresent()) {
+                    placed.complete(null);
+                    awaitEvent(predecessor.get().getKey(), Event.EventType.DELETE, revision);
+                } else if (!older.isEmpty()) {
+                    unchecked = older.getLast().getCreateRevision() - 1;
+                }
+                boolean skips = unchecked < createRevision - 1;
+                TxnResponse position =
+                        readIfPresent(newestKeys(skips ? SKIP_PAGE_KEYS : 1, unchecked));
+                older = position.getResponses(0).getResponseRange().getKvsList();
+                revision = position.getHeader().getRevision();
+                if (older.isEmpty()) {
                     turn.complete(position.getHeader());
                     return;
                 }
-                awaitEvent(
-                        ahead.getFirst().getKey(),
-                        Event.EventType.DELETE,
-                        position.getHeader().getRevision());
             }
         }
 
@@ -301,23 +371,29 @@ final class LockQueue {
 
         /** Reads at a revision at which the entry's key exists, or throws why it does not. */
         private TxnResponse readIfPresent(RequestOp.Builder read) {
-            TxnResponse response =
-                    persistently(ifCreatedAt(key, createRevision).addSuccess(read)).execute();
+            TxnResponse response = persistently(ifOwned().addSuccess(read)).execute();
             if (response.getSucceeded()) return response;
             var query = LeaseTimeToLiveRequest.newBuilder().setID(lease).build();
             var call =
                     rpc.newCall(
                             LeaseGrpc.getLeaseTimeToLiveMethod(), query, RetryPolicy.PERSISTENT);
             if (call.execute().getTTL() < 0) throw new LeaseNotFoundException();
-            throw new RequestFailedException(
-                    Status.ABORTED.withDescription(
-                            "another client has deleted the key "
-                                    + key.toStringUtf8()
-                                    + "; queue again"));
+            throw keyDeleted();
         }
 
-        /** A holder keeps its key, because it may not know yet that it must stop. */
-        private void fail(Throwable failure) {
+        RequestFailedException keyDeleted() {
+            return new RequestFailedException(
+                    Status.ABORTED.withDescription(
+                            "the key " + key.toStringUtf8() + " has been deleted; queue again"));
+        }
+
+        /**
+         * Ends a wait, or reports a loss. A holder keeps its key, because it may not know yet that
+         * it must stop.
+         */
+        void fail(Throwable failure) {
+            if (hasLeft()) return;
+            lost.complete(failure);
             boolean isGone =
                     failure instanceof RequestFailedException e
                             && (e instanceof LeaseNotFoundException
@@ -336,10 +412,19 @@ final class LockQueue {
             try {
                 return RpcClient.await(turn);
             } catch (StatusRuntimeException e) {
-                // The application may close the client next, which would end the deletion.
-                Futures.awaitUninterruptibly(leave(), WITHDRAWAL_WAIT);
+                withdraw();
                 throw Failures.of(e);
             }
+        }
+
+        /** Returns whether {@link #awaitTurn} would not block, after waiting until a deadline. */
+        boolean awaitDecision(@Nullable Deadline deadline) {
+            return Futures.awaitDone(turn, deadline);
+        }
+
+        /** Leaves, and waits briefly, because the application may exit next. */
+        void withdraw() {
+            Futures.awaitUninterruptibly(leave(), WITHDRAWAL_WAIT);
         }
 
         private boolean hasLeft() {
@@ -359,10 +444,18 @@ final class LockQueue {
         }
 
         private CompletableFuture<ResponseHeader> deleteKey() {
-            if (createRevision != 0) return delete(key, createRevision);
-            return write.mayHaveBeenApplied()
-                    ? deleteCurrent(key)
-                    : CompletableFuture.completedFuture(ResponseHeader.getDefaultInstance());
+            if (createRevision == 0) {
+                return write.mayHaveBeenApplied()
+                        ? deleteCurrent(key)
+                        : CompletableFuture.completedFuture(ResponseHeader.getDefaultInstance());
+            }
+            var call = deletion(key, createRevision);
+            return call.start()
+                    .thenApply(response -> {
+                        if (!response.getSucceeded() && !call.hasLostAttempt())
+                            lost.complete(keyDeleted());
+                        return response.getHeader();
+                    });
         }
 
         private void onDeleted(ResponseHeader header, @Nullable Throwable failure) {

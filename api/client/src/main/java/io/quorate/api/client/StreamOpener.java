@@ -42,7 +42,7 @@ final class StreamOpener<ReqT, RespT> implements AutoCloseable {
             boolean needsLeader,
             @Nullable Deadline deadline) {
         this.rpc = rpc;
-        this.method = method;
+        this.method = rpc.inNamespace(method);
         this.needsLeader = needsLeader;
         this.deadline = deadline;
         this.backoff = rpc.newBackoff();

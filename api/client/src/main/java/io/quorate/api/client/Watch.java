@@ -7,7 +7,6 @@ import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.rpc.RetryPolicy;
 import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.client.rpc.Statuses;
-import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.WatchCreateRequest;
 import io.quorate.api.proto.WatchGrpc;
@@ -17,6 +16,7 @@ import io.quorate.api.proto.WatchResponse;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongConsumer;
 
 /**
  * A watch on a key range. If its member fails, freezes or loses the leader, the watch resumes on
@@ -44,15 +44,13 @@ public final class Watch implements AutoCloseable {
 
     private final Client client;
     private final WatchCreateRequest request;
+    private final History history;
+    private final LongConsumer connectionListener;
     private final StreamOpener<WatchRequest, WatchResponse> opener;
     private volatile BidiStream<WatchRequest, WatchResponse> stream;
 
     /** The revision to resume from; 0 until the server has reported its current revision. */
     private volatile long nextRevision;
-
-    // The history that the watch follows. Both are 0 before the first response.
-    private long clusterId;
-    private long highestRevision;
 
     private Optional<WatchResponse.Builder> partialResponse = Optional.empty();
 
@@ -62,6 +60,23 @@ public final class Watch implements AutoCloseable {
      * @param policy applies until then; afterwards, the watch is always persistent
      */
     Watch(Client client, WatchCreateRequest request, RetryPolicy policy) {
+        this(client, request, policy, new History(), revision -> {});
+    }
+
+    /**
+     * Opens a watch that continues an earlier read.
+     *
+     * @param connectionListener receives the member's revision each time that the watch is created,
+     *     and 0 each time that it is disconnected
+     */
+    Watch(
+            Client client,
+            WatchCreateRequest request,
+            RetryPolicy policy,
+            History history,
+            LongConsumer connectionListener) {
+        this.history = history;
+        this.connectionListener = connectionListener;
         this.client = client;
         this.request = request.toBuilder().clearWatchId().build();
         this.opener = new StreamOpener<>(client.rpc(), WatchGrpc.getWatchMethod(), true, null);
@@ -108,11 +123,21 @@ public final class Watch implements AutoCloseable {
         return nextRevision;
     }
 
+    /** Returns a request for all keys with a prefix; 0 starts after the current revision. */
+    static WatchCreateRequest prefixRequest(ByteString prefix, long startRevision) {
+        return WatchCreateRequest.newBuilder()
+                .setKey(Keys.prefixStart(prefix))
+                .setRangeEnd(Keys.prefixEnd(prefix))
+                .setStartRevision(startRevision)
+                .build();
+    }
+
     private WatchResponse receive() {
         while (true) {
             try {
                 return receive(stream);
             } catch (StatusRuntimeException e) {
+                connectionListener.accept(0);
                 opener.backOff(e, RetryPolicy.PERSISTENT);
                 partialResponse = Optional.empty();
                 stream = create(RetryPolicy.PERSISTENT);
@@ -127,7 +152,7 @@ public final class Watch implements AutoCloseable {
                                 new RequestFailedException(
                                         Status.UNAVAILABLE.withDescription(
                                                 "the server ended the watch")));
-        checkCluster(response.getHeader());
+        if (client.rpc().failsOver()) history.observe(response.getHeader());
         if (!response.getCanceled()) return response;
         if (response.getCompactRevision() > 0) throw new CompactedException(response);
         for (String reason : RETRYABLE_REASONS) {
@@ -158,36 +183,13 @@ public final class Watch implements AutoCloseable {
                 var opened = opener.open();
                 opened.send(WatchRequest.newBuilder().setCreateRequest(create).build());
                 ResponseHeader header = receive(opened).getHeader();
-                if (header.getRevision() < highestRevision) checkRevision();
+                if (client.rpc().failsOver()) history.verify(header, client, request.getKey());
                 if (nextRevision == 0) nextRevision = header.getRevision() + 1;
+                connectionListener.accept(Math.max(1, header.getRevision()));
                 return opened;
             } catch (StatusRuntimeException e) {
                 opener.backOff(e, policy);
             }
-        }
-    }
-
-    /** A proxy makes up some headers, and leaves their cluster ID at 0. */
-    private void checkCluster(ResponseHeader header) {
-        if (header.getClusterId() == 0 || !client.rpc().failsOver()) return;
-        if (clusterId != 0 && header.getClusterId() != clusterId) {
-            throw new HistoryChangedException(
-                    "the cluster ID has changed from %x to %x"
-                            .formatted(clusterId, header.getClusterId()));
-        }
-        clusterId = header.getClusterId();
-        highestRevision = Math.max(highestRevision, header.getRevision());
-    }
-
-    /** Tells a member that lags, which is harmless, from a cluster that has lost revisions. */
-    private void checkRevision() {
-        ByteString key = Keys.prefixStart(request.getKey());
-        var read = RangeRequest.newBuilder().setKey(key).setCountOnly(true).build();
-        long revision = client.kv().range(read).getHeader().getRevision();
-        if (revision < highestRevision) {
-            throw new HistoryChangedException(
-                    "the cluster's revision has gone back from %d to %d"
-                            .formatted(highestRevision, revision));
         }
     }
 

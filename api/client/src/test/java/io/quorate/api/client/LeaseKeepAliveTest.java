@@ -12,6 +12,7 @@ import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.FakeCluster.Transport;
 import io.quorate.api.proto.LeaseKeepAliveResponse;
 import io.quorate.testing.TcpProxy;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -28,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -178,6 +181,28 @@ final class LeaseKeepAliveTest {
                     Status.Code.DEADLINE_EXCEEDED,
                     Status.fromThrowable(failure.getCause()).getCode());
         }
+    }
+
+    /** After a pause of the process, the holder can run before the client's timer does. */
+    @Test
+    void firstCheckAfterAPauseReportsTheLoss() throws Exception {
+        Client client = newClient(cluster.startMember().endpoint());
+        Session session = client.session(Duration.ofSeconds(2));
+        var paused = new CompletableFuture<Void>();
+        closeLater(() -> paused.complete(null));
+        var timerStopped = new CountDownLatch(1);
+        Runnable pause =
+                () -> {
+                    timerStopped.countDown();
+                    paused.join();
+                };
+        var unused = client.rpc().schedule(pause, 0);
+        timerStopped.await();
+        long expiry = System.nanoTime() + TimeUnit.SECONDS.toNanos(2);
+
+        Wait.until(() -> System.nanoTime() - expiry >= 0);
+
+        assertFalse(session.isAlive());
     }
 
     @ParameterizedTest

@@ -86,7 +86,7 @@ public final class GrpcProxy implements AutoCloseable {
                 new Registration(
                         upstream.client(),
                         services.upstreamCall(KVGrpc.getRangeMethod(), Registration.PARSED_COPIES),
-                        services.upstreamCall(KVGrpc.getPutMethod()),
+                        upstreamConfig.namespace(),
                         config.advertisedAddress(),
                         hostName(),
                         config.registry());

@@ -5,13 +5,11 @@ import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Client;
 import io.quorate.api.client.Keys;
-import io.quorate.api.client.LeaseKeepAlive;
 import io.quorate.api.common.JsonReader;
 import io.quorate.api.common.JsonWriter;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.proto.Member;
 import io.quorate.api.proto.MemberListResponse;
-import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RangeResponse;
 import io.quorate.proxy.ProxyConfig.Registry;
@@ -20,12 +18,11 @@ import io.quorate.proxy.upstream.MessageTranslation;
 import io.quorate.proxy.upstream.UnaryCall;
 
 import java.lang.System.Logger.Level;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 
 /**
  * Registers this proxy and serves MemberList with the registered proxies, so that clients that sync
@@ -41,7 +38,6 @@ final class Registration implements AutoCloseable {
 
     private final Client client;
     private final UnaryCall rangeCall;
-    private final UnaryCall putCall;
     private final Member localProxy;
     private final Optional<Registry> registry;
     private final Optional<Thread> registrationThread;
@@ -49,29 +45,28 @@ final class Registration implements AutoCloseable {
     /**
      * Starts registering in the background if a registry is configured.
      *
-     * @param client grants and renews the lease
+     * @param client writes the key
      * @param rangeCall reads keys within the proxy's namespace
-     * @param putCall writes keys within the proxy's namespace
+     * @param namespace the proxy's key prefix
      * @param address the advertised address
      * @param host this machine's host name
      */
     Registration(
             Client client,
             UnaryCall rangeCall,
-            UnaryCall putCall,
+            String namespace,
             String address,
             String host,
             Optional<Registry> registry) {
         this.client = client;
         this.rangeCall = rangeCall;
-        this.putCall = putCall;
         this.localProxy = Member.newBuilder().setName(host).addClientURLs(address).build();
         this.registry = registry;
         this.registrationThread =
                 registry.map(settings ->
                         Thread.ofVirtual()
                                 .name("register")
-                                .start(() -> registerUntilClosed(settings)));
+                                .start(() -> registerUntilClosed(namespace, settings)));
     }
 
     /** Handles MemberList: returns the registered proxies, or only this one if there are none. */
@@ -120,57 +115,31 @@ final class Registration implements AutoCloseable {
 
     // ---- registering this proxy
 
-    private void registerUntilClosed(Registry settings) {
+    /** The client keeps the key present. Like etcd's, this proxy also retries if it is refused. */
+    private void registerUntilClosed(String namespace, Registry settings) {
+        String address = localProxy.getClientURLs(0);
+        String key = namespace + settings.prefix() + "/" + address;
+        Duration ttl = Duration.ofSeconds(settings.ttlSeconds());
         try {
             while (true) {
-                registerAndAwaitLeaseEnd(settings);
-                Thread.sleep(RETRY_DELAY_MILLIS);
+                try (var registration = client.register(key, endpointJson(address), ttl)) {
+                    while (!registration.isRegistered()) Thread.sleep(RETRY_DELAY_MILLIS);
+                    LOG.log(
+                            Level.INFO,
+                            "registered session with lease",
+                            LogFields.of("addr", address, "lease-ttl", settings.ttlSeconds()));
+                    Thread.sleep(Long.MAX_VALUE);
+                } catch (StatusRuntimeException e) {
+                    if (Thread.currentThread().isInterrupted()) return;
+                    LOG.log(
+                            Level.WARNING,
+                            "failed to register proxy endpoint; retrying",
+                            LogFields.of("addr", address, "error", String.valueOf(e.getMessage())));
+                    Thread.sleep(RETRY_DELAY_MILLIS);
+                }
             }
         } catch (InterruptedException closed) {
             // The proxy is shutting down.
-        }
-    }
-
-    /** Registers this proxy and blocks until the lease is lost or registration fails. */
-    private void registerAndAwaitLeaseEnd(Registry settings) {
-        String address = localProxy.getClientURLs(0);
-        try {
-            long leaseId = client.leases().grant(settings.ttlSeconds()).getID();
-            try (LeaseKeepAlive keepAlive = client.leases().keepAlive(leaseId)) {
-                PutRequest putRequest =
-                        PutRequest.newBuilder()
-                                .setKey(Keys.of(settings.prefix() + "/" + address))
-                                .setValue(Keys.of(endpointJson(address)))
-                                .setLease(leaseId)
-                                .build();
-                putCall.invoke(putRequest.toByteArray(), CallerMetadata.PROXY);
-                LOG.log(
-                        Level.INFO,
-                        "registered session with lease",
-                        LogFields.of("addr", address, "lease-ttl", settings.ttlSeconds()));
-                keepAlive.completion().get();
-            } catch (ExecutionException e) {
-                throw new CompletionException(e.getCause());
-            } catch (InterruptedException _) {
-                Thread.currentThread().interrupt();
-            } finally {
-                // An interrupted put may have been applied.
-                if (Thread.interrupted()) deregister(leaseId);
-            }
-        } catch (StatusRuntimeException | CompletionException e) {
-            LOG.log(
-                    Level.WARNING,
-                    "failed to register proxy endpoint; retrying",
-                    LogFields.of("addr", address, "error", String.valueOf(e.getMessage())));
-        }
-    }
-
-    /** Keeps clients from being directed to a stopped proxy, and restores the interrupt. */
-    private void deregister(long leaseId) {
-        try {
-            client.leases().revoke(leaseId);
-        } finally {
-            Thread.currentThread().interrupt();
         }
     }
 

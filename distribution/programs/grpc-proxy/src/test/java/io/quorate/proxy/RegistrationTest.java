@@ -3,14 +3,10 @@ package io.quorate.proxy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
-import io.grpc.Status;
 import io.quorate.api.client.Client;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.proto.Member;
-import io.quorate.api.proto.PutRequest;
 import io.quorate.proxy.UpstreamMember.ClientListener;
-import io.quorate.proxy.upstream.MessageTranslation;
-import io.quorate.proxy.upstream.UnaryCall;
 import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
@@ -19,8 +15,6 @@ import org.junit.jupiter.api.Timeout;
 
 import java.net.InetAddress;
 import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.locks.LockSupport;
 
 /** Tests proxy discovery through MemberList. */
 @Timeout(120)
@@ -29,27 +23,6 @@ final class RegistrationTest {
         return client.cluster().list(true).getMembersList().stream()
                 .flatMap(member -> member.getClientURLsList().stream())
                 .toList();
-    }
-
-    @Test
-    void proxyDeregistersIfItClosesBeforeItsPutIsAcknowledged() throws Exception {
-        try (UpstreamMember member = new UpstreamMember();
-                ClientListener listener = member.openListener();
-                Client client = UpstreamMember.connectClient(listener.endpoint())) {
-            UnaryCall unacknowledged =
-                    (request, _) -> {
-                        client.kv().put(MessageTranslation.parse(PutRequest.parser(), request));
-                        while (!Thread.currentThread().isInterrupted()) LockSupport.park();
-                        throw Status.CANCELLED.asRuntimeException();
-                    };
-            var registry = Optional.of(new ProxyConfig.Registry("proxies", 3600));
-            try (var _ =
-                    new Registration(
-                            client, unacknowledged, unacknowledged, "one:1", "host", registry)) {
-                Wait.until(() -> client.kv().get("proxies/one:1").isPresent());
-            }
-            Wait.until(() -> client.kv().get("proxies/one:1").isEmpty());
-        }
     }
 
     @Test

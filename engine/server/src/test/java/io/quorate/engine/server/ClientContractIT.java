@@ -8,6 +8,8 @@ import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
 import io.quorate.api.client.Client;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.contract.ClientContract;
+import io.quorate.api.client.contract.CoordinationContract;
+import io.quorate.api.client.contract.KeyValueContract;
 import io.quorate.api.client.contract.TestServer;
 import io.quorate.api.client.internal.Clients;
 import io.quorate.api.client.rpc.RpcClient;
@@ -32,6 +34,37 @@ final class ClientContractIT {
     @Tag("ci")
     final class InProcessBasics extends ClientContract {
         InProcessBasics() throws IOException {
+            super(new Member(true));
+        }
+    }
+
+    @Nested
+    @Tag("ci")
+    final class SocketKeyValues extends KeyValueContract {
+        SocketKeyValues() throws IOException {
+            super(new Member(false));
+        }
+    }
+
+    @Nested
+    @Tag("ci")
+    final class InProcessKeyValues extends KeyValueContract {
+        InProcessKeyValues() throws IOException {
+            super(new Member(true));
+        }
+    }
+
+    @Nested
+    final class SocketCoordination extends CoordinationContract {
+        SocketCoordination() throws IOException {
+            super(new Member(false));
+        }
+    }
+
+    @Nested
+    @Tag("ci")
+    final class InProcessCoordination extends CoordinationContract {
+        InProcessCoordination() throws IOException {
             super(new Member(true));
         }
     }

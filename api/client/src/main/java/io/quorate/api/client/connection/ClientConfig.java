@@ -58,6 +58,8 @@ public final class ClientConfig {
     private final boolean keepAliveWithoutCalls;
     private final int maxSendBytes;
     private final int maxReceiveBytes;
+    private final String namespace;
+    private final Duration sessionTtl;
 
     private ClientConfig(Builder builder) {
         endpoints = builder.endpoints;
@@ -74,6 +76,8 @@ public final class ClientConfig {
         keepAliveWithoutCalls = builder.keepAliveWithoutCalls;
         maxSendBytes = builder.maxSendBytes;
         maxReceiveBytes = builder.maxReceiveBytes;
+        namespace = builder.namespace;
+        sessionTtl = builder.sessionTtl;
     }
 
     /**
@@ -107,6 +111,8 @@ public final class ClientConfig {
         builder.keepAliveWithoutCalls = keepAliveWithoutCalls;
         builder.maxSendBytes = maxSendBytes;
         builder.maxReceiveBytes = maxReceiveBytes;
+        builder.namespace = namespace;
+        builder.sessionTtl = sessionTtl;
         return builder;
     }
 
@@ -180,6 +186,16 @@ public final class ClientConfig {
         return maxReceiveBytes;
     }
 
+    /** Returns the value of {@link Builder#namespace}. */
+    public String namespace() {
+        return namespace;
+    }
+
+    /** Returns the value of {@link Builder#sessionTtl}. */
+    public Duration sessionTtl() {
+        return sessionTtl;
+    }
+
     /** Shows the endpoints and the user, and no secret. */
     @Override
     public String toString() {
@@ -208,6 +224,8 @@ public final class ClientConfig {
         private boolean keepAliveWithoutCalls;
         private int maxSendBytes = 2 << 20;
         private int maxReceiveBytes = Integer.MAX_VALUE;
+        private String namespace = "";
+        private Duration sessionTtl = Duration.ofSeconds(10);
 
         private Builder() {}
 
@@ -354,6 +372,27 @@ public final class ClientConfig {
         public Builder maxReceiveBytes(int bytes) {
             require(bytes > 0, "maxReceiveBytes must be positive");
             maxReceiveBytes = bytes;
+            return this;
+        }
+
+        /**
+         * Confines the client to the keys with a prefix, such as {@code "billing/"}. The client
+         * adds it to every key, lock and election, and removes it from responses. This is not
+         * access control. The default is no prefix.
+         */
+        public Builder namespace(String prefix) {
+            namespace = requireNonNull(prefix, "prefix");
+            return this;
+        }
+
+        /**
+         * Sets the TTL of the sessions that the client creates for its locks, elections and
+         * registrations. Others wait this long after the process has crashed. The default is 10 s.
+         *
+         * @param ttl positive. It is rounded up to seconds, and to the server's minimum
+         */
+        public Builder sessionTtl(Duration ttl) {
+            sessionTtl = positive(ttl, "sessionTtl");
             return this;
         }
 

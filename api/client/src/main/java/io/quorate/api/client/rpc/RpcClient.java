@@ -2,6 +2,8 @@ package io.quorate.api.client.rpc;
 
 import static java.util.Objects.requireNonNull;
 
+import com.google.protobuf.ByteString;
+
 import io.grpc.CallOptions;
 import io.grpc.Deadline;
 import io.grpc.Metadata;
@@ -65,6 +67,7 @@ public final class RpcClient implements AutoCloseable {
 
     private final ClientConfig config;
     private final Profile profile;
+    private final KeyPrefix namespace;
     private final @Nullable InProcessChannel channel;
     private final ThreadPoolExecutor executor;
     private final ScheduledThreadPoolExecutor timer =
@@ -104,6 +107,7 @@ public final class RpcClient implements AutoCloseable {
         }
         this.config = config;
         this.profile = profile;
+        this.namespace = new KeyPrefix(ByteString.copyFromUtf8(config.namespace()));
         this.channel = channel;
         this.endpoints = config.endpoints();
         this.executor = newThreadPool(Integer.MAX_VALUE, threads);
@@ -207,7 +211,14 @@ public final class RpcClient implements AutoCloseable {
             RetryPolicy policy,
             Metadata metadata,
             CallOptions options) {
-        return new RetryingUnaryCall<>(this, method, request, policy, metadata, options);
+        return new RetryingUnaryCall<>(
+                this, inNamespace(method), request, policy, metadata, options);
+    }
+
+    /** Returns a method that applies the namespace of the configuration to its messages. */
+    public <ReqT, RespT> MethodDescriptor<ReqT, RespT> inNamespace(
+            MethodDescriptor<ReqT, RespT> method) {
+        return namespace.applyTo(method);
     }
 
     /** Returns the deadline for a timeout, or null if it is zero. */
@@ -272,7 +283,8 @@ public final class RpcClient implements AutoCloseable {
         return step;
     }
 
-    private Status timeoutStatus() {
+    /** Returns DEADLINE_EXCEEDED, with the latest failure to connect as its cause. */
+    public Status timeoutStatus() {
         if (timer.isShutdown()) return Statuses.CLIENT_CLOSED;
         List<ConnectionException> failures = connections.latestFailures();
         return Statuses.DEADLINE_EXCEEDED.withCause(failures.isEmpty() ? null : failures.getLast());

@@ -83,8 +83,9 @@ public abstract class ContractBase {
 
     @AfterEach
     void closeResources() throws Exception {
-        for (AutoCloseable resource : resources.reversed()) resource.close();
+        List<AutoCloseable> open = List.copyOf(resources.reversed());
         resources.clear();
+        for (AutoCloseable resource : open) resource.close();
     }
 
     /** Starts an empty cluster. Its ID depends only on the token. */
@@ -96,6 +97,7 @@ public abstract class ContractBase {
     static ClientConfig.Builder config() {
         return ClientConfig.builder()
                 .connectTimeout(Duration.ofMinutes(1))
+                .sessionTtl(Duration.ofSeconds(LONG_TTL))
                 .retryTimeout(Duration.ofMinutes(1))
                 .backoff(Duration.ofMillis(10), Duration.ofMillis(100));
     }

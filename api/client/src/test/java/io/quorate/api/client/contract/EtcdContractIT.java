@@ -1,14 +1,23 @@
 package io.quorate.api.client.contract;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
 import io.quorate.api.client.Client;
+import io.quorate.api.client.FencedLock;
+import io.quorate.api.proto.mvcc.KeyValue;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.ServerSocket;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
 
 /** Runs the contracts against the etcd that {@code .ci/install-tools} has built. */
 @Tag("ci")
@@ -19,6 +28,47 @@ final class EtcdContractIT {
     final class Basics extends ClientContract {
         Basics() {
             super(new Etcd());
+        }
+    }
+
+    @Nested
+    final class KeyValues extends KeyValueContract {
+        KeyValues() {
+            super(new Etcd());
+        }
+    }
+
+    @Nested
+    final class Coordination extends CoordinationContract {
+        Coordination() {
+            super(new Etcd());
+        }
+
+        /** etcd's {@code etcdctl lock} is Go's {@code concurrency.Mutex}. */
+        @Test
+        void lockAndTheMutexOfGoExcludeEachOther() throws Exception {
+            FencedLock first = client.lock(name);
+            // The second key of one lease has a suffix.
+            var second = fork(() -> client.lock(name));
+            awaitQueue(2);
+            first.close();
+            FencedLock held = second.get();
+            String endpoints = "--endpoints=" + client.endpoints().getFirst();
+            Process go =
+                    new ProcessBuilder(TOOLS.resolve("etcdctl").toString(), endpoints, "lock", name)
+                            .start();
+            closeLater(go::destroyForcibly);
+            KeyValue key = awaitQueue(2).getLast();
+            assertFalse(
+                    Wait.holdsWithin(
+                            Duration.ofMillis(500), () -> go.getInputStream().available() > 0));
+
+            held.close();
+
+            assertEquals(key.getKey().toStringUtf8(), go.inputReader().readLine());
+            assertEquals(Optional.empty(), client.tryLock(name, Duration.ofMillis(100)));
+            go.destroy();
+            client.lock(name).close();
         }
     }
 

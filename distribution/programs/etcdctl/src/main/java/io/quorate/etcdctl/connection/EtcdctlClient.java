@@ -19,6 +19,7 @@ import io.quorate.cli.terminal.Terminal;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.function.Function;
 
 /** Wraps the client library with etcdctl's error handling and log lines. */
 public final class EtcdctlClient implements AutoCloseable {
@@ -67,8 +68,13 @@ public final class EtcdctlClient implements AutoCloseable {
 
     private <ReqT, RespT> RespT call(
             MethodDescriptor<ReqT, RespT> method, ReqT request, RetryPolicy retryPolicy) {
+        return run(method, _ -> transport.newCall(method, request, retryPolicy).execute());
+    }
+
+    /** Runs an operation of the client library, and reports its failure as that of a method. */
+    public <T> T run(MethodDescriptor<?, ?> method, Function<Client, T> operation) {
         try {
-            return transport.newCall(method, request, retryPolicy).execute();
+            return operation.apply(delegate);
         } catch (StatusRuntimeException e) {
             if (isAuthenticationFailure(e)) throw logAndConvertAuthFailure(e);
             logFailure(method, e);

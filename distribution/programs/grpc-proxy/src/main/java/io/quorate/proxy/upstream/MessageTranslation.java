@@ -1,7 +1,6 @@
 package io.quorate.proxy.upstream;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 
 import io.grpc.Status;
@@ -17,15 +16,6 @@ import java.util.function.UnaryOperator;
 public record MessageTranslation(UnaryOperator<byte[]> request, UnaryOperator<byte[]> response) {
     public static final MessageTranslation NONE =
             new MessageTranslation(UnaryOperator.identity(), UnaryOperator.identity());
-
-    /** Returns a translation that parses requests. */
-    public static <ReqT extends MessageLite> MessageTranslation of(
-            Parser<ReqT> requestParser,
-            UnaryOperator<ReqT> request,
-            UnaryOperator<byte[]> response) {
-        return new MessageTranslation(
-                bytes -> request.apply(parse(requestParser, bytes)).toByteArray(), response);
-    }
 
     /** Returns how many times its size a response occupies while it is translated. */
     public int responseCopies() {

@@ -7,6 +7,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Keys;
+import io.quorate.api.client.rpc.KeyPrefix;
 import io.quorate.api.proto.TxnResponse;
 import io.quorate.fuzz.FuzzTarget;
 
@@ -41,7 +42,7 @@ class PrefixStripperFuzzTest {
     }
 
     private static byte[] strip(byte[] response) {
-        return PrefixStripper.strip(Keys.of(PREFIX), TxnResponse.getDescriptor(), response);
+        return new KeyPrefix(Keys.of(PREFIX)).stripFrom(TxnResponse.getDescriptor(), response);
     }
 
     private static TxnResponse nestedResponse(String key) {

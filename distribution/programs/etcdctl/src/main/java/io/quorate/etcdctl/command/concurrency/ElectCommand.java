@@ -67,10 +67,7 @@ public final class ElectCommand {
             contender.cancel();
             signalReceived.complete(null);
         });
-        if (contender.acquire(KeyRanges.fromLatin1(proposal)).isEmpty()) {
-            contender.resign();
-            throw new ExitException(ExitException.ERROR, "context canceled");
-        }
+        contender.campaign(KeyRanges.fromLatin1(proposal));
         context.printer().get(contender.readKey());
         context.terminal().flush();
         CompletableFuture<Void> leaseLost = contender.leaseLost().exceptionally(failure -> null);
@@ -78,7 +75,7 @@ public final class ElectCommand {
         if (!signalReceived.isDone()) {
             throw new ExitException(ExitException.ERROR, "elect: session expired");
         }
-        contender.resign();
+        contender.release();
     }
 
     /** Prints each leader and its proposals until interrupted. */

@@ -1,7 +1,5 @@
 package io.quorate.etcdctl.command.concurrency;
 
-import com.google.protobuf.ByteString;
-
 import io.quorate.api.proto.RangeResponse;
 import io.quorate.cli.Command;
 import io.quorate.cli.Invocation;
@@ -19,7 +17,6 @@ import io.quorate.etcdctl.util.Signals;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** The {@code lock} command, which holds a lock until interrupted or while a child command runs. */
@@ -72,15 +69,9 @@ public final class LockCommand {
                 contender.cancel();
                 signalReceived.complete(null);
             });
-            Optional<Long> revision = contender.acquire(ByteString.EMPTY);
-            if (revision.isEmpty()) {
-                contender.release();
-                throw new ExitException(ExitException.ERROR, "context canceled");
-            }
+            long revision = contender.lock();
             if (command.isEmpty()) holdUntilSignal(context, contender, signalReceived);
-            else runWhileLocked(contender, revision.get(), command);
-        } catch (IllegalStateException expired) {
-            throw new ExitException(ExitException.ERROR, "mutex: " + expired.getMessage());
+            else runWhileLocked(contender, revision, command);
         }
     }
 

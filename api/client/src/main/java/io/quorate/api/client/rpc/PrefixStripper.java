@@ -1,4 +1,4 @@
-package io.quorate.proxy.namespace;
+package io.quorate.api.client.rpc;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
@@ -35,7 +35,7 @@ final class PrefixStripper {
                     LeaderKey.getDescriptor().findFieldByName("key"),
                     LEASE_KEYS);
 
-    /** Above the depth of the response to any request that the proxy can parse. */
+    /** Above the depth of the response to any request that a member accepts. */
     private static final int MAX_DEPTH = 128;
 
     private final byte[] prefix;

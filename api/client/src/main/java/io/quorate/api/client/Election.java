@@ -1,0 +1,132 @@
+package io.quorate.api.client;
+
+import static java.util.Objects.requireNonNull;
+
+import com.google.protobuf.ByteString;
+
+import io.quorate.api.proto.mvcc.KeyValue;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/**
+ * A candidate that runs a task while it is the leader. It campaigns until it is closed, through any
+ * outage. Candidates are elected in the order in which they joined. Thread-safe.
+ *
+ * <p>The election uses the keys of etcd's Election service, so {@code etcdctl elect} can take part
+ * in it and observe it.
+ */
+public final class Election implements AutoCloseable {
+    /** The work of a leader. */
+    @FunctionalInterface
+    public interface Task {
+        /**
+         * Does the work for as long as this instance should lead, on a new daemon thread. That
+         * thread is interrupted when the leadership is lost, or when the election is closed.
+         *
+         * <p>Returning or throwing gives up the leadership, and the candidate then queues again.
+         * The next term of this candidate starts only after this one's task has ended.
+         *
+         * @param term fences the writes of this term; the election releases it
+         */
+        void run(FencedLock term) throws Exception;
+    }
+
+    /**
+     * The leader of an election.
+     *
+     * @param value the value with which it campaigned
+     * @param fencingToken the {@linkplain FencedLock#fencingToken token} of its term
+     */
+    public record Leader(String value, long fencingToken) {
+        static Optional<Leader> among(String name, Stream<KeyValue> keys) {
+            ByteString prefix = Keys.of(name + "/");
+            return keys.filter(kv -> LockQueue.isQueueKey(prefix, kv))
+                    .min(Comparator.comparingLong(KeyValue::getCreateRevision))
+                    .map(kv -> new Leader(kv.getValue().toStringUtf8(), kv.getCreateRevision()));
+        }
+    }
+
+    private static final System.Logger LOG = System.getLogger("io.quorate.api.client");
+
+    private final Client client;
+    private final String name;
+    private final String value;
+    private final Task task;
+    private final Worker worker;
+    private volatile @Nullable FencedLock currentTerm;
+    private volatile @Nullable Thread taskThread;
+
+    Election(Client client, String name, String value, Task task) {
+        this.client = client;
+        this.name = LockAttempt.checkName(name);
+        this.value = requireNonNull(value, "value");
+        this.task = requireNonNull(task, "task");
+        this.worker = new Worker(client, "the election \"" + name + "\"", this::campaignAndLead);
+        worker.start();
+    }
+
+    private void campaignAndLead() {
+        FencedLock term = new LockAttempt(client, null, name).campaign(value, worker::markWorking);
+        var ended = new CompletableFuture<Void>();
+        try {
+            Thread thread =
+                    Thread.ofPlatform()
+                            .daemon()
+                            .name("quorate leader of " + name)
+                            .unstarted(() -> lead(term, ended));
+            currentTerm = term;
+            taskThread = thread;
+            thread.start();
+            term.onLoss(thread::interrupt);
+            Futures.awaitDone(ended, null);
+        } finally {
+            term.abdicate();
+            // A task that ignores the interrupt delays its successor no longer than a crash would.
+            Futures.awaitUninterruptibly(ended, client.config().sessionTtl());
+            try {
+                term.close();
+            } catch (LockLostException e) {
+                // The task has been told.
+            }
+        }
+    }
+
+    private void lead(FencedLock term, CompletableFuture<Void> ended) {
+        try {
+            task.run(term);
+        } catch (Exception | Error e) {
+            var level = term.isHeld() ? System.Logger.Level.ERROR : System.Logger.Level.DEBUG;
+            LOG.log(level, "the task of the election \"" + name + "\" has failed", e);
+        } finally {
+            ended.complete(null);
+        }
+    }
+
+    /** Returns whether this candidate leads; see {@link FencedLock#isHeld}. Does not block. */
+    public boolean isLeader() {
+        FencedLock term = currentTerm;
+        return term != null && term.isHeld();
+    }
+
+    /** Reads the current leader, which is empty if there is no candidate. */
+    public Optional<Leader> leader() {
+        return Leader.among(name, client.kv().scan(name + "/").stream());
+    }
+
+    /**
+     * Withdraws the candidate. A leader's task is interrupted, and the next candidate leads as soon
+     * as that task has ended, or after the session's TTL at the latest. This method waits for that,
+     * unless the task itself calls it. It ignores interrupts. Idempotent.
+     */
+    @Override
+    public void close() {
+        CompletableFuture<Void> ended = worker.stop();
+        if (Thread.currentThread().equals(taskThread)) return;
+        Futures.awaitUninterruptibly(ended, client.config().sessionTtl().multipliedBy(2));
+    }
+}

@@ -1,0 +1,52 @@
+package io.quorate.api.client;
+
+import com.google.protobuf.ByteString;
+
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.ResponseHeader;
+
+/** What a watch or a session has seen of one cluster's history. Thread-safe. */
+final class History {
+    // Both are 0 before the first response.
+    private long clusterId;
+    private long highestRevision;
+
+    /**
+     * Records a header. A proxy makes up some headers, and leaves their cluster ID at 0.
+     *
+     * @throws HistoryChangedException if it comes from another cluster
+     */
+    synchronized void observe(ResponseHeader header) {
+        if (header.getClusterId() == 0) return;
+        if (clusterId != 0 && header.getClusterId() != clusterId) {
+            throw new HistoryChangedException(
+                    "the cluster ID has changed from %x to %x"
+                            .formatted(clusterId, header.getClusterId()));
+        }
+        clusterId = header.getClusterId();
+        highestRevision = Math.max(highestRevision, header.getRevision());
+    }
+
+    /**
+     * Like {@link #observe}, and also checks the revision. A member that lags is harmless, so a low
+     * revision is confirmed with a linearizable read.
+     *
+     * @param key a key that the client may read
+     */
+    void verify(ResponseHeader header, Client client, ByteString key) {
+        observe(header);
+        long expected = highestRevision();
+        if (header.getRevision() >= expected) return;
+        var read = RangeRequest.newBuilder().setKey(Keys.prefixStart(key)).setCountOnly(true);
+        long revision = client.kv().range(read.build()).getHeader().getRevision();
+        if (revision < expected) {
+            throw new HistoryChangedException(
+                    "the cluster's revision has gone back from %d to %d"
+                            .formatted(expected, revision));
+        }
+    }
+
+    private synchronized long highestRevision() {
+        return highestRevision;
+    }
+}
