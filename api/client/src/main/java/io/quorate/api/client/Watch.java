@@ -39,6 +39,7 @@ public final class Watch implements AutoCloseable {
     private static final List<String> RETRYABLE_REASONS =
             List.of(
                     Statuses.INVALID_AUTH_TOKEN,
+                    Statuses.USER_NAME_EMPTY,
                     Statuses.AUTH_REVISION_OLD,
                     Statuses.TOO_MANY_REQUESTS);
 

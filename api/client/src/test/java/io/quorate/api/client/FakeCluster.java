@@ -88,6 +88,9 @@ public final class FakeCluster implements AutoCloseable {
     /** How many revisions a member is behind when it creates a watch. */
     volatile long watchLag;
 
+    /** If set, the next watch is rejected with this cancel reason. */
+    final AtomicReference<String> nextCancelReason = new AtomicReference<>();
+
     /** The TTL in keep-alive responses, in seconds. */
     volatile long ttlSeconds = 2;
 
@@ -366,7 +369,15 @@ public final class FakeCluster implements AutoCloseable {
             return new RequestObserver<>() {
                 @Override
                 public void onNext(WatchRequest request) {
-                    if (request.hasCreateRequest()) {
+                    String reason = nextCancelReason.getAndSet(null);
+                    if (reason != null) {
+                        call.onNext(
+                                WatchResponse.newBuilder()
+                                        .setCreated(true)
+                                        .setCanceled(true)
+                                        .setCancelReason(reason)
+                                        .build());
+                    } else if (request.hasCreateRequest()) {
                         FakeCluster.this.watch(member, request.getCreateRequest(), call);
                     } else if (request.hasProgressRequest()) {
                         synchronized (FakeCluster.this) {

@@ -71,6 +71,19 @@ final class WatchTest {
         }
     }
 
+    /** The first reason occurs if authentication is enabled between the login and the watch. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"user name is empty", "invalid auth token", "revision of auth store is old"})
+    void logsInAgainWhenRejectedForItsToken(String reason) throws IOException {
+        String endpoint = cluster.startMember().endpoint();
+        var config = ClientConfig.builder().endpoints(endpoint).credentials("root", "secret");
+        Client client = closeLater(cluster.connect(config.build()));
+        cluster.nextCancelReason.set("rpc error: code = Unknown desc = etcdserver: " + reason);
+        client.watch("a").close();
+        assertEquals(2, cluster.authenticateCount.get());
+    }
+
     @Test
     void missesNoEventsWhenDisconnectedBeforeFirstEvent() throws IOException {
         var member = cluster.startMember();

@@ -26,7 +26,7 @@ public final class Statuses {
     public static final String TOO_MANY_REQUESTS = "etcdserver: too many requests";
 
     /** Occurs if authentication was enabled after the client had found it disabled. */
-    static final String USER_NAME_EMPTY = "etcdserver: user name is empty";
+    public static final String USER_NAME_EMPTY = "etcdserver: user name is empty";
 
     /** The response of a member that is out of space to a request that had no effect. */
     static final String REFUSED = "there is no connection available";
