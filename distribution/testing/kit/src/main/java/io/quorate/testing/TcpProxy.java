@@ -38,6 +38,7 @@ public final class TcpProxy implements AutoCloseable {
     private final AtomicInteger acceptedConnections = new AtomicInteger();
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
     private final Set<Thread> threads = ConcurrentHashMap.newKeySet();
+    private final InetAddress address;
     private final int targetPort;
     private final Function<Socket, Optional<Route>> router;
     private volatile IntSupplier responseLimit = () -> Integer.MAX_VALUE;
@@ -49,9 +50,15 @@ public final class TcpProxy implements AutoCloseable {
      * #responses}.
      */
     public TcpProxy(int targetPort) {
+        this(LOOPBACK, 0, targetPort);
+    }
+
+    /** Like {@link #TcpProxy(int)}, on a given IPv4 address and port, such as 127.0.0.2:2379. */
+    public TcpProxy(InetAddress address, int port, int targetPort) {
+        this.address = address;
         this.targetPort = targetPort;
         this.router = unused -> Optional.of(defaultRoute);
-        listen(0);
+        listen(port);
     }
 
     /**
@@ -60,6 +67,7 @@ public final class TcpProxy implements AutoCloseable {
      * @param router returns the route for an accepted socket, or empty to reset the connection
      */
     public TcpProxy(int port, int targetPort, Function<Socket, Optional<Route>> router) {
+        this.address = LOOPBACK;
         this.targetPort = targetPort;
         this.router = router;
         listen(port);
@@ -71,7 +79,7 @@ public final class TcpProxy implements AutoCloseable {
 
     /** Returns the proxy's address as an {@code http} URL. */
     public String endpoint() {
-        return "http://127.0.0.1:" + port();
+        return "http://" + address.getHostAddress() + ":" + port();
     }
 
     /** Returns the link from the clients to the server. */
@@ -124,7 +132,7 @@ public final class TcpProxy implements AutoCloseable {
 
     private void listen(int port) {
         try {
-            ServerSocket server = new ServerSocket(port, 50, LOOPBACK);
+            ServerSocket server = new ServerSocket(port, 50, address);
             listener = server;
             acceptor = start(() -> acceptConnections(server));
         } catch (IOException e) {
