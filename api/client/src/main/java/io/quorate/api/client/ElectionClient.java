@@ -76,8 +76,9 @@ public final class ElectionClient {
      * it ignores interrupts. It does nothing if that leadership has already ended.
      */
     public ResignResponse resign(LeaderKey leaderKey) {
-        if (leaderKey.getRev() <= 0)
+        if (leaderKey.getRev() <= 0) {
             throw new IllegalArgumentException("use the leader key that campaign returned");
+        }
         var release = client.lockQueue().release(leaderKey.getKey(), leaderKey.getRev());
         return ResignResponse.newBuilder()
                 .setHeader(Futures.awaitRelease(release, client.rpc()))

@@ -32,8 +32,9 @@ final class Failures {
         Metadata trailers = Status.trailersFromThrowable(failure);
         // By text alone, because the Election service reports every error as UNKNOWN.
         String text = Statuses.text(status);
-        if (text.equals(Statuses.LEASE_NOT_FOUND.getDescription()))
+        if (text.equals(Statuses.LEASE_NOT_FOUND.getDescription())) {
             return new LeaseNotFoundException();
+        }
         if (mayHaveBeenApplied) return new OutcomeUnknownException(status, trailers);
         return text.equals(Statuses.COMPACTED.getDescription())
                 ? new CompactedException(WatchResponse.getDefaultInstance())

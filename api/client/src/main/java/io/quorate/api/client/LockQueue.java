@@ -96,8 +96,9 @@ final class LockQueue {
      *     data, and the keys of the lock {@code NAME/OTHER}
      */
     Entry join(ByteString name, long lease, ByteString value, boolean waitsForAnyKey) {
-        if (Thread.currentThread().isInterrupted())
+        if (Thread.currentThread().isInterrupted()) {
             throw new RequestFailedException(Statuses.INTERRUPTED);
+        }
         ByteString prefix = name.concat(Keys.of("/"));
         for (int i = 0; ; i++) {
             ByteString key =
@@ -452,8 +453,9 @@ final class LockQueue {
             var call = deletion(key, createRevision);
             return call.start()
                     .thenApply(response -> {
-                        if (!response.getSucceeded() && !call.hasLostAttempt())
+                        if (!response.getSucceeded() && !call.hasLostAttempt()) {
                             lost.complete(keyDeleted());
+                        }
                         return response.getHeader();
                     });
         }

@@ -200,19 +200,22 @@ public final class PrefixCache implements AutoCloseable {
                                 deadline.timeRemaining(TimeUnit.NANOSECONDS))) {
             lock.lock();
             try {
-                while (revision < minRevision && waitNanos > 0)
+                while (revision < minRevision && waitNanos > 0) {
                     waitNanos = advanced.awaitNanos(waitNanos);
+                }
                 Optional<StatusRuntimeException> failure = worker.lastingFailure();
-                if (failure.isPresent())
+                if (failure.isPresent()) {
                     throw new RequestFailedException(failure.get().getStatus());
+                }
                 if (revision >= minRevision) return reader.get();
             } catch (InterruptedException e) {
                 throw Failures.interrupted(e);
             } finally {
                 lock.unlock();
             }
-            if (deadline.isExpired())
+            if (deadline.isExpired()) {
                 throw new RequestFailedException(client.rpc().timeoutStatus());
+            }
             requestProgress();
         }
     }

@@ -61,9 +61,10 @@ final class StreamOpener<ReqT, RespT> implements AutoCloseable {
     /** Waits before the next attempt, or throws the failure if the policy allows none. */
     void backOff(StatusRuntimeException failure, RetryPolicy policy) {
         canceller.run();
-        if (retryDeadline == null)
+        if (retryDeadline == null) {
             retryDeadline =
                     Deadline.after(rpc.config().retryTimeout().toNanos(), TimeUnit.NANOSECONDS);
+        }
         boolean hasTime = policy == RetryPolicy.PERSISTENT || !retryDeadline.isExpired();
         if (closed || !hasTime || !rpc.isRetryable(failure.getStatus(), policy)) throw failure;
         long delayNanos = backoff.nextDelayNanos(System.nanoTime());

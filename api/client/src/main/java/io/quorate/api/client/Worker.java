@@ -106,8 +106,9 @@ final class Worker {
                 if (lastingFailure != null) started.completeExceptionally(failure);
                 String message =
                         description + " has failed, and will start again: " + failure.getMessage();
-                if (!message.equals(lastMessage) && !started.isCompletedExceptionally())
+                if (!message.equals(lastMessage) && !started.isCompletedExceptionally()) {
                     LOG.log(System.Logger.Level.WARNING, message);
+                }
                 lastMessage = message;
             } finally {
                 delayNanos =

@@ -196,8 +196,9 @@ final class FailoverTest {
                         .credentials("root", "secret");
         Client client = closeLater(Client.connect(config.build()));
         var calls = new ArrayList<CompletableFuture<?>>();
-        for (int i = 0; i < 50; i++)
+        for (int i = 0; i < 50; i++) {
             calls.add(client.callAsync(KVGrpc.getRangeMethod(), RangeRequest.getDefaultInstance()));
+        }
         calls.forEach(CompletableFuture::join);
         assertEquals(1, cluster.authenticateCount.get());
     }

@@ -471,8 +471,9 @@ public final class FakeCluster implements AutoCloseable {
                     call.close(NO_LEADER, new Metadata());
                     return new ServerCall.Listener<>() {};
                 }
-                if (!call.getMethodDescriptor().getType().serverSendsOneMessage())
+                if (!call.getMethodDescriptor().getType().serverSendsOneMessage()) {
                     member.callsRequiringLeader.add(call);
+                }
             }
             return next.startCall(call, headers);
         }

@@ -271,9 +271,9 @@ final class ConnectionPool implements Connections {
             lock.unlock();
         }
         if (surplus == null) return;
-        if (surplus.activeCallCount() == 0 && isClosed())
+        if (surplus.activeCallCount() == 0 && isClosed()) {
             surplus.disconnected("the client was closed");
-        else surplus.shutdown();
+        } else surplus.shutdown();
     }
 
     private void onConnectFailed(Endpoint endpoint, Throwable e) {

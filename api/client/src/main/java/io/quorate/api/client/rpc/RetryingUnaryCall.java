@@ -213,8 +213,9 @@ public final class RetryingUnaryCall<ReqT, RespT> {
         if (Thread.currentThread().isInterrupted()) {
             throw Statuses.INTERRUPTED.asRuntimeException();
         }
-        if (deadline != null && deadline.isExpired())
+        if (deadline != null && deadline.isExpired()) {
             throw Statuses.DEADLINE_EXCEEDED.asRuntimeException();
+        }
         if (size > limit) {
             String text = "grpc: received message larger than max (" + size + " vs. " + limit + ")";
             throw Status.RESOURCE_EXHAUSTED.withDescription(text).asRuntimeException();

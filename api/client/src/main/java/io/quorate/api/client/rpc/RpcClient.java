@@ -332,8 +332,9 @@ public final class RpcClient implements AutoCloseable {
         if (connections.isClosed()) return false;
         if (isAuthRenewable(status)) return true;
         String text = Statuses.text(status);
-        if (text.equals(Statuses.NO_LEADER) && profile == Profile.TOOL_REQUIRING_LEADER)
+        if (text.equals(Statuses.NO_LEADER) && profile == Profile.TOOL_REQUIRING_LEADER) {
             return false;
+        }
         if (text.equals(Statuses.PROPOSAL_DROPPED)) return failsOver();
         if (status.getCode() != Status.Code.UNAVAILABLE) {
             return policy == RetryPolicy.PERSISTENT && Statuses.isTemporary(status);

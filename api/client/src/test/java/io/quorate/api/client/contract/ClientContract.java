@@ -257,8 +257,9 @@ public abstract class ClientContract extends ContractBase {
         long lease = grant();
         for (int i = 0; i < 100; i++) {
             var attempt = fork(() -> lock(client, lease));
-            for (long start = System.nanoTime(); System.nanoTime() - start < i * 30_000L; )
+            for (long start = System.nanoTime(); System.nanoTime() - start < i * 30_000L; ) {
                 Thread.onSpinWait();
+            }
             attempt.thread().interrupt();
             try {
                 client.locks().unlock(attempt.get());

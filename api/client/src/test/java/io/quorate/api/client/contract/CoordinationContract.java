@@ -407,8 +407,9 @@ public abstract class CoordinationContract extends ContractBase {
                         name,
                         "a",
                         term -> {
-                            if (runs.incrementAndGet() == 1)
+                            if (runs.incrementAndGet() == 1) {
                                 throw new IllegalStateException("a failing task");
+                            }
                             election.get().close();
                         }));
         Wait.until(() -> runs.get() == 2);

@@ -113,8 +113,9 @@ public abstract class KeyValueContract extends ContractBase {
     @Test
     void concurrentUpdatesLoseNothing() throws Exception {
         var tasks = new ArrayList<Task<String>>();
-        for (int i = 0; i < 20; i++)
+        for (int i = 0; i < 20; i++) {
             tasks.add(fork(() -> client.kv().update(name, old -> old.orElse("") + "x")));
+        }
         for (var task : tasks) task.get();
         assertEquals("x".repeat(20), value(name));
     }

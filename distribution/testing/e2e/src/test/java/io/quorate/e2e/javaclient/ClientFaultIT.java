@@ -64,7 +64,9 @@ final class ClientFaultIT {
     }
 
     private static List<Workload> workloads(List<ProxiedClient> clients, long seed) {
-        List<Workload> workloads = new ArrayList<>(List.of(new KvWorkload(clients, seed)));
+        List<Workload> workloads =
+                new ArrayList<>(
+                        List.of(new KvWorkload(clients, seed), new RecipeWorkload(clients)));
         for (var api : LockWorkload.Api.values()) {
             workloads.add(LockWorkload.takingTurns(api, clients, seed));
             for (int i = 0; i < clients.size(); i++) {

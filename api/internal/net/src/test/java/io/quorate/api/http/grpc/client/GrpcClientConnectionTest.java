@@ -582,8 +582,9 @@ final class GrpcClientConnectionTest {
         var call = callWasOpen ? earlyCall : pair.startCall(STREAM);
 
         // A connection that was idle is probed a second after the call starts.
-        for (int i = 0; i < (callWasOpen ? 13 : 4); i++)
+        for (int i = 0; i < (callWasOpen ? 13 : 4); i++) {
             pair.scheduler.advanceTime(1, TimeUnit.SECONDS);
+        }
         pair.runUntilIdle();
 
         assertEquals(Status.Code.UNAVAILABLE, call.status.getCode());
