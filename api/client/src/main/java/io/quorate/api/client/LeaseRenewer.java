@@ -22,12 +22,14 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.SequencedMap;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -59,6 +61,13 @@ final class LeaseRenewer implements AutoCloseable {
     private static final long FIRST_HEDGE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final int MAX_STREAMS = 8;
+
+    private static final Set<Status.Code> REFUSALS =
+            EnumSet.of(
+                    Status.Code.UNAUTHENTICATED,
+                    Status.Code.PERMISSION_DENIED,
+                    Status.Code.UNIMPLEMENTED,
+                    Status.Code.INVALID_ARGUMENT);
 
     private static final Status UNANSWERED =
             Status.DEADLINE_EXCEEDED.withDescription(
@@ -159,7 +168,7 @@ final class LeaseRenewer implements AutoCloseable {
             if (stream.isClosed) return;
             boolean wasLatest = streams.getLast() == stream;
             stream.close();
-            if (rpc.isRetryable(status, RetryPolicy.PERSISTENT) || status.isOk()) {
+            if (!isFinal(status)) {
                 allRenewals().forEach(renewal -> renewal.lastFailure = status);
             } else if (status.getCode() == Status.Code.PERMISSION_DENIED
                     && !stream.unanswered.isEmpty()) {
@@ -175,6 +184,13 @@ final class LeaseRenewer implements AutoCloseable {
         } finally {
             lock.unlock();
         }
+    }
+
+    /** An error that the client does not know is retried, because the deadline limits that. */
+    private boolean isFinal(Status status) {
+        return rpc.isClosed()
+                || (REFUSALS.contains(status.getCode())
+                        && !rpc.isRetryable(status, RetryPolicy.PERSISTENT));
     }
 
     @Override

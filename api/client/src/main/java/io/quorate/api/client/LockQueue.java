@@ -120,9 +120,7 @@ final class LockQueue {
      */
     CompletableFuture<ResponseHeader> release(ByteString key, long createRevision) {
         Entry entry = entriesByKey.get(key);
-        if (entry != null
-                && !entry.hasLeft()
-                && (createRevision == 0 || createRevision == entry.createRevision)) {
+        if (entry != null && (createRevision == 0 || createRevision == entry.createRevision)) {
             return entry.leave();
         }
         return createRevision == 0 ? deleteCurrent(key) : delete(key, createRevision);

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.grpc.Status;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.internal.Clients;
 import io.quorate.api.client.rpc.RpcClient;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
@@ -100,8 +102,10 @@ final class FailoverTest {
         assertTrue(proxy.acceptedConnections() > 1);
     }
 
-    @Test
-    void watchesRenewalsAndWritesLeaveAMemberWithoutALeader() throws Exception {
+    @ParameterizedTest
+    @CsvSource({"UNAVAILABLE, no leader", "FAILED_PRECONDITION, rpc not supported for learner"})
+    void watchesRenewalsAndWritesLeaveAMemberThatCannotServe(Status.Code code, String error)
+            throws Exception {
         cluster.ttlSeconds = 600;
         cluster.createLease(7);
         var cutOff = cluster.startMember();
@@ -111,7 +115,7 @@ final class FailoverTest {
         renewals.acquire();
         Watch watch = connect(endpoints).watch("a");
 
-        cutOff.loseLeader();
+        cutOff.reject(code.toStatus().withDescription("etcdserver: " + error));
 
         renewals.acquire();
         Client writer = connect(endpoints);
@@ -121,9 +125,28 @@ final class FailoverTest {
     }
 
     @Test
+    void unknownErrorDoesNotEndALease() throws Exception {
+        cluster.ttlSeconds = 600;
+        cluster.createLease(7);
+        var failing = cluster.startMember();
+        var outcomes = new LinkedBlockingQueue<Object>();
+        Client client = connect(failing.endpoint(), cluster.startMember().endpoint());
+        var unused =
+                client.leases()
+                        .keepAlive(7, outcomes::add)
+                        .completion()
+                        .whenComplete((ok, e) -> outcomes.add(e));
+        outcomes.take();
+
+        failing.reject(Status.UNKNOWN.withDescription("not a primary lessor"));
+
+        assertInstanceOf(LeaseKeepAliveResponse.class, outcomes.take());
+    }
+
+    @Test
     void memberWithoutALeaderStillServesSerializableReads() throws IOException {
         var member = cluster.startMember();
-        member.loseLeader();
+        member.reject(FakeCluster.NO_LEADER);
         var config = configFor(member.endpoint()).toBuilder().retryTimeout(Duration.ofMillis(200));
         Client client = closeLater(Client.connect(config.build()));
         assertThrows(RequestFailedException.class, () -> client.kv().put("a", "v"));
@@ -143,7 +166,7 @@ final class FailoverTest {
         var strict = new RpcClient(config, RpcClient.Profile.TOOL_REQUIRING_LEADER);
         Watch watch = closeLater(Clients.over(strict)).watch("a");
 
-        member.loseLeader();
+        member.reject(FakeCluster.NO_LEADER);
 
         assertEquals(
                 "etcdserver: no leader",

@@ -71,8 +71,7 @@ public final class FakeCluster implements AutoCloseable {
     static final Metadata.Key<String> TOKEN_KEY =
             Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
-    private static final Status NO_LEADER =
-            Status.UNAVAILABLE.withDescription("etcdserver: no leader");
+    static final Status NO_LEADER = Status.UNAVAILABLE.withDescription("etcdserver: no leader");
 
     static final Metadata.Key<String> HAS_LEADER_KEY =
             Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
@@ -129,8 +128,8 @@ public final class FakeCluster implements AutoCloseable {
 
         volatile Optional<Status> rangeFault = Optional.empty();
 
-        /** Whether it rejects requests that require a leader; see {@link #loseLeader}. */
-        private volatile boolean leaderless;
+        /** The error for requests that require a leader, or null; see {@link #reject}. */
+        private volatile Status rejection;
 
         private final Set<ServerCall<?, ?>> callsRequiringLeader = ConcurrentHashMap.newKeySet();
         private final Server server;
@@ -164,10 +163,10 @@ public final class FakeCluster implements AutoCloseable {
                     endpoint(), new InProcessChannel(() -> Optional.of(local), () -> false));
         }
 
-        /** Behaves like a member that is cut off from its peers. */
-        void loseLeader() {
-            leaderless = true;
-            callsRequiringLeader.forEach(call -> call.close(NO_LEADER, new Metadata()));
+        /** Ends and rejects the RPCs that require a leader, like a member that is cut off. */
+        void reject(Status error) {
+            rejection = error;
+            callsRequiringLeader.forEach(call -> call.close(error, new Metadata()));
         }
 
         public int port() {
@@ -223,7 +222,7 @@ public final class FakeCluster implements AutoCloseable {
                             .build());
         }
         history.add(events);
-        watches.removeIf(watch -> watch.member.leaderless || !watch.send(revision, events));
+        watches.removeIf(watch -> watch.member.rejection != null || !watch.send(revision, events));
         return revision;
     }
 
@@ -467,8 +466,8 @@ public final class FakeCluster implements AutoCloseable {
                 Metadata headers,
                 ServerCallHandler<ReqT, RespT> next) {
             if (headers.containsKey(HAS_LEADER_KEY)) {
-                if (member.leaderless) {
-                    call.close(NO_LEADER, new Metadata());
+                if (member.rejection != null) {
+                    call.close(member.rejection, new Metadata());
                     return new ServerCall.Listener<>() {};
                 }
                 if (!call.getMethodDescriptor().getType().serverSendsOneMessage()) {

@@ -318,7 +318,8 @@ public final class RpcClient implements AutoCloseable {
 
     /** Learns from a failed attempt, so that the next one has a better member or a new token. */
     public void onFailure(GrpcClientConnection connection, Metadata headers, Status status) {
-        if (status.getCode() == Status.Code.UNAVAILABLE) avoid(connection);
+        boolean isLearner = failsOver() && Statuses.text(status).equals(Statuses.LEARNER);
+        if (status.getCode() == Status.Code.UNAVAILABLE || isLearner) avoid(connection);
         if (login != null && isAuthRenewable(status)) login.discard(headers.get(TOKEN_KEY));
     }
 
@@ -335,7 +336,9 @@ public final class RpcClient implements AutoCloseable {
         if (text.equals(Statuses.NO_LEADER) && profile == Profile.TOOL_REQUIRING_LEADER) {
             return false;
         }
-        if (text.equals(Statuses.PROPOSAL_DROPPED)) return failsOver();
+        if (text.equals(Statuses.PROPOSAL_DROPPED) || text.equals(Statuses.LEARNER)) {
+            return failsOver();
+        }
         if (status.getCode() != Status.Code.UNAVAILABLE) {
             return policy == RetryPolicy.PERSISTENT && Statuses.isTemporary(status);
         }

@@ -34,6 +34,9 @@ public final class Statuses {
     /** The response of etcd while it has no leader, or while the leader hands over. */
     static final String PROPOSAL_DROPPED = "raft proposal dropped";
 
+    /** A host name can also have the address of a member that is still joining. */
+    static final String LEARNER = "etcdserver: rpc not supported for learner";
+
     private static final Set<Status.Code> REJECTIONS =
             EnumSet.of(
                     Status.Code.INVALID_ARGUMENT,
@@ -45,9 +48,13 @@ public final class Statuses {
                     Status.Code.UNIMPLEMENTED,
                     Status.Code.UNAUTHENTICATED);
 
-    /** The last two come from a member or a proxy of etcd that is stopping. */
+    /** All but the first come from a member or a proxy that is stopping or has given up. */
     private static final Set<String> TEMPORARY_ERRORS =
-            Set.of(TOO_MANY_REQUESTS, "context canceled", "etcdserver: request canceled");
+            Set.of(
+                    TOO_MANY_REQUESTS,
+                    "context canceled",
+                    "context deadline exceeded",
+                    "etcdserver: request canceled");
 
     private Statuses() {}
 
@@ -73,6 +80,8 @@ public final class Statuses {
 
     /** Returns whether a failure can pass with time, although a member was available. */
     static boolean isTemporary(Status status) {
-        return status.getCode() == Status.Code.INTERNAL || TEMPORARY_ERRORS.contains(text(status));
+        return status.getCode() == Status.Code.INTERNAL
+                || TEMPORARY_ERRORS.contains(text(status))
+                || text(status).startsWith("stream terminated by RST_STREAM");
     }
 }

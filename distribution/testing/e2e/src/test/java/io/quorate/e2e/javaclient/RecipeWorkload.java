@@ -80,8 +80,9 @@ final class RecipeWorkload implements Workload {
             throws InterruptedException {
         long start = System.nanoTime();
         try {
-            while (led.increment(proxied.client(), term, progress))
+            while (led.increment(proxied.client(), term, progress)) {
                 Thread.sleep(WorkloadRunner.PACE);
+            }
         } catch (RequestFailedException | AssertionError e) {
             boolean excused =
                     e instanceof RequestFailedException
@@ -99,8 +100,9 @@ final class RecipeWorkload implements Workload {
         runner.repeat(
                 "cache " + proxied,
                 () -> {
-                    if (count.incrementAndGet() % SNAPSHOTS_PER_CHECK == 0 && cache.isLoaded())
+                    if (count.incrementAndGet() % SNAPSHOTS_PER_CHECK == 0 && cache.isLoaded()) {
                         snapshots.add(cache.snapshot());
+                    }
                 });
     }
 
