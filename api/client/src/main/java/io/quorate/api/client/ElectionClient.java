@@ -11,8 +11,6 @@ import io.quorate.api.proto.election.ProclaimRequest;
 import io.quorate.api.proto.election.ProclaimResponse;
 import io.quorate.api.proto.election.ResignResponse;
 
-import java.time.Duration;
-
 /**
  * Elections on leases that the caller manages; {@link Client#election} is simpler. They use the
  * keys of etcd's Election service. Thread-safe. See {@link Client} for blocking and error handling.
@@ -37,7 +35,7 @@ public final class ElectionClient {
         long lease = LockClient.leaseOrDefault(client, leaseId);
         LockQueue.Entry entry = client.lockQueue().join(name, lease, value, true);
         return CampaignResponse.newBuilder()
-                .setHeader(entry.awaitTurn())
+                .setHeader(LockClient.awaitTurn(entry, lease, client))
                 .setLeader(
                         LeaderKey.newBuilder()
                                 .setName(name)
@@ -61,14 +59,12 @@ public final class ElectionClient {
     }
 
     /**
-     * Streams the current leader and every later one. If its member fails, freezes or loses the
-     * Raft leader, the stream fails with UNAVAILABLE. Call this method again to continue.
+     * Streams the current leader and every later one, with each value that it proclaims. The stream
+     * resumes and fails like a {@link Watch}. After a compaction, it continues with the current
+     * leader.
      */
     public ResponseStream<LeaderResponse> observe(ByteString name) {
-        return client.stream(
-                ElectionGrpc.getObserveMethod(),
-                LeaderRequest.newBuilder().setName(name).build(),
-                Duration.ZERO);
+        return new LeaderStream(client, name);
     }
 
     /**

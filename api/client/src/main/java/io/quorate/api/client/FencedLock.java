@@ -115,8 +115,8 @@ public final class FencedLock implements AutoCloseable {
      * it returns once the session is lost, and the release continues in the background. Only the
      * first call has an effect.
      *
-     * @throws LockLostException if the lock had been lost. Work that was not fenced may then have
-     *     overlapped with that of another holder
+     * @throws LockLostException if the lock had been lost before this call. Work that was not
+     *     fenced may then have overlapped with that of another holder
      */
     @Override
     public void close() {

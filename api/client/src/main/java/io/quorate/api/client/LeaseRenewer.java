@@ -27,6 +27,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SequencedMap;
 import java.util.Set;
@@ -38,6 +39,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * Renews all leases of a client, each after a third of its TTL. Normally they share one stream.
@@ -123,6 +125,26 @@ final class LeaseRenewer implements AutoCloseable {
         } finally {
             lock.unlock();
         }
+    }
+
+    /**
+     * Returns a query for whether all current keep-alives of a lease have failed since, and why.
+     */
+    Supplier<Optional<Throwable>> lossOf(long id) {
+        List<Renewal> renewals;
+        lock.lock();
+        try {
+            renewals = renewalsOf(id);
+        } finally {
+            lock.unlock();
+        }
+        return () ->
+                renewals.stream().anyMatch(Renewal::isAlive)
+                        ? Optional.empty()
+                        : renewals.stream()
+                                .filter(renewal -> renewal.ended.isCompletedExceptionally())
+                                .map(renewal -> renewal.ended.exceptionNow())
+                                .findFirst();
     }
 
     private List<Renewal> renewalsOf(long id) {

@@ -6,6 +6,9 @@ import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.lock.LockResponse;
 import io.quorate.api.proto.lock.UnlockResponse;
 
+import java.util.Optional;
+import java.util.function.Supplier;
+
 /**
  * Locks on leases that the caller manages; {@link Client#lock} is simpler. They use the keys of
  * etcd's Lock service, so they also exclude its clients. Thread-safe. See {@link Client} for
@@ -38,14 +41,27 @@ public final class LockClient {
      *     a lease of 60 s that nobody renews
      * @return a response with the ownership key, which {@link #unlock} requires
      * @throws LeaseNotFoundException if the lease ends first
-     * @throws RequestFailedException CANCELLED after an interrupt; ABORTED if another client
-     *     deletes the waiting key
+     * @throws RequestFailedException CANCELLED after an interrupt; ABORTED if the waiting key is
+     *     deleted; DEADLINE_EXCEEDED if this client's keep-alive has reported the lease as lost
+     *     meanwhile
      */
     public LockResponse lock(ByteString name, long leaseId) {
-        LockQueue.Entry entry =
-                client.lockQueue()
-                        .join(name, leaseOrDefault(client, leaseId), ByteString.EMPTY, true);
-        return LockResponse.newBuilder().setHeader(entry.awaitTurn()).setKey(entry.key()).build();
+        long lease = leaseOrDefault(client, leaseId);
+        LockQueue.Entry entry = client.lockQueue().join(name, lease, ByteString.EMPTY, true);
+        return LockResponse.newBuilder()
+                .setHeader(awaitTurn(entry, lease, client))
+                .setKey(entry.key())
+                .build();
+    }
+
+    /** A lease can outlive the report of its loss, but its holder would get no second report. */
+    static ResponseHeader awaitTurn(LockQueue.Entry entry, long lease, Client client) {
+        Supplier<Optional<Throwable>> loss = client.leaseRenewer().lossOf(lease);
+        ResponseHeader header = entry.awaitTurn();
+        Optional<Throwable> reason = loss.get();
+        if (reason.isEmpty()) return header;
+        entry.withdraw();
+        throw Failures.of(reason.get());
     }
 
     static long leaseOrDefault(Client client, long leaseId) {

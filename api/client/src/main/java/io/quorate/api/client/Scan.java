@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RangeResponse;
+import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.mvcc.KeyValue;
 
 import java.util.Iterator;
@@ -46,6 +47,10 @@ public final class Scan implements Iterable<KeyValue> {
     /** Returns the revision of the keys. A watch from the next revision misses no change. */
     public long revision() {
         return firstPage.getHeader().getRevision();
+    }
+
+    ResponseHeader header() {
+        return firstPage.getHeader();
     }
 
     History history() {

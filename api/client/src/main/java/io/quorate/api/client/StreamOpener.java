@@ -20,7 +20,7 @@ import java.util.concurrent.TimeUnit;
  * time uses it, and any thread may {@link #close} it.
  */
 final class StreamOpener<ReqT, RespT> implements AutoCloseable {
-    private static final Status CLOSED = Status.CANCELLED.withDescription("closed by the caller");
+    static final Status CLOSED = Status.CANCELLED.withDescription("closed by the caller");
 
     private final RpcClient rpc;
     private final MethodDescriptor<ReqT, RespT> method;

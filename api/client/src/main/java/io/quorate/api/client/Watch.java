@@ -14,8 +14,10 @@ import io.quorate.api.proto.WatchProgressRequest;
 import io.quorate.api.proto.WatchRequest;
 import io.quorate.api.proto.WatchResponse;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongConsumer;
 
 /**
@@ -35,6 +37,14 @@ public final class Watch implements AutoCloseable {
     /** The watch ID of the response to {@link #requestProgress}. */
     private static final long ALL_WATCHES = -1;
 
+    /** Keeps the revision of an idle watch ahead of compactions, so that it can still resume. */
+    private static final Duration PROGRESS_PERIOD = Duration.ofSeconds(5);
+
+    private static final WatchRequest PROGRESS_REQUEST =
+            WatchRequest.newBuilder()
+                    .setProgressRequest(WatchProgressRequest.getDefaultInstance())
+                    .build();
+
     /** A server wraps these errors in the cancel reason of a response. */
     private static final List<String> RETRYABLE_REASONS =
             List.of(
@@ -45,6 +55,7 @@ public final class Watch implements AutoCloseable {
 
     private final Client client;
     private final WatchCreateRequest request;
+    private final AtomicBoolean progressRequested = new AtomicBoolean();
     private final History history;
     private final LongConsumer connectionListener;
     private final StreamOpener<WatchRequest, WatchResponse> opener;
@@ -110,13 +121,11 @@ public final class Watch implements AutoCloseable {
 
     /**
      * Requests a progress notification from the server. Has no effect while the watch is
-     * reconnecting or catching up.
+     * reconnecting or catching up. Several pending requests may share one notification.
      */
     public void requestProgress() {
-        stream.send(
-                WatchRequest.newBuilder()
-                        .setProgressRequest(WatchProgressRequest.getDefaultInstance())
-                        .build());
+        progressRequested.set(true);
+        stream.send(PROGRESS_REQUEST);
     }
 
     /** Returns the lowest revision that the next event can have. */
@@ -174,11 +183,7 @@ public final class Watch implements AutoCloseable {
 
     /** Opens streams until the server has created the watch on one. */
     private BidiStream<WatchRequest, WatchResponse> create(RetryPolicy policy) {
-        // Progress notifications keep the revision of an idle watch ahead of compactions.
-        var create =
-                request.toBuilder()
-                        .setStartRevision(nextRevision)
-                        .setProgressNotify(request.getProgressNotify() || client.rpc().failsOver());
+        var create = request.toBuilder().setStartRevision(nextRevision);
         while (true) {
             try {
                 var opened = opener.open();
@@ -187,6 +192,8 @@ public final class Watch implements AutoCloseable {
                 if (client.rpc().failsOver()) history.verify(header, client, request.getKey());
                 if (nextRevision == 0) nextRevision = header.getRevision() + 1;
                 connectionListener.accept(Math.max(1, header.getRevision()));
+                if (client.rpc().failsOver())
+                    opened.whileIdle(PROGRESS_PERIOD, () -> opened.send(PROGRESS_REQUEST));
                 return opened;
             } catch (StatusRuntimeException e) {
                 opener.backOff(e, policy);
@@ -202,8 +209,11 @@ public final class Watch implements AutoCloseable {
         if (response.getEventsCount() == 0) {
             // A progress notification: all events up to this revision have been sent.
             nextRevision = Math.max(nextRevision, response.getHeader().getRevision() + 1);
-            boolean requested = request.getProgressNotify() || response.getWatchId() == ALL_WATCHES;
-            return requested ? Optional.of(response) : Optional.empty();
+            boolean isWanted =
+                    response.getWatchId() != ALL_WATCHES
+                            || !client.rpc().failsOver()
+                            || progressRequested.getAndSet(false);
+            return isWanted ? Optional.of(response) : Optional.empty();
         }
         WatchResponse completeResponse = response;
         if (response.getFragment() || partialResponse.isPresent()) {

@@ -52,6 +52,7 @@ final class Worker {
     /** Returns whether a failure is a normal part of an outage, a compaction or a restore. */
     static boolean isTransient(Client client, StatusRuntimeException failure) {
         return !client.isClosed()
+                && !client.rpc().isMisconfigured(failure.getStatus())
                 && (failure instanceof LeaseNotFoundException
                         || failure instanceof CompactedException
                         || failure instanceof HistoryChangedException

@@ -116,6 +116,11 @@ public final class ClientTlsConfig {
          * that the server's certificate is for the endpoint's host, or for {@link #serverName}.
          */
         public Builder sslContext(@Nullable SSLContext context) {
+            try {
+                if (context != null) context.getSocketFactory();
+            } catch (IllegalStateException e) {
+                throw new IllegalArgumentException("call init on the SSLContext first", e);
+            }
             sslContext = context;
             return this;
         }

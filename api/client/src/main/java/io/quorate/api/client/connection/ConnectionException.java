@@ -39,7 +39,8 @@ public final class ConnectionException extends IOException {
                 "the server appears to reject the client certificate: check its CA, validity and"
                         + " clientAuth usage; the server's log gives the reason"),
         /** The client used TLS, and the server did not respond with TLS. */
-        SERVER_WITHOUT_TLS("the server does not appear to use TLS, so try an http:// endpoint"),
+        SERVER_WITHOUT_TLS(
+                "the server does not appear to use TLS, so try an http:// endpoint; behind a load balancer, first check that a member is running"),
         /** The client used plaintext, and the server did not respond with HTTP/2. */
         CLIENT_WITHOUT_TLS(
                 "if the server uses TLS, use an https:// endpoint; otherwise check that this is"

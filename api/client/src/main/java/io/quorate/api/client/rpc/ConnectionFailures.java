@@ -68,12 +68,12 @@ final class ConnectionFailures {
         Reason reason = Reason.HANDSHAKE_FAILED;
         if (e instanceof SocketTimeoutException) reason = Reason.UNREACHABLE;
         else if (CERTIFICATE_ALERT_PATTERN.matcher(message).find()) {
-            reason = classifyClientCertificateError(tls);
+            reason = classifyClientCertificateError(tls, message);
         } else if (NOT_TLS_PATTERN.matcher(message).find()) reason = Reason.SERVER_WITHOUT_TLS;
         else if (CONNECTION_CLOSED_PATTERN.matcher(message).find()) {
             reason =
                     alpnNegotiated
-                            ? classifyClientCertificateError(tls)
+                            ? classifyClientCertificateError(tls, message)
                             : Reason.SERVER_WITHOUT_TLS;
         }
         return new ConnectionException(
@@ -88,7 +88,9 @@ final class ConnectionFailures {
     static ConnectionException fromPreface(
             ClientEndpoint endpoint, Optional<ClientTlsConfig> tls, String message) {
         Reason reason =
-                endpoint.tls() ? classifyClientCertificateError(tls) : Reason.CLIENT_WITHOUT_TLS;
+                endpoint.tls()
+                        ? classifyClientCertificateError(tls, message)
+                        : Reason.CLIENT_WITHOUT_TLS;
         return new ConnectionException(endpoint.displayAddress(), reason, message, null);
     }
 
@@ -102,10 +104,14 @@ final class ConnectionFailures {
                 : Reason.INVALID_SERVER_CERTIFICATE;
     }
 
-    private static Reason classifyClientCertificateError(Optional<ClientTlsConfig> tls) {
-        // An application's context does not tell whether it has a certificate.
-        if (tls.flatMap(ClientTlsConfig::sslContext).isPresent()) return Reason.HANDSHAKE_FAILED;
-        return tls.flatMap(ClientTlsConfig::certificate).isPresent()
+    private static Reason classifyClientCertificateError(
+            Optional<ClientTlsConfig> tls, String message) {
+        // Only the server's alert tells whether an application's context had a certificate.
+        boolean hadCertificate =
+                tls.flatMap(ClientTlsConfig::sslContext).isPresent()
+                        ? !message.contains("certificate_required")
+                        : tls.flatMap(ClientTlsConfig::certificate).isPresent();
+        return hadCertificate
                 ? Reason.CLIENT_CERTIFICATE_REJECTED
                 : Reason.CLIENT_CERTIFICATE_MISSING;
     }

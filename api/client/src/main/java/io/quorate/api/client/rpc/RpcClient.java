@@ -20,8 +20,10 @@ import io.quorate.api.http.grpc.server.InProcessServer;
 import org.jspecify.annotations.Nullable;
 
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -61,6 +63,14 @@ public final class RpcClient implements AutoCloseable {
 
     /** The minimum of grpc-go. Servers close connections that ping much more often. */
     private static final Duration MIN_KEEP_ALIVE_INTERVAL = Duration.ofSeconds(10);
+
+    private static final Set<ConnectionException.Reason> MISCONFIGURATIONS =
+            EnumSet.of(
+                    ConnectionException.Reason.INVALID_TLS_FILES,
+                    ConnectionException.Reason.UNKNOWN_AUTHORITY,
+                    ConnectionException.Reason.HOST_NAME_MISMATCH,
+                    ConnectionException.Reason.CERTIFICATE_EXPIRED,
+                    ConnectionException.Reason.INVALID_SERVER_CERTIFICATE);
 
     private static final ThreadFactory THREADS =
             Thread.ofPlatform().daemon().name("quorate-client").factory();
@@ -332,6 +342,7 @@ public final class RpcClient implements AutoCloseable {
     public boolean isRetryable(Status status, RetryPolicy policy) {
         if (connections.isClosed()) return false;
         if (isAuthRenewable(status)) return true;
+        if (policy != RetryPolicy.PERSISTENT && isMisconfigured(status)) return false;
         String text = Statuses.text(status);
         if (text.equals(Statuses.NO_LEADER) && profile == Profile.TOOL_REQUIRING_LEADER) {
             return false;
@@ -346,6 +357,17 @@ public final class RpcClient implements AutoCloseable {
         return policy != RetryPolicy.NON_IDEMPOTENT
                 || (Statuses.hadNoEffect(status)
                         && (failsOver() || !text.equals(Statuses.NO_LEADER)));
+    }
+
+    /**
+     * Returns whether no endpoint was reached, and each for a reason that waiting does not cure.
+     */
+    public boolean isMisconfigured(Status status) {
+        if (!failsOver() || !(status.getCause() instanceof ConnectionException)) return false;
+        List<ConnectionException> failures = connections.latestFailures();
+        return !failures.isEmpty()
+                && failures.stream()
+                        .allMatch(failure -> MISCONFIGURATIONS.contains(failure.reason()));
     }
 
     /**

@@ -74,6 +74,7 @@ public final class Statuses {
                 || NotProcessedException.isCauseOf(status)
                 || text.equals(NO_LEADER)
                 || text.equals(REFUSED)
+                || text.equals("election: not leader")
                 || text.equals(PROPOSAL_DROPPED)
                 || text.startsWith("trying to send message larger than max");
     }

@@ -9,6 +9,7 @@ import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.shaded.io.netty.handler.ssl.ClientAuth;
 import io.quorate.api.client.Client;
 import io.quorate.api.client.FakeCluster;
+import io.quorate.api.client.RequestFailedException;
 import io.quorate.api.tls.pem.Pem;
 
 import org.junit.jupiter.api.AfterEach;
@@ -262,6 +263,26 @@ final class ClientTlsConfigIT {
                 assertRequestFails(
                         startServer("other", false), Optional.of(keyStores("other", "client")));
         assertTrue(error.endsWith(ConnectionException.Reason.HOST_NAME_MISMATCH.nextStep()), error);
+    }
+
+    @Test
+    void settingsThatCannotWorkFailAtOnce() throws Exception {
+        var tls = ClientTlsConfig.forCaFile(file("other.crt"));
+        var config =
+                ClientConfig.builder()
+                        .tls(tls)
+                        .retryTimeout(Duration.ofDays(1))
+                        .connectTimeout(Duration.ofSeconds(30));
+        try (Client client =
+                Client.connect(config.endpoints(startServer("server", false)).build())) {
+            assertThrows(RequestFailedException.class, () -> client.kv().get("a"));
+            assertThrows(RequestFailedException.class, () -> client.lock("a"));
+        }
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> Client.connect(config.endpoints("http://a:1").build()));
+        assertThrows(
+                IllegalArgumentException.class, () -> config.tls(SSLContext.getInstance("TLS")));
     }
 
     @Test

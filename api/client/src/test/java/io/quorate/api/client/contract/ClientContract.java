@@ -13,6 +13,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.quorate.api.client.Client;
 import io.quorate.api.client.CompactedException;
+import io.quorate.api.client.ElectionClient;
 import io.quorate.api.client.HistoryChangedException;
 import io.quorate.api.client.Keys;
 import io.quorate.api.client.LeaseKeepAlive;
@@ -43,6 +44,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
+import java.util.function.Supplier;
 
 /** Tests errors, watches, leases, and the locks and elections on leases of the caller. */
 public abstract class ClientContract extends ContractBase {
@@ -126,7 +128,22 @@ public abstract class ClientContract extends ContractBase {
         assertInstanceOf(LeaseNotFoundException.class, assertDoesNotThrow(async::get));
     }
 
-    // ---- A replaced cluster
+    // ---- Watches
+
+    @Test
+    void idleWatchResumesAfterACompactionOfOtherKeys() throws Exception {
+        TcpProxy proxy = newProxy();
+        Watch watch = closeLater(connect(proxy, config()).watch(name));
+        var event = fork(() -> watch.next().orElseThrow().getEvents(0));
+        compact();
+        long revision = other.kv().scan(name).revision();
+        Wait.until(() -> watch.nextRevision() > revision);
+
+        proxy.resetConnections();
+        other.kv().put(name, "v");
+
+        assertEquals(Keys.of("v"), event.get().getKv().getValue());
+    }
 
     @ParameterizedTest
     @CsvSource({"first, revision has gone back", "second, cluster ID has changed"})
@@ -359,6 +376,51 @@ public abstract class ClientContract extends ContractBase {
         other.kv().put(PutRequest.newBuilder().setKey(written.getKey()).setLease(lease).build());
         awaitQueue(0);
         assertNotEquals(written.getKey(), lock(victim, lease));
+    }
+
+    @Test
+    void waiterWhoseLeaseWasReportedLostDoesNotWin() {
+        TcpProxy proxy = newProxy();
+        Client waiter = connect(proxy, config());
+        ByteString held = lock(other, grant());
+        long lease = other.leases().grant(4).getID();
+        // The lease outlives the report, as it does when the cluster has had no quorum.
+        other.leases().keepAlive(lease);
+        LeaseKeepAlive keepAlive = waiter.leases().keepAlive(lease);
+        var waiting = fork(() -> lock(waiter, lease));
+        awaitQueue(2);
+
+        startOutage(proxy);
+        Wait.until(() -> !keepAlive.isAlive());
+        other.locks().unlock(held);
+        proxy.listen();
+
+        waiting.failure(RequestFailedException.class);
+        awaitQueue(0);
+    }
+
+    @Test
+    void observerContinuesAfterAnOutageAndACompaction() {
+        TcpProxy proxy = newProxy();
+        ElectionClient elections = other.elections();
+        var first = elections.campaign(Keys.of(name), grant(), Keys.of("a")).getLeader();
+        try (var leaders = connect(proxy, config()).elections().observe(Keys.of(name))) {
+            Supplier<String> next =
+                    () -> leaders.next().orElseThrow().getKv().getValue().toStringUtf8();
+            assertEquals("a", next.get());
+            proxy.resetConnections();
+            elections.proclaim(first, Keys.of("b"));
+            assertEquals("b", next.get());
+
+            startOutage(proxy);
+            elections.resign(first);
+            assertThrows(
+                    RequestFailedException.class, () -> elections.proclaim(first, Keys.of("late")));
+            elections.campaign(Keys.of(name), grant(), Keys.of("c"));
+            compact();
+            proxy.listen();
+            assertEquals("c", next.get());
+        }
     }
 
     @Test

@@ -20,6 +20,7 @@ import io.quorate.api.proto.TxnResponse;
 import io.quorate.api.proto.election.CampaignRequest;
 import io.quorate.api.proto.election.ElectionGrpc;
 import io.quorate.api.proto.election.LeaderKey;
+import io.quorate.api.proto.election.LeaderRequest;
 import io.quorate.api.proto.election.ResignRequest;
 import io.quorate.api.proto.lock.LockGrpc;
 import io.quorate.api.proto.lock.LockRequest;
@@ -190,7 +191,11 @@ final class NamespaceTest {
         KeyValue leaderKv = clientA.elections().leader(name).getKv();
         assertEquals(leaderA.getKey(), leaderKv.getKey());
         assertEquals("three", leaderKv.getValue().toStringUtf8());
-        try (var leaderStream = clientA.elections().observe(name)) {
+        try (var leaderStream =
+                clientA.stream(
+                        ElectionGrpc.getObserveMethod(),
+                        LeaderRequest.newBuilder().setName(name).build(),
+                        Duration.ZERO)) {
             assertEquals(leaderKv, leaderStream.next().orElseThrow().getKv());
         }
         clientA.call(

@@ -47,7 +47,8 @@ final class LockContender {
     /** Grants a lease, starts keeping it alive, and returns a contender that uses it. */
     static LockContender create(EtcdctlClient client, String name, long ttlSeconds) {
         var request = LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).build();
-        long id = client.write(LeaseGrpc.getLeaseGrantMethod(), request).getID();
+        // As in etcd, a grant is retried. A surplus lease only expires.
+        long id = client.read(LeaseGrpc.getLeaseGrantMethod(), request).getID();
         var lease = client.run(LeaseGrpc.getLeaseKeepAliveMethod(), c -> c.leases().keepAlive(id));
         return new LockContender(client, name, lease);
     }
@@ -88,6 +89,7 @@ final class LockContender {
                             throw new ExitException(ExitException.ERROR, "context canceled");
                         }
                         if (e instanceof LeaseNotFoundException
+                                || !lease.isAlive()
                                 || e.getStatus().getCode() == Status.Code.ABORTED) {
                             throw new ExitException(
                                     ExitException.ERROR, errorPrefix + ": session is expired");

@@ -70,7 +70,7 @@ public final class LeaseCommands {
         CommandContext context = CommandContext.create(invocation);
         try {
             LeaseGrantRequest request = LeaseGrantRequest.newBuilder().setTTL(ttl).build();
-            context.printer().grant(context.write(LeaseGrpc.getLeaseGrantMethod(), request));
+            context.printer().grant(context.read(LeaseGrpc.getLeaseGrantMethod(), request));
         } catch (RpcException e) {
             throw new ExitException(
                     ExitException.ERROR, "failed to grant lease (" + e.getMessage() + ")");
@@ -82,7 +82,7 @@ public final class LeaseCommands {
         CommandContext context = CommandContext.create(invocation);
         try {
             LeaseRevokeRequest request = LeaseRevokeRequest.newBuilder().setID(id).build();
-            context.printer().revoke(id, context.write(LeaseGrpc.getLeaseRevokeMethod(), request));
+            context.printer().revoke(id, context.read(LeaseGrpc.getLeaseRevokeMethod(), request));
         } catch (RpcException e) {
             throw new ExitException(
                     ExitException.ERROR, "failed to revoke lease (" + e.getMessage() + ")");
