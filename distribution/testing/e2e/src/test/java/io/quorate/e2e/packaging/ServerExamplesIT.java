@@ -4,11 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.api.client.Client;
+import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.testing.Certificates;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
@@ -36,13 +39,13 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Builds the examples that embed a member against a staged release, and runs them as clusters. */
+/** Builds the examples that embed a member against a release, and runs them as clusters. */
 @Tag("nightly")
 @Timeout(900)
 class ServerExamplesIT {
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
-    private static final Pattern JSON_FIELD = Pattern.compile("\"([^\"]+)\":\"([^\"]*)\"");
+    private static final Pattern SETTING = Pattern.compile("\"settings/([^\"]+)\":\"([^\"]*)\"");
     private static final String JAVA =
             "exec \"$JAVA_HOME/bin/java\" -XX:TieredStopAtLevel=1 -Xmx512m ";
 
@@ -55,7 +58,8 @@ class ServerExamplesIT {
               case $flag in
                 --listen-client-urls=*) properties="$properties --server.address=127.0.0.1 --server.port=${flag##*:}" ;;
                 --advertise-client-urls=*) ;;
-                *) properties="$properties --member.${flag#--}" ;;
+                --quorate.*) properties="$properties $flag" ;;
+                *) properties="$properties --quorate.member.${flag#--}" ;;
               esac
             done
             """;
@@ -101,18 +105,7 @@ class ServerExamplesIT {
 
     @Test
     void springBootServiceSurvivesKillOfEachInstance() throws Exception {
-        Path project =
-                build(
-                        "spring-boot-service",
-                        Binaries.nightlyTool("gradle-9.3.1") + "/bin/gradle --no-daemon bootJar");
-        Path service =
-                script(
-                        SPRING_ARGUMENTS
-                                + JAVA
-                                + "-jar "
-                                + project
-                                + "/build/libs/service.jar $properties");
-        List<Member> cluster = cluster(certificates(), service, service, service);
+        List<Member> cluster = springBootCluster();
         Member.startAll(cluster);
 
         Set<String> acknowledged = ConcurrentHashMap.newKeySet();
@@ -173,8 +166,69 @@ class ServerExamplesIT {
         }
     }
 
+    @Test
+    void springBootServiceResignsAndNeverAnswersWithStaleSettings() throws Exception {
+        List<Member> cluster = springBootCluster();
+        String admin = "http://127.0.0.1:" + Member.freePort();
+        // With this TTL, only a resignation moves the job.
+        cluster.forEach(member ->
+                member.addFlags("--quorate.session-ttl=1h", "--strict-reconfig-check=false"));
+        cluster.getFirst()
+                .addFlags(
+                        "--quorate.member.listen-client-urls=" + admin,
+                        "--quorate.member.advertise-client-urls=" + admin);
+        Member.startAll(cluster);
+
+        String runner =
+                await(cluster.getFirst(), all -> all.containsKey("job-runner")).get("job-runner");
+        Member stopped =
+                cluster.stream()
+                        .filter(member -> member.name().equals(runner))
+                        .findAny()
+                        .orElseThrow();
+        stopped.stop();
+        Member survivor = stopped == cluster.getFirst() ? cluster.getLast() : cluster.getFirst();
+        await(survivor, all -> !all.get("job-runner").equals(runner));
+        Wait.until(() -> put(survivor, "color", "blue"));
+        stopped.start();
+        assertEquals("blue", await(stopped, all -> true).get("color"));
+
+        Member removed = cluster.getLast();
+        for (int i = 0; i < 20; i++) {
+            String value = "value" + i;
+            Wait.until(() -> put(cluster.getFirst(), "color", value));
+            assertEquals(value, await(removed, all -> true).get("color"));
+        }
+        assertEquals(200, status(removed, "/actuator/health/readiness"));
+        try (Client client = Client.connect(ClientConfig.of(admin))) {
+            for (var listed : client.cluster().list(true).getMembersList()) {
+                if (listed.getName().equals(removed.name())) {
+                    client.cluster().remove(listed.getID());
+                }
+            }
+        }
+        Wait.until(() -> status(removed, "/actuator/health/liveness") == 503);
+        assertEquals(503, status(removed, "/actuator/health/readiness"));
+        assertEquals(500, status(removed, "/settings"));
+    }
+
+    private List<Member> springBootCluster() throws Exception {
+        Path project =
+                build(
+                        "spring-boot-service",
+                        Binaries.nightlyTool("gradle-9.3.1") + "/bin/gradle --no-daemon bootJar");
+        Path service =
+                script(
+                        SPRING_ARGUMENTS
+                                + JAVA
+                                + "-jar "
+                                + project
+                                + "/build/libs/service.jar $properties");
+        return cluster(certificates(), service, service, service);
+    }
+
     private Path build(String example, String command) throws Exception {
-        Release release = Release.staged();
+        Release release = Release.stagedOrStandIn(members.newDirectory("release"));
         Path directory = members.newDirectory("examples");
         VendorGuideIT.runScript(
                 "tar -xzf '%s' --strip-components=1 && cd %s && %s"
@@ -237,12 +291,16 @@ class ServerExamplesIT {
 
     private static HttpRequest.Builder request(Member instance, String path) {
         return HttpRequest.newBuilder(
-                URI.create("http://127.0.0.1:" + instance.clientPort() + "/settings" + path));
+                URI.create("http://127.0.0.1:" + instance.clientPort() + path));
+    }
+
+    private int status(Member instance, String path) throws IOException, InterruptedException {
+        return http.send(request(instance, path).build(), BodyHandlers.discarding()).statusCode();
     }
 
     /** Returns whether the write was acknowledged. */
     private boolean put(Member instance, String name, String value) throws InterruptedException {
-        var request = request(instance, "/" + name).PUT(BodyPublishers.ofString(value));
+        var request = request(instance, "/settings/" + name).PUT(BodyPublishers.ofString(value));
         try {
             return http.send(request.build(), BodyHandlers.discarding()).statusCode() == 200;
         } catch (IOException down) {
@@ -255,11 +313,11 @@ class ServerExamplesIT {
             throws InterruptedException {
         for (; ; Thread.sleep(POLL_INTERVAL)) {
             try {
-                String json =
-                        http.send(request(instance, "").build(), BodyHandlers.ofString()).body();
+                var response =
+                        http.send(request(instance, "/settings").build(), BodyHandlers.ofString());
+                if (response.statusCode() != 200) continue;
                 Map<String, String> settings =
-                        JSON_FIELD
-                                .matcher(json)
+                        SETTING.matcher(response.body())
                                 .results()
                                 .collect(
                                         Collectors.toMap(
