@@ -95,7 +95,7 @@ final class ConnectionErrorsIT {
                     mutualTls("expired", "expired"));
         }
         assertFails(Reason.SERVER_WITHOUT_TLS, "", "https://" + plaintextAddress, validTls);
-        assertFails(Reason.CLIENT_WITHOUT_TLS, "", "http://127.0.0.1" + port, validTls);
+        assertFails(Reason.CLIENT_WITHOUT_TLS, "", "http://127.0.0.1" + port, null);
         if (useQuorate) assertEtcdctlPrintsCause(httpsUrl);
         installServerCertificate("expired", directory);
         // Without SNI, etcd keeps presenting the certificate that it started with.
@@ -165,14 +165,9 @@ final class ConnectionErrorsIT {
     }
 
     private static Client connect(String endpoint, ClientTlsConfig tls) {
-        return Client.connect(
-                ClientConfig.builder()
-                        .endpoints(endpoint)
-                        .tls(tls)
-                        .connectTimeout(TIMEOUT)
-                        .callTimeout(TIMEOUT)
-                        .retryTimeout(Duration.ZERO)
-                        .build());
+        var config = ClientConfig.builder().endpoints(endpoint).retryTimeout(Duration.ZERO);
+        if (tls != null) config.tls(tls);
+        return Client.connect(config.connectTimeout(TIMEOUT).callTimeout(TIMEOUT).build());
     }
 
     private static void assertFails(
