@@ -91,7 +91,7 @@ public final class Election implements AutoCloseable {
             try {
                 term.close();
             } catch (LockLostException e) {
-                // The task has been told.
+                // The task has been interrupted.
             }
         }
     }

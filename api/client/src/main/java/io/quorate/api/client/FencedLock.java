@@ -54,7 +54,8 @@ public final class FencedLock implements AutoCloseable {
 
     /**
      * Returns whether the lock is still held, as far as this process can know. Does not block. It
-     * turns false before the lease can expire, and shortly after somebody deletes the lock's key.
+     * turns false before the lease can expire, and shortly after another client deletes the lock's
+     * key.
      */
     public boolean isHeld() {
         return !closed.get() && !isLost();
@@ -65,7 +66,7 @@ public final class FencedLock implements AutoCloseable {
     }
 
     /**
-     * Runs an action once the lock is lost, on a thread of its own. A release is not a loss.
+     * Runs an action once the lock is lost, on a dedicated thread. A release is not a loss.
      *
      * @param action typically interrupts the work that the lock protects
      */

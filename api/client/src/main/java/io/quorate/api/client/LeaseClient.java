@@ -132,8 +132,8 @@ public final class LeaseClient {
     /**
      * Like {@link #keepAlive(long)}, with a callback.
      *
-     * @param onRenewal called after each successful renewal, in order and on a thread of its own.
-     *     It may block, and then gets only the latest renewal. Its exceptions are logged
+     * @param onRenewal called after each successful renewal, in order and on a dedicated thread. It
+     *     may block, and then gets only the latest renewal. Its exceptions are logged
      */
     public LeaseKeepAlive keepAlive(long id, Consumer<LeaseKeepAliveResponse> onRenewal) {
         return renewer.register(id, requireNonNull(onRenewal, "onRenewal"));

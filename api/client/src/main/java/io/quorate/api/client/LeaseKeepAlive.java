@@ -35,7 +35,7 @@ public interface LeaseKeepAlive extends AutoCloseable {
      *   <li>{@link RequestFailedException} with another code: the server refuses the renewals.
      * </ul>
      *
-     * <p>The future completes on a thread of its own, so its stages may block and call the client.
+     * <p>The future completes on a dedicated thread, so its stages may block and call the client.
      */
     CompletableFuture<Void> completion();
 

@@ -38,7 +38,7 @@ public final class LockClient {
      *     a/...}, as in etcd
      * @param leaseId the lease whose end releases the lock. The caller must {@linkplain
      *     LeaseClient#keepAlive renew} it, and stop its work when it is lost. With 0, the lock gets
-     *     a lease of 60 s that nobody renews
+     *     a lease of 60 s that is not renewed
      * @return a response with the ownership key, which {@link #unlock} requires
      * @throws LeaseNotFoundException if the lease ends first
      * @throws RequestFailedException CANCELLED after an interrupt; ABORTED if the waiting key is

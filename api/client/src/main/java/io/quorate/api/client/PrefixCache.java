@@ -222,7 +222,7 @@ public final class PrefixCache implements AutoCloseable {
 
     /**
      * Adds a listener. It first receives the keys that are cached now, as new keys, and then every
-     * change in order. It runs on a thread of its own, so it may block, throw and call the client.
+     * change in order. It runs on a dedicated thread, so it may block, throw and call the client.
      * The cache may be ahead of it. If it falls behind by more than the size limit, the pending
      * changes of each key are merged into one.
      */

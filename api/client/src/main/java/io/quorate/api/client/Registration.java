@@ -14,7 +14,7 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * A key that exists while this process lives. If its lease is lost in an outage or a pause, or if
- * somebody deletes the key, it is written again. After a crash, it disappears within the TTL.
+ * another client deletes the key, it is written again. After a crash, it disappears within the TTL.
  * Thread-safe.
  *
  * <p>A registration is not exclusive. If two processes register one key, the later value stays
@@ -63,7 +63,7 @@ public final class Registration implements AutoCloseable {
             client.lockQueue()
                     .awaitEvent(put.getKey(), Event.EventType.DELETE, header.getRevision());
             owner = null;
-            // Somebody may delete the key each time that it appears.
+            // Another client may delete the key each time that it appears.
             LockSupport.parkNanos(backoff.nextDelayNanos(System.nanoTime()));
         }
     }

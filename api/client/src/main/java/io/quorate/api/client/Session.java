@@ -87,8 +87,8 @@ public final class Session implements AutoCloseable {
     }
 
     /**
-     * Runs an action once the session is lost, on a thread of its own. Closing the client is a
-     * loss, and closing the session is not.
+     * Runs an action once the session is lost, on a dedicated thread. Closing the client is a loss,
+     * and closing the session is not.
      */
     public void onLoss(Runnable action) {
         var unused =

@@ -23,8 +23,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Competes for a lock or an election, with a lease of its own. It uses the client's queue, with
- * etcd's rule that every key under {@code NAME/} counts.
+ * Competes for a lock or an election, with its own lease. It uses the client's queue, with etcd's
+ * rule that every key under {@code NAME/} counts.
  *
  * <p>Confined to the command's thread, except that the signal handler calls {@link #cancel}.
  */
