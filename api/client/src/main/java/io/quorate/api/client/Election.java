@@ -31,7 +31,8 @@ public final class Election implements AutoCloseable {
          * <p>Returning or throwing gives up the leadership, and the candidate then queues again.
          * The next term of this candidate starts only after this one's task has ended.
          *
-         * @param term fences the writes of this term; the election releases it
+         * @param term fences the writes of this term. They still work while a closed election waits
+         *     for the task. Closing the term interrupts the task
          */
         void run(FencedLock term) throws Exception;
     }
@@ -72,6 +73,7 @@ public final class Election implements AutoCloseable {
 
     private void campaignAndLead() {
         FencedLock term = new LockAttempt(client, null, name).campaign(value, worker::markWorking);
+        term.lend();
         var ended = new CompletableFuture<Void>();
         try {
             Thread thread =
@@ -88,8 +90,15 @@ public final class Election implements AutoCloseable {
             term.abdicate();
             // A task that ignores the interrupt delays its successor no longer than a crash would.
             Futures.awaitUninterruptibly(ended, client.config().sessionTtl());
+            if (!ended.isDone()) {
+                LOG.log(
+                        System.Logger.Level.WARNING,
+                        "the task of the election \""
+                                + name
+                                + "\" has ignored its interrupt; handing over anyway");
+            }
             try {
-                term.close();
+                term.release();
             } catch (LockLostException e) {
                 // The task has been interrupted.
             }

@@ -33,7 +33,7 @@ public final class ElectionClient {
      */
     public CampaignResponse campaign(ByteString name, long leaseId, ByteString value) {
         long lease = LockClient.leaseOrDefault(client, leaseId);
-        LockQueue.Entry entry = client.lockQueue().join(name, lease, value, true);
+        LockQueue.Entry entry = client.lockQueue().join(name, lease, value, 0);
         return CampaignResponse.newBuilder()
                 .setHeader(LockClient.awaitTurn(entry, lease, client))
                 .setLeader(

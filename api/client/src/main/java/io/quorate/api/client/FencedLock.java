@@ -24,6 +24,7 @@ public final class FencedLock implements AutoCloseable {
     private final LockQueue.Entry entry;
     private final Runnable leaveSession;
     private final AtomicBoolean closed = new AtomicBoolean();
+    private volatile boolean lent;
 
     FencedLock(
             Client client,
@@ -87,7 +88,8 @@ public final class FencedLock implements AutoCloseable {
     }
 
     private TxnResponse commit(TxnRequest request) {
-        if (!isHeld()) throw lostException();
+        // The task of an election that is being closed may still save its state.
+        if (closed.get() || !session.isAlive()) throw lostException();
         var fenced = entry.ifOwned().addSuccess(RequestOp.newBuilder().setRequestTxn(request));
         TxnResponse response = client.kv().txn(fenced.build());
         if (!response.getSucceeded()) {
@@ -104,7 +106,12 @@ public final class FencedLock implements AutoCloseable {
                 name, session.isAlive() ? entry.lost().getNow(null) : session.endReason());
     }
 
-    /** Reports a loss to the holder, but keeps the key until {@link #close}. */
+    /** Makes {@link #close} only {@linkplain #abdicate ask} the holder to stop. */
+    void lend() {
+        lent = true;
+    }
+
+    /** Reports a loss to the holder, but keeps the key until {@link #release}. */
     void abdicate() {
         entry.fail(
                 new RequestFailedException(
@@ -121,6 +128,11 @@ public final class FencedLock implements AutoCloseable {
      */
     @Override
     public void close() {
+        if (lent) abdicate();
+        else release();
+    }
+
+    void release() {
         if (!closed.compareAndSet(false, true)) return;
         boolean wasLost = isLost();
         leaveSession.run();

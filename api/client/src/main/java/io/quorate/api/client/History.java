@@ -46,7 +46,7 @@ final class History {
         }
     }
 
-    private synchronized long highestRevision() {
+    synchronized long highestRevision() {
         return highestRevision;
     }
 }

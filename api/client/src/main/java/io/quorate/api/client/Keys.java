@@ -1,5 +1,7 @@
 package io.quorate.api.client;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.protobuf.ByteString;
 
 import io.quorate.api.client.rpc.KeyPrefix;
@@ -12,7 +14,7 @@ public final class Keys {
 
     /** Returns the UTF-8 encoding of a string. */
     public static ByteString of(String text) {
-        return ByteString.copyFromUtf8(text);
+        return ByteString.copyFromUtf8(requireNonNull(text, "a key or a value is null"));
     }
 
     /**

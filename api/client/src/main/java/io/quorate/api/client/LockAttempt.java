@@ -1,5 +1,7 @@
 package io.quorate.api.client;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.protobuf.ByteString;
 
 import io.grpc.Deadline;
@@ -40,7 +42,9 @@ final class LockAttempt {
     }
 
     static String checkName(String name) {
-        if (name.isEmpty()) throw new IllegalArgumentException("the name must not be empty");
+        if (requireNonNull(name, "name").isEmpty()) {
+            throw new IllegalArgumentException("the name must not be empty");
+        }
         return name;
     }
 
@@ -98,7 +102,8 @@ final class LockAttempt {
     private Optional<FencedLock> queue(Session session) {
         if (!session.isAlive()) throw session.endReason();
         LockQueue.Entry entry =
-                client.lockQueue().join(Keys.of(name), session.leaseId(), value, false);
+                client.lockQueue()
+                        .join(Keys.of(name), session.leaseId(), value, session.highestRevision());
         Runnable leaveSession = session.whenEnded(entry::fail);
         boolean acquired = false;
         try {

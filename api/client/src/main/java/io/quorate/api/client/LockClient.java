@@ -47,7 +47,7 @@ public final class LockClient {
      */
     public LockResponse lock(ByteString name, long leaseId) {
         long lease = leaseOrDefault(client, leaseId);
-        LockQueue.Entry entry = client.lockQueue().join(name, lease, ByteString.EMPTY, true);
+        LockQueue.Entry entry = client.lockQueue().join(name, lease, ByteString.EMPTY, 0);
         return LockResponse.newBuilder()
                 .setHeader(awaitTurn(entry, lease, client))
                 .setKey(entry.key())

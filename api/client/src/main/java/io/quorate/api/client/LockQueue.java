@@ -92,10 +92,11 @@ final class LockQueue {
     /**
      * Joins the queue of a name. Does not wait for a response.
      *
-     * @param waitsForAnyKey whether every key under {@code NAME/} counts, as in etcd. That includes
-     *     data, and the keys of the lock {@code NAME/OTHER}
+     * @param knownRevision the highest revision that the lease's session has seen. 0 follows etcd's
+     *     rules: any existing key of the lease is adopted, and every key under {@code NAME/} is
+     *     waited for, including data and the keys of the lock {@code NAME/OTHER}
      */
-    Entry join(ByteString name, long lease, ByteString value, boolean waitsForAnyKey) {
+    Entry join(ByteString name, long lease, ByteString value, long knownRevision) {
         if (Thread.currentThread().isInterrupted()) {
             throw new RequestFailedException(Statuses.INTERRUPTED);
         }
@@ -104,7 +105,7 @@ final class LockQueue {
             ByteString key =
                     prefix.concat(Keys.of(Long.toString(lease, 16) + (i == 0 ? "" : "-" + i)));
             if (entriesByKey.containsKey(key)) continue;
-            var entry = new Entry(prefix, key, lease, value, waitsForAnyKey);
+            var entry = new Entry(prefix, key, lease, value, knownRevision);
             if (entriesByKey.putIfAbsent(key, entry) == null) {
                 entry.start();
                 return entry;
@@ -198,6 +199,7 @@ final class LockQueue {
         private final ByteString key;
         private final long lease;
         private final ByteString value;
+        private final long knownRevision;
         private final boolean waitsForAnyKey;
         private final RetryingUnaryCall<TxnRequest, TxnResponse> write;
 
@@ -226,8 +228,9 @@ final class LockQueue {
                 ByteString key,
                 long lease,
                 ByteString value,
-                boolean waitsForAnyKey) {
-            this.waitsForAnyKey = waitsForAnyKey;
+                long knownRevision) {
+            this.knownRevision = knownRevision;
+            this.waitsForAnyKey = knownRevision == 0;
             this.prefix = prefix;
             this.key = key;
             this.lease = lease;
@@ -325,6 +328,8 @@ final class LockQueue {
         }
 
         private void adopt(KeyValue existing) {
+            // A restore can revive a released key, whose fencing token is outdated. It is replaced.
+            if (createRevision <= knownRevision) throw keyDeleted();
             if (!existing.getValue().equals(value) || existing.getLease() != lease) {
                 persistently(ifCreatedAt(key, createRevision).addSuccess(put())).execute();
             }

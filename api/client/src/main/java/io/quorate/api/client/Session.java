@@ -114,6 +114,11 @@ public final class Session implements AutoCloseable {
         return new LockAttempt(client, this, name).tryAcquire(timeout);
     }
 
+    /** Returns at least 1, even if a proxy has made up the headers. */
+    long highestRevision() {
+        return Math.max(1, history.highestRevision());
+    }
+
     Duration ttl() {
         return ttl;
     }

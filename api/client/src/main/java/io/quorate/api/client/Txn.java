@@ -16,7 +16,8 @@ import java.util.function.Function;
 /**
  * Builds an atomic transaction. If all conditions hold, the operations before {@link #otherwise}
  * are applied. If not, those after it are. A transaction may write each key only once, and by
- * default has at most 128 operations. Strings are encoded as UTF-8. Not thread-safe.
+ * default has at most 128 operations, or 126 if it is fenced. Strings are encoded as UTF-8. Not
+ * thread-safe.
  *
  * {@snippet :
  * boolean moved = client.kv().txn()

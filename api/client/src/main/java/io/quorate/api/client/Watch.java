@@ -192,8 +192,9 @@ public final class Watch implements AutoCloseable {
                 if (client.rpc().failsOver()) history.verify(header, client, request.getKey());
                 if (nextRevision == 0) nextRevision = header.getRevision() + 1;
                 connectionListener.accept(Math.max(1, header.getRevision()));
-                if (client.rpc().failsOver())
+                if (client.rpc().failsOver()) {
                     opened.whileIdle(PROGRESS_PERIOD, () -> opened.send(PROGRESS_REQUEST));
+                }
                 return opened;
             } catch (StatusRuntimeException e) {
                 opener.backOff(e, policy);

@@ -303,7 +303,66 @@ public abstract class CoordinationContract extends ContractBase {
         assertThrows(HistoryChangedException.class, () -> session.lock(name));
     }
 
+    @Test
+    void keyThatARestoreHasRevivedIsNotAdopted() {
+        Session session = client.session(Duration.ofSeconds(LONG_TTL));
+        String key = name + "/" + Long.toHexString(session.leaseId());
+        // With a bumped revision, the session sees a later revision than that of the revived key.
+        other.kv().put(key, "", session.leaseId());
+        FencedLock later = session.lock(name + "-later");
+        later.close();
+
+        try (FencedLock lock = session.lock(name)) {
+            assertTrue(lock.fencingToken() > later.fencingToken());
+            awaitQueue(1);
+        }
+    }
+
     // ---- Elections
+
+    @Test
+    void taskCanSaveItsStateWhileItsElectionIsClosed() throws Exception {
+        var started = new CountDownLatch(1);
+        Election election =
+                client.election(
+                        name,
+                        "a",
+                        term -> {
+                            try {
+                                started.countDown();
+                                new CountDownLatch(1).await();
+                            } catch (InterruptedException e) {
+                                term.txn().put(name, "checkpoint").commit();
+                            }
+                        });
+        started.await();
+        election.close();
+        assertTrue(other.kv().get(name).isPresent());
+    }
+
+    @Test
+    void taskThatClosesItsTermIsStoppedBeforeItsSuccessorStarts() throws Exception {
+        var events = new LinkedBlockingQueue<String>();
+        var queued = new CountDownLatch(1);
+        client.election(
+                name,
+                "a",
+                term -> {
+                    queued.await();
+                    events.add("a leads");
+                    try {
+                        term.close();
+                        new CountDownLatch(1).await();
+                    } finally {
+                        events.add("a stops");
+                    }
+                });
+        other.election(name, "b", reporting(events, "b"));
+        queued.countDown();
+        assertEquals(
+                List.of("a leads", "a stops", "b leads"),
+                List.of(events.take(), events.take(), events.take()));
+    }
 
     @Test
     void closingAnElectionStopsItsTaskAndThenHandsOver() throws Exception {
