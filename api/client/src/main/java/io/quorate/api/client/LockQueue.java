@@ -308,6 +308,8 @@ final class LockQueue {
                 createRevision = existing.getCreateRevision();
                 fork(() -> adopt(existing));
             }
+            // Like etcd's, the tools watch only the predecessor.
+            if (!rpc.failsOver()) return;
             Future<?> monitor = rpc.schedule(() -> fork(this::monitorKey), MONITOR_DELAY.toNanos());
             var unused = left.thenRun(() -> monitor.cancel(false));
         }
