@@ -80,8 +80,9 @@ public final class FencedLock implements AutoCloseable {
     }
 
     /**
-     * Starts to build a transaction that the cluster applies only while this lock is held. After a
-     * loss, its {@code commit} changes nothing and throws {@link LockLostException}.
+     * Starts to build a transaction that the cluster applies only while this lock's key exists.
+     * Once the key or the session is gone, its {@code commit} changes nothing and throws {@link
+     * LockLostException}.
      */
     public Txn txn() {
         return new Txn(this::commit);
@@ -121,7 +122,7 @@ public final class FencedLock implements AutoCloseable {
     /**
      * Releases the lock, and never affects a later holder. It ignores interrupts. During an outage,
      * it returns once the session is lost, and the release continues in the background. Only the
-     * first call has an effect.
+     * first call has an effect. For the term of an election, it only interrupts the task.
      *
      * @throws LockLostException if the lock had been lost before this call. Work that was not
      *     fenced may then have overlapped with that of another holder

@@ -46,7 +46,7 @@ import java.util.regex.Pattern;
  * be applied long after its connection has failed. Three rules make that harmless:
  *
  * <ol>
- *   <li>A key is written only if it is absent, and deleted only if it has a known create revision.
+ *   <li>A key is created only if it is absent, and changed only if it has a known create revision.
  *   <li>An entry reserves its key until that key is confirmed to be gone. Another entry with the
  *       same name and lease gets a suffix, so no two entries ever share a key.
  *   <li>If the write of a key was not answered, it can create the key again after the release. The
