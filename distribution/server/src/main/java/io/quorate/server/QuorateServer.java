@@ -5,9 +5,12 @@ import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.internal.Clients;
 import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.common.ConfigException;
+import io.quorate.api.proto.AlarmMember;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.server.LibraryVersions;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.offline.EmbeddedRestore;
+import io.quorate.engine.service.http.HealthChecks.Probe;
 import io.quorate.server.config.ConfigLoader;
 import io.quorate.server.internal.RunningServer;
 import io.quorate.spi.storage.StorageException;
@@ -19,6 +22,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -58,7 +63,7 @@ public final class QuorateServer implements AutoCloseable {
                 RunningServer.start(config, beforeServing.andThen(this::observe), events::close);
     }
 
-    /** Returns a builder with etcd's defaults. */
+    /** Returns a builder with etcd's defaults, except that the member compacts its history. */
     public static Builder builder() {
         return new Builder();
     }
@@ -73,7 +78,8 @@ public final class QuorateServer implements AutoCloseable {
 
     /**
      * Returns a new future that completes when the member first serves requests, which requires a
-     * quorum. It fails if the member stops before that.
+     * quorum. It fails if the member stops before that. A learner serves some requests too, so use
+     * {@link #readiness} for health checks and rolling updates.
      */
     public CompletableFuture<Void> ready() {
         return server.ready();
@@ -89,11 +95,63 @@ public final class QuorateServer implements AutoCloseable {
     }
 
     /**
-     * Returns whether the member is {@link #ready}, knows a leader and is not stopping. Never
-     * blocks.
+     * Runs the checks of {@code /readyz}. A ready member serves linearizable reads, votes or is a
+     * read replica, and is connected to every running voter. A rolling update must wait for this
+     * before it stops the next member.
+     *
+     * <p>As in etcd, a cluster-wide {@code NOSPACE} alarm does not make a member unready, because
+     * the recovery needs reads and deletions. Check the {@link #alarms} too.
+     *
+     * <p>Takes a round trip to the leader. If the member has lost its leader, it blocks for up to
+     * the request timeout, which is 7 seconds by default.
+     *
+     * @throws CancellationException if the thread is interrupted; it keeps that status
      */
-    public boolean isServing() {
-        return server.isRunning() && leadership().leaderId() != 0;
+    public Health readiness() {
+        return probe(Probe.READYZ);
+    }
+
+    /**
+     * Runs the check of {@code /livez}, which is a local read. It fails if the member has stopped
+     * or its disk is stalled. A member that waits for its peers is live, because a restart would
+     * not help it.
+     *
+     * @throws CancellationException if the thread is interrupted; it keeps that status
+     */
+    public Health liveness() {
+        return probe(Probe.LIVEZ);
+    }
+
+    private Health probe(Probe probe) {
+        Optional<String> failure = server.server().probe(probe);
+        return new Health(failure.isEmpty(), failure.orElse(""));
+    }
+
+    /**
+     * Returns the active alarms that this member knows of, or none while it does not run. Needs
+     * neither a quorum nor credentials. Under {@code NOSPACE}, writes that add data fail. Under
+     * {@code CORRUPT}, all writes fail.
+     *
+     * @throws CancellationException if the thread is interrupted; it keeps that status
+     */
+    public List<AlarmMember> alarms() {
+        return server.server().alarms().stream()
+                .map(alarm ->
+                        AlarmMember.newBuilder()
+                                .setMemberID(alarm.memberId())
+                                .setAlarmValue(alarm.type())
+                                .build())
+                .toList();
+    }
+
+    /**
+     * Returns the content of {@code /metrics}, in the Prometheus text format 0.0.4. Needs no port.
+     * It is empty once the member has begun to stop.
+     *
+     * @throws CancellationException if the thread is interrupted; it keeps that status
+     */
+    public String metrics() {
+        return server.server().metrics();
     }
 
     /** Returns the member's current view of the leader. Never blocks. */
@@ -109,13 +167,15 @@ public final class QuorateServer implements AutoCloseable {
     /**
      * Creates a client that calls this member without a socket, like etcd's {@code v3client}. Share
      * it among threads, and close it when done. Its requests wait until the member is ready, and
-     * pass the same authorization, admission, audit and limits as any other.
+     * pass the same authorization, admission, audit and limits as any other. They fail with {@code
+     * UNAVAILABLE} once the member has stopped, and with {@code FAILED_PRECONDITION} while
+     * automatic membership excludes this instance.
      *
      * @param config credentials, timeouts and size limits; its endpoints and TLS settings are
      *     ignored
      */
     public Client client(ClientConfig config) {
-        return Clients.over(new RpcClient(config, server.channel()));
+        return Clients.over(new RpcClient(config, server.server().channel()));
     }
 
     /**
@@ -144,6 +204,9 @@ public final class QuorateServer implements AutoCloseable {
      * variables are not read. Not thread-safe.
      */
     public static final class Builder {
+        /** More than eleven days of 1,000 writes a second. */
+        private static final long DEFAULT_REVISION_BUMP = 1_000_000_000;
+
         private final List<String> arguments = new ArrayList<>();
         private final List<Consumer<Leadership>> listeners = new ArrayList<>();
 
@@ -243,6 +306,44 @@ public final class QuorateServer implements AutoCloseable {
             try {
                 LibraryVersions.check();
                 return new QuorateServer(loadConfig(), _ -> {}, listeners);
+            } catch (ConfigException | StorageException e) {
+                throw new IllegalStateException(e.getMessage(), e);
+            }
+        }
+
+        /** Calls {@link #restore(Path, long)} with a revision bump of one billion. */
+        public void restore(Path snapshot) {
+            restore(snapshot, DEFAULT_REVISION_BUMP);
+        }
+
+        /**
+         * Creates this member's data directory from a snapshot, like {@code etcdutl snapshot
+         * restore}. Blocks until the data is durable. Afterwards, call {@link #start}.
+         *
+         * <p>The result is a member of a new cluster. Its members are those of {@code
+         * initial-cluster}, or the desired voters of automatic membership. Restore each of them
+         * with the same snapshot, the same bump and this method. Members that were restored
+         * differently get different cluster IDs, and refuse each other.
+         *
+         * @param snapshot a file from {@link io.quorate.api.client.MaintenanceClient#saveSnapshot}
+         *     or {@code etcdctl snapshot save}
+         * @param revisionBump added to the snapshot's revision, whose history is compacted. It must
+         *     exceed the number of revisions since the snapshot, so that fencing tokens keep
+         *     rising. That includes the bumps of earlier restores since the snapshot
+         * @throws IllegalArgumentException if a flag is invalid, or the bump is not positive
+         * @throws IllegalStateException if the data directory is not empty, the members are not
+         *     known, the snapshot is missing or corrupt, or the data cannot be written. Existing
+         *     data is never changed, and a failed restore can be repeated
+         */
+        public void restore(Path snapshot, long revisionBump) {
+            Objects.requireNonNull(snapshot, "snapshot");
+            if (revisionBump <= 0) {
+                throw new IllegalArgumentException(
+                        "the revision bump must be positive, but is " + revisionBump);
+            }
+            try {
+                LibraryVersions.check();
+                EmbeddedRestore.run(loadConfig(), snapshot, revisionBump);
             } catch (ConfigException | StorageException e) {
                 throw new IllegalStateException(e.getMessage(), e);
             }

@@ -46,9 +46,19 @@ class BuilderTest {
         assertEquals(Duration.ofSeconds(3), config.get(ELECTION_TIMEOUT));
         assertEquals(Duration.ofMinutes(10), config.get(AUTH_TOKEN_TTL));
         assertEquals(
-                new AutoCompaction.Periodic(Duration.ofMinutes(90)),
+                new AutoCompaction.Bounded(new AutoCompaction.Periodic(Duration.ofMinutes(90))),
                 config.get(AUTO_COMPACTION_RETENTION));
         assertEquals(Duration.ofNanos(1500), valueOf("grpc-keepalive-timeout"));
+    }
+
+    @Test
+    void memberCompactsUnlessThatIsChanged() {
+        var hour = new AutoCompaction.Periodic(Duration.ofHours(1));
+        assertEquals(new AutoCompaction.Bounded(hour), valueOf("auto-compaction-retention"));
+        builder.set("auto-compaction-mode", "periodic");
+        assertEquals(hour, valueOf("auto-compaction-retention"));
+        builder.set("auto-compaction-retention", 0);
+        assertEquals(new AutoCompaction.Off(), valueOf("auto-compaction-retention"));
     }
 
     @Test

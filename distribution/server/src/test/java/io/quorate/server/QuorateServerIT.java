@@ -5,67 +5,50 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Client;
-import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.client.FencedLock;
+import io.quorate.api.client.Watch;
+import io.quorate.api.client.internal.Clients;
+import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.engine.node.Node;
+import io.quorate.engine.server.ManagedServer;
+import io.quorate.engine.server.Server;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.service.http.HealthChecks.Probe;
 import io.quorate.server.config.ConfigLoader;
+import io.quorate.testing.Wait;
 
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.IOException;
-import java.net.BindException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.stream.Stream;
 
-/** Runs members without client ports, on the only backend and transport among the dependencies. */
-class QuorateServerIT {
-    private static final ClientConfig CLIENT =
-            ClientConfig.builder()
-                    .connectTimeout(Duration.ofMinutes(1))
-                    .callTimeout(Duration.ofMinutes(1))
-                    .build();
-
-    /** Below the ephemeral range, and those of the tests of other modules. */
-    private static int nextPort = 9200;
-
-    @TempDir Path directory;
-    private final List<String> peerUrls =
-            Stream.generate(QuorateServerIT::freeUrl).limit(3).toList();
-    private final List<QuorateServer> servers = new ArrayList<>();
-
-    @AfterEach
-    void closeServers() {
-        servers.forEach(QuorateServer::closeWithoutLeadershipTransfer);
-    }
-
+/** Starts and stops members. */
+class QuorateServerIT extends MemberTestBase {
     @Test
     void builderRestartsMemberWithItsData() {
         QuorateServer.Builder builder = member(0);
         QuorateServer first = start(builder);
         put(first, "value");
         first.ready().join();
-        assertTrue(first.isServing() && first.leadership().isLeader());
+        assertTrue(first.readiness().ok() && first.leadership().isLeader());
 
         first.close();
 
         assertTrue(first.terminated().isDone());
-        assertFalse(first.isServing() || first.leadership().isLeader());
+        assertFalse(first.readiness().ok() || first.leadership().isLeader());
         assertEquals("value", get(start(builder)));
     }
 
@@ -186,72 +169,67 @@ class QuorateServerIT {
     @Test
     @Tag("ci")
     void automaticMembershipNeedsNoClientPort() throws IOException {
-        Path secret = Files.writeString(directory.resolve("secret"), "s".repeat(32));
-        String pattern = peerUrls.getFirst().replace(".1:", ".1{ordinal}:");
-        String url = pattern.replace("{ordinal}", "0");
-        QuorateServer.Builder builder =
-                member(0)
-                        .set("name", "etcd-0")
-                        .set("listen-peer-urls", url)
-                        .set("initial-advertise-peer-urls", url)
-                        .set("membership-secret-file", secret)
-                        .set("discovery-plugin", "auto")
-                        .set("discovery-setting", "auto.peer-url=" + pattern)
-                        .set("discovery-setting", "auto.size=1");
+        resize(1);
+        QuorateServer.Builder builder = automaticMember(0);
         put(start(builder), "value");
         servers.getFirst().close();
         assertEquals("value", get(start(builder)));
     }
 
-    private String[] flags(int index) {
-        return new String[] {
-            "--name=m" + index,
-            "--data-dir=" + directory.resolve("m" + index),
-            "--listen-client-urls=none",
-            "--election-timeout=5000",
-            "--listen-peer-urls=" + peerUrls.get(index),
-            "--initial-advertise-peer-urls=" + peerUrls.get(index)
-        };
-    }
+    @Test
+    @Tag("ci")
+    void callsOfRemovedInstanceFailUntilItIsDesiredAgain() throws IOException {
+        resize(2);
+        start(automaticMember(0));
+        QuorateServer surplus = start(automaticMember(1));
+        try (Client client = surplus.client()) {
+            FencedLock lock = client.lock("held");
+            Watch watch = client.watch("key");
 
-    private QuorateServer.Builder member(int index) {
-        return QuorateServer.builder().flags(flags(index));
-    }
+            resize(1);
 
-    private QuorateServer.Builder clusterMember(int index) {
-        return member(index)
-                .set("initial-cluster", "m0=%s,m1=%s,m2=%s".formatted(peerUrls.toArray()));
-    }
+            for (Executable call :
+                    List.<Executable>of(
+                            watch::next,
+                            () -> client.kv().put("key", "value"),
+                            () -> client.kv().get("key"),
+                            () -> client.lock("other"))) {
+                var failure = assertThrows(StatusRuntimeException.class, call);
+                assertEquals(Status.Code.FAILED_PRECONDITION, failure.getStatus().getCode());
+                assertTrue(failure.getMessage().contains("desired members"), failure::toString);
+            }
+            Wait.until(() -> !lock.isHeld());
+            assertTrue(surplus.readiness().reason().contains("not among the 1 desired members"));
+            assertTrue(surplus.liveness().ok());
 
-    private QuorateServer start(QuorateServer.Builder builder) {
-        servers.add(builder.start());
-        return servers.getLast();
-    }
+            resize(2);
 
-    private static void put(QuorateServer server, String value) {
-        try (Client client = server.client(CLIENT)) {
-            client.kv().put("key", value);
+            awaitReadiness(surplus);
+            client.kv().put("key", "value");
         }
     }
 
-    private static String get(QuorateServer server) {
-        try (Client client = server.client(CLIENT)) {
-            return client.kv().get("key").orElseThrow().getValue().toStringUtf8();
+    @Test
+    @Tag("ci")
+    void concurrentCloseWaitsForTheFirst() throws Exception {
+        resize(1);
+        ServerConfig config = automaticMember(0).loadConfig();
+        Server server = ManagedServer.start(config, _ -> {});
+        var hasTerminated = new CompletableFuture<Boolean>();
+        try (Client client = Clients.over(new RpcClient(CLIENT, server.channel()))) {
+            // The session's renewals keep the first close in its grace period.
+            var _ = client.session(Duration.ofMinutes(5));
+            Thread.ofPlatform().start(server::close);
+            Wait.until(() -> !server.probe(Probe.LIVEZ).isEmpty());
+            Thread second =
+                    Thread.ofPlatform()
+                            .start(() -> {
+                                server.close();
+                                hasTerminated.complete(server.terminated().isDone());
+                            });
+            Wait.until(() -> second.getState() != Thread.State.RUNNABLE);
         }
-    }
-
-    private static void assertFails(Class<? extends Throwable> type, String text, Executable call) {
-        String message = assertThrows(type, call).getMessage();
-        assertTrue(message.contains(text), message);
-    }
-
-    private static String freeUrl() {
-        try (var socket = new ServerSocket(nextPort++, 1, InetAddress.getLoopbackAddress())) {
-            return "http://127.0.0.1:" + socket.getLocalPort();
-        } catch (BindException e) {
-            return freeUrl();
-        } catch (IOException e) {
-            throw new AssertionError(e);
-        }
+        assertTrue(hasTerminated.join());
+        put(start(automaticMember(0)), "value");
     }
 }

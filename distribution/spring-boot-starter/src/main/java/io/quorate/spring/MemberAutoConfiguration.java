@@ -14,6 +14,7 @@ import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.LivenessState;
 import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.health.application.LivenessStateHealthIndicator;
 import org.springframework.boot.health.application.ReadinessStateHealthIndicator;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
@@ -81,14 +82,28 @@ final class MemberAutoConfiguration {
 
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(HealthIndicator.class)
-    static final class Readiness {
+    static final class Probes {
         /** Takes the place of Spring Boot's indicator, the only one in the readiness probe. */
         @Bean
         @ConditionalOnMissingBean(name = "readinessStateHealthIndicator")
         HealthIndicator readinessStateHealthIndicator(
                 ApplicationAvailability application, QuorateServer member) {
             var standard = new ReadinessStateHealthIndicator(application);
-            return () -> member.isServing() ? standard.health() : Health.outOfService().build();
+            return () -> combine(member.readiness(), standard, Health.outOfService());
+        }
+
+        @Bean
+        @ConditionalOnMissingBean(name = "livenessStateHealthIndicator")
+        HealthIndicator livenessStateHealthIndicator(
+                ApplicationAvailability application, QuorateServer member) {
+            var standard = new LivenessStateHealthIndicator(application);
+            return () -> combine(member.liveness(), standard, Health.down());
+        }
+
+        private static Health combine(
+                io.quorate.server.Health member, HealthIndicator standard, Health.Builder failed) {
+            if (member.ok()) return standard.health();
+            return failed.withDetail("reason", member.reason()).build();
         }
     }
 

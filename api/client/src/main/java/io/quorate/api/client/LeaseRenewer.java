@@ -208,9 +208,13 @@ final class LeaseRenewer implements AutoCloseable {
         }
     }
 
-    /** An error that the client does not know is retried, because the deadline limits that. */
+    /**
+     * An error that the client does not know is retried, because the deadline limits that. A
+     * refused client cannot release its locks, so its leases must expire even if it is readmitted.
+     */
     private boolean isFinal(Status status) {
         return rpc.isClosed()
+                || rpc.isRefused()
                 || (REFUSALS.contains(status.getCode())
                         && !rpc.isRetryable(status, RetryPolicy.PERSISTENT));
     }

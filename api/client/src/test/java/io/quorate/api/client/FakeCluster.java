@@ -160,7 +160,8 @@ public final class FakeCluster implements AutoCloseable {
                     new InProcessServer(
                             grpc, (method, request, headers) -> request instanceof RangeRequest);
             channelsByEndpoint.put(
-                    endpoint(), new InProcessChannel(() -> Optional.of(local), () -> false));
+                    endpoint(),
+                    new InProcessChannel(() -> Optional.of(local), () -> false, Optional::empty));
         }
 
         /** Ends and rejects the RPCs that require a leader, like a member that is cut off. */

@@ -23,6 +23,11 @@ public final class ServerMember implements RunningMember {
      */
     public ServerMember(List<Map.Entry<String, Object>> flags) {
         QuorateServer.Builder builder = QuorateServer.builder();
+        // A test server stands in for etcd, which does not compact by default. Flags would override
+        // a configuration file.
+        if (flags.stream().noneMatch(flag -> flag.getKey().equals("config-file"))) {
+            builder.set("auto-compaction-mode", "periodic").set("auto-compaction-retention", 0);
+        }
         flags.forEach(flag -> set(builder, flag.getKey(), flag.getValue()));
         this.server = builder.start();
         this.terminated = server.terminated();

@@ -1,5 +1,7 @@
 package io.quorate.server.config;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.AUTO_COMPACTION_MODE;
+import static io.quorate.engine.node.settings.ClusteringSettings.AUTO_COMPACTION_RETENTION;
 import static io.quorate.engine.node.settings.MemberSettings.CONFIG_FILE;
 import static io.quorate.engine.node.settings.PluginSettings.STORAGE_LOG;
 import static io.quorate.engine.node.settings.PluginSettings.STORAGE_STATE;
@@ -43,7 +45,7 @@ public record ConfigLoader(
             throw new ConfigException("--help is not a setting; see docs/reference/flags.md");
         }
         return new ConfigLoader(Map.of(), Optional.empty(), new ApplicationLog(), true)
-                .load(arguments, parsed.withDefaults(soleProviders()));
+                .load(arguments, parsed.withDefaults(embeddedDefaults()));
     }
 
     private static Arguments parse(Configuration base, List<String> arguments) {
@@ -52,6 +54,14 @@ public record ConfigLoader(
         } catch (UsageException e) {
             throw new ConfigException(Redaction.maskUrlCredentials(e.getMessage()));
         }
+    }
+
+    /** An application has no operator who would compact its member. */
+    private static Map<Setting<?>, String> embeddedDefaults() {
+        Map<Setting<?>, String> defaults = new HashMap<>(soleProviders());
+        defaults.put(AUTO_COMPACTION_MODE, "bounded");
+        defaults.put(AUTO_COMPACTION_RETENTION, "1h");
+        return defaults;
     }
 
     /**

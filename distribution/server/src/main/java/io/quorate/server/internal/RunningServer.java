@@ -1,13 +1,11 @@
 package io.quorate.server.internal;
 
-import io.quorate.api.http.grpc.server.InProcessChannel;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.server.ManagedServer;
 import io.quorate.engine.server.Server;
 import io.quorate.engine.server.config.ServerConfig;
 
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
 import java.util.function.Consumer;
 
 /**
@@ -16,14 +14,13 @@ import java.util.function.Consumer;
  */
 public final class RunningServer implements AutoCloseable {
     private final Server server;
-    private final CompletableFuture<Void> ready;
-    private final CompletableFuture<Void> terminated = new CompletableFuture<>();
-
-    private volatile boolean stopping;
+    private final CompletableFuture<Void> released = new CompletableFuture<>();
+    private final Milestone ready;
+    private final Milestone terminated = new Milestone(released);
 
     private RunningServer(Server server) {
         this.server = server;
-        this.ready = server.ready();
+        this.ready = new Milestone(server.ready());
     }
 
     /**
@@ -51,7 +48,6 @@ public final class RunningServer implements AutoCloseable {
 
     private void awaitTermination(boolean embedded, Runnable afterStop) {
         Throwable failure = server.terminated().handle((_, thrown) -> thrown).join();
-        stopping = true;
         try {
             try {
                 // bin/etcd halts instead.
@@ -62,46 +58,29 @@ public final class RunningServer implements AutoCloseable {
         } catch (RuntimeException | Error e) {
             if (failure == null) failure = e;
         }
-        if (failure == null) terminated.complete(null);
-        else terminated.completeExceptionally(failure);
+        if (failure == null) released.complete(null);
+        else released.completeExceptionally(failure);
     }
 
     /** Returns a new future that completes when the member first serves requests. */
     public CompletableFuture<Void> ready() {
-        return isolate(ready);
+        return ready.future();
     }
 
     /** Returns a new future that completes when the member has stopped, or fails with its error. */
     public CompletableFuture<Void> terminated() {
-        return isolate(terminated);
+        return terminated.future();
     }
 
-    /**
-     * Returns a copy whose stages delay neither the completing thread nor those of other copies.
-     */
-    private static CompletableFuture<Void> isolate(CompletableFuture<Void> future) {
-        return future.isDone()
-                ? future.copy()
-                : future.whenCompleteAsync(
-                        (_, _) -> {},
-                        Thread.ofPlatform().daemon(false).name("quorate-callback")::start);
-    }
-
-    /** Returns whether the member has become ready and is not stopping. Never blocks. */
-    public boolean isRunning() {
-        return ready.state() == Future.State.SUCCESS && !stopping;
-    }
-
-    /** Returns the channel for clients in this process. */
-    public InProcessChannel channel() {
-        return server.channel();
+    /** Returns the server, for its channel and its status. Use {@link #close} to stop it. */
+    public Server server() {
+        return server;
     }
 
     /** Stops the member gracefully, and waits until it has {@link #terminated}. Idempotent. */
     @Override
     public void close() {
-        stopping = true;
         server.close();
-        terminated.exceptionally(_ -> null).join();
+        released.exceptionally(_ -> null).join();
     }
 }

@@ -10,6 +10,7 @@ import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.grpc.server.InProcessChannel;
 import io.quorate.api.http.server.HttpListener;
+import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.lifecycle.ServerLifecycle;
@@ -17,15 +18,21 @@ import io.quorate.engine.server.network.ClientListeners;
 import io.quorate.engine.server.process.ResourceLimits;
 import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.engine.server.storage.MemberLock;
+import io.quorate.engine.service.http.HealthChecks;
+import io.quorate.engine.service.http.HealthChecks.Probe;
+import io.quorate.engine.state.model.Alarm;
 import io.quorate.spi.storage.StorageException;
 
 import org.jspecify.annotations.Nullable;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * An embeddable cluster member. {@link Startup} opens its storage, Raft node, services and
@@ -42,6 +49,8 @@ public final class EtcdServer implements Server {
     private final CloseStack resources;
     private final Node node;
     private final ClientListeners clientListeners;
+    private final HealthChecks health;
+    private final MetricRegistry metrics;
 
     /** Takes ownership of a member's running parts. */
     EtcdServer(
@@ -49,12 +58,16 @@ public final class EtcdServer implements Server {
             ServerLifecycle lifecycle,
             CloseStack resources,
             Node node,
-            ClientListeners clientListeners) {
+            ClientListeners clientListeners,
+            HealthChecks health,
+            MetricRegistry metrics) {
         this.config = config;
         this.lifecycle = lifecycle;
         this.resources = resources;
         this.node = node;
         this.clientListeners = clientListeners;
+        this.health = health;
+        this.metrics = metrics;
     }
 
     /**
@@ -130,6 +143,52 @@ public final class EtcdServer implements Server {
         return lifecycle.terminated().copy();
     }
 
+    @Override
+    public Optional<String> probe(Probe probe) {
+        return inspect(() -> health.failure(probe)).orElseGet(lifecycle::stopReason);
+    }
+
+    @Override
+    public List<Alarm> alarms() {
+        return inspect(node.maintenance()::alarms).orElse(List.of());
+    }
+
+    @Override
+    public String metrics() {
+        return inspect(metrics::toText).orElse("");
+    }
+
+    /**
+     * Runs a query for the application, and returns its result unless the member has begun to stop.
+     * The query gets a thread of the member, because an interrupt would close the member's files.
+     *
+     * @throws CancellationException if the calling thread is interrupted; it keeps that status
+     */
+    private <T> Optional<T> inspect(Supplier<T> query) {
+        if (isStopped()) return Optional.empty();
+        var task = new FutureTask<>(query::get);
+        scope.startThread("inspect-member", task);
+        try {
+            return Optional.of(task.get());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new CancellationException("interrupted while waiting for the member");
+        } catch (ExecutionException e) {
+            if (isStopped()) return Optional.empty();
+            throw new IllegalStateException("cannot inspect the member", e.getCause());
+        }
+    }
+
+    /** Returns whether the member has become ready, even if it has stopped since. */
+    boolean hasServed() {
+        return lifecycle.hasServed();
+    }
+
+    /** Returns whether the member has begun to stop, or has failed. */
+    boolean isStopped() {
+        return lifecycle.stopReason().isPresent();
+    }
+
     /** Returns whether the member has been removed from the cluster, after which it closes. */
     boolean isRemoved() {
         return lifecycle.isRemoved();
@@ -188,10 +247,10 @@ public final class EtcdServer implements Server {
     }
 
     private void serveClients(Optional<RootAccount> root, Consumer<Node> beforeServing) {
-        BooleanSupplier stopped = () -> lifecycle.isClosing() || lifecycle.terminated().isDone();
         try {
             if (root.isPresent()
-                    && !root.get().enableAuth(node.auth()::state, node.kv()::propose, stopped)) {
+                    && !root.get()
+                            .enableAuth(node.auth()::state, node.kv()::propose, this::isStopped)) {
                 return;
             }
             beforeServing.accept(node);

@@ -30,12 +30,15 @@ import io.quorate.engine.server.automation.StoredBackups;
 import io.quorate.engine.server.bootstrap.MembershipDiscovery;
 import io.quorate.engine.server.config.DiscoverySelection;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.lifecycle.ServerLifecycle;
 import io.quorate.engine.server.network.ServerTls;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.process.ResourceLimits;
 import io.quorate.engine.server.storage.DataDirectory;
 import io.quorate.engine.server.storage.MemberLayout;
+import io.quorate.engine.service.http.HealthChecks.Probe;
 import io.quorate.engine.state.compat.UnsupportedEntryException;
+import io.quorate.engine.state.model.Alarm;
 import io.quorate.spi.discovery.DesiredMembership;
 import io.quorate.spi.discovery.DiscoveryException;
 import io.quorate.spi.discovery.MembershipSource;
@@ -85,6 +88,9 @@ public final class ManagedServer implements Server {
     private final AtomicBoolean closing = new AtomicBoolean();
 
     private volatile @Nullable EtcdServer current;
+
+    /** Whether the last member was removed from the cluster after this process had served. */
+    private volatile boolean removed;
 
     // Used only by the membership thread.
     private @Nullable Progress lastProgress;
@@ -229,7 +235,56 @@ public final class ManagedServer implements Server {
     public InProcessChannel channel() {
         return new InProcessChannel(
                 () -> Optional.ofNullable(current).flatMap(s -> s.channel().server().get()),
-                () -> closing.get() || terminated.isDone());
+                () -> stopReason().isPresent(),
+                () -> stopReason().or(this::exclusionReason));
+    }
+
+    private Optional<String> stopReason() {
+        if (terminated.state() == Future.State.FAILED) {
+            return Optional.of(ServerLifecycle.failureReason(terminated.exceptionNow()));
+        }
+        return closing.get() ? Optional.of(ServerLifecycle.STOPPED) : Optional.empty();
+    }
+
+    /**
+     * Returns why this process has no member and must not expect one. The callers of a process that
+     * is joining its cluster wait instead.
+     */
+    private Optional<String> exclusionReason() {
+        if (current != null) return Optional.empty();
+        Progress now = progress.current();
+        if (removed) {
+            return Optional.of("this instance was removed from the cluster: " + now.description());
+        }
+        return now.activity() == Activity.NOT_DESIRED
+                ? Optional.of("this instance is not a member of the cluster: " + now.description())
+                : Optional.empty();
+    }
+
+    /** Returns the member, unless it has begun to stop. Another one can take its place. */
+    private Optional<EtcdServer> running() {
+        return Optional.ofNullable(current).filter(server -> !server.isStopped());
+    }
+
+    @Override
+    public Optional<String> probe(Probe probe) {
+        Optional<EtcdServer> member = running();
+        if (member.isPresent()) {
+            Optional<String> failure = member.get().probe(probe);
+            if (!member.get().isStopped()) return failure;
+        }
+        return stopReason().or(() -> standby.failure(probe));
+    }
+
+    @Override
+    public List<Alarm> alarms() {
+        return running().map(EtcdServer::alarms).orElse(List.of());
+    }
+
+    @Override
+    public String metrics() {
+        if (stopReason().isPresent()) return "";
+        return running().map(EtcdServer::metrics).orElseGet(standby::metrics);
     }
 
     @Override
@@ -247,7 +302,7 @@ public final class ManagedServer implements Server {
      * An embedded server interrupts them, and waits.
      */
     @Override
-    public void close() {
+    public synchronized void close() {
         if (!closing.compareAndSet(false, true)) return;
         try {
             EtcdServer server = current;
@@ -318,7 +373,10 @@ public final class ManagedServer implements Server {
             if (!config.get(REPLICA) && !desired.peerUrls().contains(peerUrl)) requireSamePeerUrl();
             var statuses = askPeers(Optional.of(desired));
             var replicas = exchange.poll(controller.replicasToAsk(desired), controller.request());
+            // The step that stops a removed member does not report what the process waits for.
+            boolean wasRemoved = controller.isRemoved();
             if (!closing.get()) controller.step(desired, statuses, replicas);
+            removed = wasRemoved && controller.isRemoved() && ready.isDone();
         }
 
         private Map<String, PeerStatus> askPeers(Optional<DesiredMembership> desired) {
@@ -408,7 +466,7 @@ public final class ManagedServer implements Server {
 
         @Override
         public boolean isReady() {
-            return server.ready().state() == Future.State.SUCCESS;
+            return server.hasServed();
         }
 
         @Override

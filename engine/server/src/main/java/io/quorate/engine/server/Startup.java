@@ -70,6 +70,7 @@ import io.quorate.engine.server.storage.StartupDefragmenter;
 import io.quorate.engine.server.storage.StoragePluginCheck;
 import io.quorate.engine.server.storage.Stores;
 import io.quorate.engine.server.takeover.Takeover;
+import io.quorate.engine.service.http.HealthChecks;
 import io.quorate.engine.service.http.HttpRoutes;
 import io.quorate.engine.service.pipeline.Pipeline;
 import io.quorate.engine.service.policy.RequestPolicies;
@@ -222,6 +223,7 @@ final class Startup {
                         node.api(),
                         policies,
                         config.get(CLIENT_CERT_AUTH) ? CommonName::of : _ -> Optional.empty());
+        var health = new HealthChecks(node.api(), metrics, tracer, lifecycle::notServingReason);
         var routes =
                 new HttpRoutes(
                         node.api(),
@@ -231,7 +233,7 @@ final class Startup {
                         config.get(HOST_WHITELIST),
                         config.launch().commandLine(),
                         config.storage().backendName(),
-                        tracer);
+                        health);
         var services =
                 new ClientServices(
                         config, node.api(), routes, extensions, metrics, pipeline, tracer);
@@ -252,7 +254,7 @@ final class Startup {
         mode.metricsUrlsRelease().ifPresent(Runnable::run);
         listeners.start(sockets);
         backup.ifPresent(present -> present.start(node, stores.log()));
-        return new EtcdServer(config, lifecycle, resources, node, listeners);
+        return new EtcdServer(config, lifecycle, resources, node, listeners, health, metrics);
     }
 
     private void checkListenAddresses() {

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Tag;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Optional;
 
 /** Runs the contracts of the Java client against a member in this process. */
 final class ClientContractIT {
@@ -100,7 +101,9 @@ final class ClientContractIT {
         @Override
         public Client connect(ClientConfig.Builder config) {
             if (!inProcess) return TestServer.super.connect(config);
-            var channel = new InProcessChannel(() -> server.channel().server().get(), () -> false);
+            var channel =
+                    new InProcessChannel(
+                            () -> server.channel().server().get(), () -> false, Optional::empty);
             return Clients.over(new RpcClient(config.build(), channel));
         }
 

@@ -55,6 +55,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -108,7 +109,10 @@ final class JavaClientIT {
         return Clients.over(
                 new RpcClient(
                         config,
-                        new InProcessChannel(() -> current.channel().server().get(), () -> false)));
+                        new InProcessChannel(
+                                () -> current.channel().server().get(),
+                                () -> false,
+                                Optional::empty)));
     }
 
     static RangeRequest serializable(String key) {

@@ -21,9 +21,6 @@ import java.util.concurrent.locks.ReentrantLock;
 
 /** The connection to a member in this process. Callers wait while the member is not ready. */
 final class InProcessConnection implements Connections {
-    private static final Status MEMBER_STOPPED =
-            Status.UNAVAILABLE.withDescription("the member has stopped");
-
     private final InProcessChannel channel;
     private final GrpcClientSettings settings;
     private final Executor executor;
@@ -56,7 +53,12 @@ final class InProcessConnection implements Connections {
     private void serve(CompletableFuture<GrpcClientConnection> result) {
         try {
             if (closed) throw Statuses.CLIENT_CLOSED.asRuntimeException();
-            if (isClosed()) throw MEMBER_STOPPED.asRuntimeException();
+            Optional<String> refusal = channel.refusal().get();
+            if (refusal.isPresent()) {
+                // While the channel is open, UNAVAILABLE would be retried.
+                Status status = isClosed() ? Status.UNAVAILABLE : Status.FAILED_PRECONDITION;
+                throw status.withDescription(refusal.get()).asRuntimeException();
+            }
             Optional<InProcessServer> server = channel.server().get();
             if (server.isPresent()) {
                 result.complete(connect(server.get()));

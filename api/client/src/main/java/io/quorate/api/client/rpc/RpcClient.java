@@ -411,6 +411,11 @@ public final class RpcClient implements AutoCloseable {
         return channel == null ? Optional.empty() : channel.server().get();
     }
 
+    /** Returns whether this client's member in this process has stopped or was removed. */
+    public boolean isRefused() {
+        return channel != null && channel.refusal().get().isPresent();
+    }
+
     /** Returns whether this client is closed, or its member in this process has stopped. */
     public boolean isClosed() {
         return connections.isClosed();

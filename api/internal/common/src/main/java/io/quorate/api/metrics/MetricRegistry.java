@@ -1,6 +1,7 @@
 package io.quorate.api.metrics;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -73,6 +74,17 @@ public final class MetricRegistry {
             PrometheusText.write(family, out);
         }
         for (MetricRegistry other : included) other.writeText(out);
+    }
+
+    /** Returns what {@link #writeText(Appendable)} writes. */
+    public String toText() {
+        var text = new StringBuilder();
+        try {
+            writeText(text);
+        } catch (IOException impossible) {
+            throw new UncheckedIOException(impossible);
+        }
+        return text.toString();
     }
 
     /** Writes one family in the Prometheus text format, or nothing if it is not registered. */

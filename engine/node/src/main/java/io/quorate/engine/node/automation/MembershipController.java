@@ -152,6 +152,11 @@ public final class MembershipController {
                 restoreCheck.plan());
     }
 
+    /** Returns whether the cluster has removed the last member, and no other has started since. */
+    public boolean isRemoved() {
+        return obsolescence.equals(Optional.of(Obsolescence.REMOVED));
+    }
+
     /** Returns the request to send to the {@link #peersToAsk}. */
     public StatusRequest request() {
         Started running = started;

@@ -17,10 +17,11 @@ import java.util.function.LongSupplier;
 
 /**
  * Base class of automatic compaction. At each tick a subclass determines the revision to compact
- * to. Only the leader compacts; followers track revisions so that a new leader can continue. Ticks
- * must come from one thread.
+ * to. For a retention, only the leader compacts; followers track revisions so that a new leader can
+ * continue. Ticks must come from one thread.
  */
-public abstract sealed class AutoCompactor permits PeriodicCompactor, RevisionCompactor {
+public abstract sealed class AutoCompactor
+        permits PeriodicCompactor, RevisionCompactor, SpaceCompactor {
     /** No compaction is due. */
     static final long NONE = 0;
 
@@ -50,7 +51,7 @@ public abstract sealed class AutoCompactor permits PeriodicCompactor, RevisionCo
     /** The operations that a compactor needs from its member. */
     public record Host(
             LongSupplier revision,
-            BooleanSupplier isLeader,
+            BooleanSupplier mayCompact,
             LongFunction<CompletableFuture<?>> compact) {}
 
     /** Returns the tick interval. */
@@ -74,7 +75,7 @@ public abstract sealed class AutoCompactor permits PeriodicCompactor, RevisionCo
         synchronized (this) {
             ticks++;
             long currentRevision = host.revision.getAsLong();
-            if (pendingCompaction.isDone() && host.isLeader.getAsBoolean()) {
+            if (pendingCompaction.isDone() && host.mayCompact.getAsBoolean()) {
                 long targetRevision = dueRevision(currentRevision);
                 if (targetRevision > NONE) {
                     compact(targetRevision);

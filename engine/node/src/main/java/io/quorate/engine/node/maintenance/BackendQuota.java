@@ -81,6 +81,10 @@ public final class BackendQuota {
         return maxBytes;
     }
 
+    SpaceCompactor.Space space() {
+        return new SpaceCompactor.Space("quota", maxBytes, stateSize);
+    }
+
     private void logQuota(long configuredBytes) {
         if (configuredBytes < 0) {
             LOG.log(

@@ -27,6 +27,7 @@ public final class PeriodicTasks implements AutoCloseable {
     /**
      * Starts the configured tasks.
      *
+     * @param hasLeader whether this member knows a leader
      * @param isLeader whether this member is the leader; only the leader checks the voters
      * @param isReplica whether this member is a replica, which checks itself
      * @param onCorruptReplica stops the member
@@ -34,7 +35,10 @@ public final class PeriodicTasks implements AutoCloseable {
     public PeriodicTasks(
             Configuration config,
             AutoCompactor.Host compactionHost,
+            BackendQuota quota,
+            StateMemoryLimit memory,
             CorruptionChecker checker,
+            BooleanSupplier hasLeader,
             BooleanSupplier isLeader,
             BooleanSupplier isReplica,
             Consumer<Throwable> onCorruptReplica,
@@ -46,6 +50,19 @@ public final class PeriodicTasks implements AutoCloseable {
                     start(ticker, new PeriodicCompactor(periodic, compactionHost, nanoTime));
             case AutoCompaction.Revisions revisions ->
                     start(ticker, new RevisionCompactor(revisions, compactionHost, nanoTime));
+            case AutoCompaction.Bounded(AutoCompaction.Periodic periodic) -> {
+                start(ticker, new PeriodicCompactor(periodic, compactionHost, nanoTime));
+                // A follower can have less space than the leader. A replica raises no alarm.
+                var host =
+                        new AutoCompactor.Host(
+                                compactionHost.revision(),
+                                () -> hasLeader.getAsBoolean() && !isReplica.getAsBoolean(),
+                                compactionHost.compact());
+                start(ticker, new SpaceCompactor(memory.space(), host, nanoTime));
+                if (quota.maxBytes() >= 0) {
+                    start(ticker, new SpaceCompactor(quota.space(), host, nanoTime));
+                }
+            }
         }
         CorruptCheck corruptionCheck = CorruptCheck.of(config);
         start(ticker, corruptionCheck.period(), isLeader, checker::periodicCheck);

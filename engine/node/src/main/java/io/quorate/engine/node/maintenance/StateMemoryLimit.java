@@ -108,6 +108,10 @@ public final class StateMemoryLimit {
         warn("state exceeds its memory share; raising alarm");
     }
 
+    SpaceCompactor.Space space() {
+        return new SpaceCompactor.Space("memory", shareBytes, usedBytes);
+    }
+
     long shareBytes() {
         return shareBytes;
     }

@@ -20,6 +20,12 @@ public sealed interface AutoCompaction {
     }
 
     /**
+     * Retains the history of a time period, or less of it if the history would otherwise fill the
+     * memory or the storage quota. etcd has no such mode.
+     */
+    record Bounded(Periodic periodic) implements AutoCompaction {}
+
+    /**
      * Retains a number of revisions.
      *
      * @param retainedRevisions must be at least 1

@@ -168,8 +168,7 @@ public final class ClusteringSettings {
                     .string("auto-compaction-mode", "periodic")
                     .check((mode, _) -> checkCompactionMode(mode))
                     .help(
-                            "Unit of --auto-compaction-retention: a duration (periodic) or a number"
-                                    + " of revisions (revision).");
+                            "Unit of --auto-compaction-retention: a duration (periodic), a number of revisions (revision), or a duration that is shortened when space runs low (bounded).");
 
     public static final Setting<String> V2_DEPRECATION =
             CLUSTERING
@@ -192,17 +191,17 @@ public final class ClusteringSettings {
 
     private static void checkCompactionMode(String mode) {
         if (mode.isEmpty()) throw new ConfigException("undefined auto-compaction-mode");
-        if (!mode.equals("periodic") && !mode.equals("revision")) {
+        if (!List.of("periodic", "revision", "bounded").contains(mode)) {
             throw new ConfigException("unknown auto-compaction-mode \"" + mode + "\"");
         }
     }
 
     /**
-     * Parses the auto-compaction retention. A plain integer means hours in periodic mode and
-     * revisions in revision mode.
+     * Parses the auto-compaction retention. A plain integer means revisions in revision mode, and
+     * hours otherwise.
      */
     private static AutoCompaction parseRetention(String retention, Configuration config) {
-        boolean isRevisionMode = config.get(AUTO_COMPACTION_MODE).equals("revision");
+        String mode = config.get(AUTO_COMPACTION_MODE);
         boolean isInteger = retention.matches("\\+?\\d{1,18}");
         Duration period;
         try {
@@ -223,7 +222,9 @@ public final class ClusteringSettings {
                     "--auto-compaction-retention must be >=0 (set to " + retention + ")");
         }
         if (period.isZero()) return new AutoCompaction.Off();
-        if (!isRevisionMode) return new AutoCompaction.Periodic(period);
+        var periodic = new AutoCompaction.Periodic(period);
+        if (mode.equals("bounded")) return new AutoCompaction.Bounded(periodic);
+        if (!mode.equals("revision")) return periodic;
         // As in etcd, a duration in revision mode is read as its number of nanoseconds.
         return new AutoCompaction.Revisions(
                 isInteger ? Long.parseLong(retention) : period.toNanos());

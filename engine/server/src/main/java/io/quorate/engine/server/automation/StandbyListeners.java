@@ -17,6 +17,7 @@ import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.tls.TlsContexts;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.network.ServerTls;
+import io.quorate.engine.service.http.HealthChecks.Probe;
 import io.quorate.engine.service.http.MetricsEndpoint;
 
 import java.util.ArrayList;
@@ -60,6 +61,19 @@ public final class StandbyListeners implements AutoCloseable {
                         "/livez",
                         (request, response) -> PlainResponses.sendText(request, response, "ok\n"))
                 .register(new MetricsEndpoint(metrics));
+    }
+
+    /** Returns what the probes report, even if they are not open. Thread-safe. */
+    public Optional<String> failure(Probe probe) {
+        return switch (probe) {
+            case LIVEZ -> Optional.empty();
+            case READYZ -> Optional.of(progress.current().description());
+        };
+    }
+
+    /** Returns the text of {@code /metrics}. Thread-safe. */
+    public String metrics() {
+        return metrics.toText();
     }
 
     private void sendUnavailable(ServerRequest request, ServerResponse response) {

@@ -5,7 +5,9 @@ import io.quorate.engine.node.Node;
 import io.quorate.engine.node.NodeListener;
 import io.quorate.engine.node.raft.LogSubscriber;
 
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -13,6 +15,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * reference to the server that owns it. Thread-safe.
  */
 public final class ServerLifecycle implements NodeListener {
+    /** Describes a member that is shutting down, or has shut down. */
+    public static final String STOPPED = "the member has stopped";
+
+    private static final String REMOVED = STOPPED + ", because it was removed from the cluster";
+    private static final String STARTING =
+            "the member is starting, and waits for a leader and for the leader's data";
+
     private final MemberScope scope = MemberScope.current();
     private final CompletableFuture<Node> startedNode = new CompletableFuture<>();
     private final CompletableFuture<Void> ready = new CompletableFuture<>();
@@ -75,6 +84,30 @@ public final class ServerLifecycle implements NodeListener {
     /** Returns whether shutdown has started. */
     public boolean isClosing() {
         return closing.get();
+    }
+
+    /** Returns whether the member has become ready, even if it has stopped since. */
+    public boolean hasServed() {
+        return ready.state() == Future.State.SUCCESS;
+    }
+
+    /** Returns why the member will not serve clients again, if that is so. */
+    public Optional<String> stopReason() {
+        if (terminated.state() == Future.State.FAILED) {
+            return Optional.of(failureReason(terminated.exceptionNow()));
+        }
+        if (!isClosing() && !terminated.isDone()) return Optional.empty();
+        return Optional.of(isRemoved() ? REMOVED : STOPPED);
+    }
+
+    /** Returns why the member does not serve clients at the moment, if that is so. */
+    public Optional<String> notServingReason() {
+        return stopReason().or(() -> hasServed() ? Optional.empty() : Optional.of(STARTING));
+    }
+
+    /** Describes a member that has stopped because of a fatal error. */
+    public static String failureReason(Throwable cause) {
+        return STOPPED + " after a fatal error: " + cause;
     }
 
     /** Marks the end of shutdown. */

@@ -39,8 +39,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
-import java.util.function.BooleanSupplier;
 
 /**
  * The client and metrics listeners of a member. gRPC and HTTP share a port unless {@code
@@ -117,10 +115,10 @@ public final class ClientListeners implements AutoCloseable {
 
     /** Returns the channel for clients in this process. Does not block. */
     public InProcessChannel channel() {
-        BooleanSupplier closed = () -> lifecycle.isClosing() || lifecycle.terminated().isDone();
         return new InProcessChannel(
-                () -> Optional.of(inProcess).filter(_ -> hasServed() && !closed.getAsBoolean()),
-                closed);
+                () -> Optional.of(inProcess).filter(_ -> lifecycle.notServingReason().isEmpty()),
+                () -> lifecycle.stopReason().isPresent(),
+                lifecycle::stopReason);
     }
 
     /**
@@ -292,7 +290,7 @@ public final class ClientListeners implements AutoCloseable {
         awaitDrained(listeners, HttpListener.DRAIN_IDLE_TIME, gracePeriod);
         extensionListeners.awaitDrained();
         services.enter(ShutdownPhase.GRACE_PERIOD_OVER);
-        if (hasServed() && !awaitDrained(listeners, Duration.ZERO, FINAL_RESPONSE_TIME)) {
+        if (lifecycle.hasServed() && !awaitDrained(listeners, Duration.ZERO, FINAL_RESPONSE_TIME)) {
             LOG.log(
                     WARNING,
                     "aborting requests that did not complete within the grace period",
@@ -313,14 +311,10 @@ public final class ClientListeners implements AutoCloseable {
 
     /** Returns the request timeout, as in etcd, or zero if waiting calls cannot succeed. */
     private Duration gracePeriod() {
-        if (!hasServed() || lifecycle.isRemoved() || lifecycle.terminated().isDone()) {
+        if (!lifecycle.hasServed() || lifecycle.isRemoved() || lifecycle.terminated().isDone()) {
             return Duration.ZERO;
         }
         Duration timeout = services.requestTimeout();
         return timeout.compareTo(MAX_GRACE_PERIOD) < 0 ? timeout : MAX_GRACE_PERIOD;
-    }
-
-    private boolean hasServed() {
-        return lifecycle.ready().state() == Future.State.SUCCESS;
     }
 }

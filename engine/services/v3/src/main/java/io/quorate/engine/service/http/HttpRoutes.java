@@ -17,7 +17,6 @@ import io.quorate.engine.service.peer.PeerEndpoints;
 import io.quorate.engine.service.peer.VersionEndpoint;
 import io.quorate.engine.service.pipeline.Pipeline;
 import io.quorate.engine.service.policy.RequestPolicies;
-import io.quorate.engine.service.tracing.Tracer;
 
 import java.util.List;
 import java.util.Optional;
@@ -49,7 +48,7 @@ public final class HttpRoutes {
                 ANY_HOST,
                 List.of("etcd"),
                 "",
-                Optional.empty());
+                new HealthChecks(node, metrics, Optional.empty(), Optional::empty));
     }
 
     /**
@@ -64,7 +63,6 @@ public final class HttpRoutes {
      * @param commandLine shown without authentication at {@code /debug/vars}, so secrets must be
      *     redacted
      * @param backend the name of the storage backend, which is reported to other members
-     * @param tracer traces the reads of health checks; empty if tracing is disabled
      */
     public HttpRoutes(
             NodeApi node,
@@ -74,11 +72,10 @@ public final class HttpRoutes {
             Set<String> hostAllowlistFilter,
             List<String> commandLine,
             String backend,
-            Optional<Tracer> tracer) {
+            HealthChecks health) {
         ProcessMetrics.register(metrics);
         this.versionEndpoint = new VersionEndpoint(node.cluster());
-        this.healthEndpoints =
-                new HealthEndpoints(node.kv(), node.cluster(), node.maintenance(), metrics, tracer);
+        this.healthEndpoints = new HealthEndpoints(health, metrics);
         this.peerEndpoints = new PeerEndpoints(node, pipeline, backend);
         this.metricsEndpoint = new MetricsEndpoint(metrics);
         this.debugVarsEndpoint = new DebugVarsEndpoint(node.maintenance(), commandLine);

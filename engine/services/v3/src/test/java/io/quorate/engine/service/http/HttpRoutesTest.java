@@ -402,7 +402,7 @@ class HttpRoutesTest {
                         Set.of("db.example", "::1"),
                         List.of("etcd"),
                         "memory",
-                        Optional.empty())
+                        new HealthChecks(node.api(), metrics, Optional.empty(), Optional::empty))
                 .addClientRoutes(routing);
         startWebServer(routing);
         assertEquals("200", statusForHost("db.example"));

@@ -1,0 +1,110 @@
+package io.quorate.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.api.client.Client;
+import io.quorate.api.client.CompactedException;
+import io.quorate.api.client.FencedLock;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+
+/** Restores snapshots through the builder. */
+class RestoreIT extends MemberTestBase {
+    /** The revision of the last write of the original cluster. */
+    private long lastRevision;
+
+    @Test
+    void restoredClusterHasTheDataAndHigherRevisions() throws IOException {
+        Path snapshot = snapshotOf("saved");
+
+        for (int index : List.of(0, 1)) clusterMember(index).restore(snapshot);
+        start(clusterMember(0));
+        QuorateServer server = start(clusterMember(1));
+
+        assertEquals("saved", get(server));
+        try (Client client = server.client(CLIENT);
+                FencedLock lock = client.lock("lock")) {
+            assertTrue(lock.fencingToken() > lastRevision);
+            assertThrows(CompactedException.class, () -> client.watchPrefix("", 2).next());
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    void clusterIdDependsOnTheSnapshotAndTheBump() throws IOException {
+        Path first = snapshotOf("first");
+        Path second = snapshotOf("second");
+
+        long id = restoredClusterId(first, 100);
+
+        assertEquals(id, restoredClusterId(first, 100));
+        assertNotEquals(id, restoredClusterId(first, 200));
+        assertNotEquals(id, restoredClusterId(second, 100));
+    }
+
+    @Test
+    void failedRestoreChangesNothing() throws IOException {
+        Path snapshot = snapshotOf("saved");
+        byte[] bytes = Files.readAllBytes(snapshot);
+        Path truncated =
+                Files.write(
+                        directory.resolve("truncated"), Arrays.copyOf(bytes, bytes.length - 32));
+        bytes[bytes.length - 1] ^= 1;
+        Path corrupt = Files.write(directory.resolve("corrupt"), bytes);
+
+        assertRefused("no such file", member(0), directory.resolve("missing"));
+        assertRefused("not a complete snapshot", member(0), directory);
+        assertRefused("not a complete snapshot", member(0), truncated);
+        assertRefused("is corrupt", member(0), corrupt);
+        assertRefused("--initial-cluster", member(0).set("discovery-srv", "example.com"), snapshot);
+        resize(1);
+        assertRefused("not among the 1 desired", automaticMember(1), snapshot);
+        assertFails(IllegalArgumentException.class, "bump", () -> member(0).restore(snapshot, 0));
+
+        member(0).restore(snapshot);
+        QuorateServer server = start(member(0));
+        put(server, "newer");
+        assertRefused("not empty", member(0), snapshot);
+        assertEquals("newer", get(server));
+    }
+
+    private static void assertRefused(String text, QuorateServer.Builder builder, Path snapshot) {
+        assertFails(IllegalStateException.class, text, () -> builder.restore(snapshot));
+    }
+
+    /** Returns a snapshot with a value, of a cluster that has then gone on. */
+    private Path snapshotOf(String value) throws IOException {
+        Path snapshot = directory.resolve(value + ".db");
+        try (QuorateServer server = withNewDirectory().start();
+                Client client = server.client(CLIENT)) {
+            put(server, value);
+            client.maintenance().saveSnapshot(snapshot);
+            for (int i = 0; i < 5; i++) put(server, "lost");
+            lastRevision = client.maintenance().status().getHeader().getRevision();
+        }
+        return snapshot;
+    }
+
+    private long restoredClusterId(Path snapshot, long bump) throws IOException {
+        QuorateServer.Builder builder = withNewDirectory();
+        builder.restore(snapshot, bump);
+        try (QuorateServer server = builder.start();
+                Client client = server.client(CLIENT)) {
+            return client.maintenance().status().getHeader().getClusterId();
+        }
+    }
+
+    private QuorateServer.Builder withNewDirectory() throws IOException {
+        return member(0).set("data-dir", Files.createTempDirectory(directory, "data"));
+    }
+}

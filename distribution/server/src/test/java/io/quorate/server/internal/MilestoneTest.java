@@ -1,0 +1,77 @@
+package io.quorate.server.internal;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.testing.Wait;
+
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.lang.ref.WeakReference;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.stream.Stream;
+
+class MilestoneTest {
+    private final CompletableFuture<Void> source = new CompletableFuture<>();
+    private final Milestone milestone = new Milestone(source);
+
+    @Test
+    void manyFuturesShareFewThreads() {
+        List<CompletableFuture<Thread>> stages =
+                Stream.generate(() -> milestone.future().thenApply(_ -> Thread.currentThread()))
+                        .limit(20_000)
+                        .toList();
+
+        source.complete(null);
+
+        List<Thread> threads = stages.stream().map(CompletableFuture::join).distinct().toList();
+        assertFalse(threads.contains(Thread.currentThread()));
+        assertTrue(threads.size() < 1_000, () -> threads.size() + " threads");
+    }
+
+    @Test
+    void onlyUnusedFuturesAreCollected() {
+        var polled = new WeakReference<>(milestone.future());
+        CompletableFuture<Void> combined = CompletableFuture.allOf(milestone.future());
+        CompletableFuture<Void> kept = milestone.future();
+        var usedLate = new CompletableFuture<?>[] {milestone.future()};
+        poll();
+        usedLate[0] = usedLate[0].thenRun(() -> {});
+        poll();
+
+        Wait.until(() -> {
+            System.gc();
+            return polled.refersTo(null);
+        });
+
+        source.complete(null);
+        CompletableFuture.allOf(combined, kept, usedLate[0]).join();
+    }
+
+    @Test
+    void futuresAreIndependent() {
+        var released = new CompletableFuture<Void>();
+        milestone.future().cancel(false);
+        for (int i = 0; i < 3; i++) milestone.future().whenComplete((_, _) -> released.join());
+        CompletableFuture<Void> early = milestone.future();
+        var failure = new IOException();
+
+        source.completeExceptionally(failure);
+
+        for (CompletableFuture<Void> future : List.of(early, milestone.future())) {
+            assertEquals(failure, assertThrows(CompletionException.class, future::join).getCause());
+        }
+        released.complete(null);
+    }
+
+    private void poll() {
+        for (int i = 0; i < 2 * Milestone.RECENT_FUTURES; i++) {
+            assertFalse(milestone.future().isDone());
+        }
+    }
+}
