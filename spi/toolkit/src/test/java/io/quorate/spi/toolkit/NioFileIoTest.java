@@ -2,6 +2,7 @@ package io.quorate.spi.toolkit;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -43,6 +44,16 @@ class NioFileIoTest {
         io.createDirectory(directory.resolve("index"));
 
         assertEquals(ownerOnly, Files.getPosixFilePermissions(directory.resolve("index")));
+    }
+
+    /** A backend reports a missing file as corruption. */
+    @Test
+    @EnabledOnOs({OS.LINUX, OS.MAC})
+    void fileThatCannotBeExaminedIsNotReportedAsMissing() throws IOException {
+        Path loop = Files.createSymbolicLink(directory.resolve("loop"), Path.of("loop"));
+
+        assertThrows(IOException.class, () -> io.exists(loop));
+        assertFalse(io.exists(directory.resolve("missing")));
     }
 
     @Test
