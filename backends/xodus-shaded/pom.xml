@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-backends-xodus-shaded</artifactId>
   <name>Quorate backends/xodus-shaded</name>
-  <description>JetBrains Xodus, repackaged as a single JPMS module.</description>
+  <description>JetBrains Xodus, relocated and repackaged as a single JPMS module.</description>
 
   <properties>
     <publish.skip>false</publish.skip>
@@ -41,6 +41,14 @@
     <dependency>
       <groupId>org.jetbrains.kotlin</groupId>
       <artifactId>kotlin-stdlib</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <!-- For src/build/Repackage.java. -->
+    <dependency>
+      <groupId>org.ow2.asm</groupId>
+      <artifactId>asm-commons</artifactId>
+      <version>${asm.version}</version>
+      <scope>provided</scope>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
@@ -55,16 +63,10 @@
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
-            <id>merge</id>
-            <phase>generate-resources</phase>
+            <id>locate-jars</id>
             <goals>
-              <goal>unpack-dependencies</goal>
+              <goal>properties</goal>
             </goals>
-            <configuration>
-              <includeGroupIds>org.jetbrains.xodus,io.github.microutils</includeGroupIds>
-              <excludes>META-INF/MANIFEST.MF,META-INF/maven/**</excludes>
-              <outputDirectory>${project.build.outputDirectory}</outputDirectory>
-            </configuration>
           </execution>
         </executions>
       </plugin>
@@ -73,7 +75,7 @@
         <artifactId>exec-maven-plugin</artifactId>
         <executions>
           <execution>
-            <id>patch</id>
+            <id>repackage</id>
             <phase>process-resources</phase>
             <goals>
               <goal>exec</goal>
@@ -82,8 +84,15 @@
               <skip>false</skip>
               <executable>${java.home}/bin/java</executable>
               <arguments>
-                <argument>${project.basedir}/src/build/Patch.java</argument>
+                <argument>--class-path</argument>
+                <argument>${org.ow2.asm:asm:jar}${path.separator}${org.ow2.asm:asm-commons:jar}</argument>
+                <argument>${project.basedir}/src/build/Repackage.java</argument>
                 <argument>${project.build.outputDirectory}</argument>
+                <argument>${org.jetbrains.xodus:xodus-environment:jar}</argument>
+                <argument>${org.jetbrains.xodus:xodus-openAPI:jar}</argument>
+                <argument>${org.jetbrains.xodus:xodus-utils:jar}</argument>
+                <argument>${io.github.microutils:kotlin-logging:jar}</argument>
+                <argument>${org.jetbrains.kotlin:kotlin-stdlib:jar}</argument>
               </arguments>
             </configuration>
           </execution>
@@ -96,7 +105,7 @@
           <archive>
             <manifestEntries>
               <!-- For the SBOM, because Maven's dependency graph does not show shaded content. -->
-              <Merged-Artifacts>org.jetbrains.xodus:xodus-environment:${xodus.version} org.jetbrains.xodus:xodus-openAPI:${xodus.version} org.jetbrains.xodus:xodus-utils:${xodus.version} io.github.microutils:kotlin-logging:${kotlin-logging.version}</Merged-Artifacts>
+              <Merged-Artifacts>org.jetbrains.xodus:xodus-environment:${xodus.version} org.jetbrains.xodus:xodus-openAPI:${xodus.version} org.jetbrains.xodus:xodus-utils:${xodus.version} io.github.microutils:kotlin-logging:${kotlin-logging.version} org.jetbrains.kotlin:kotlin-stdlib:${kotlin.version}</Merged-Artifacts>
             </manifestEntries>
           </archive>
         </configuration>

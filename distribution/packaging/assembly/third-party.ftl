@@ -39,7 +39,8 @@ jakarta.validation:jakarta.validation-api
 </#if>
 <#if bundles("io.quorate:quorate-backends-xodus-shaded")>
 Contained in io.quorate:quorate-backends-xodus-shaded
-    JetBrains Xodus. Quorate has modified its class jetbrains.exodus.tree.ExpiredLoggableCollection.
+    JetBrains Xodus, kotlin-logging and org.jetbrains.kotlin:kotlin-stdlib. Quorate has relocated their classes, and has
+    modified Xodus's classes ExpiredLoggableCollection and ThreadJobProcessorPool.
 
 </#if>
 <#if bundles("org.conscrypt:")>
@@ -52,7 +53,7 @@ org.javassist:javassist
     Used under the Apache License 2.0, one of its three licenses.
 
 </#if>
-<#if bundles("org.jetbrains.kotlin:kotlin-stdlib")>
+<#if bundles("org.jetbrains.kotlin:kotlin-stdlib", "io.quorate:quorate-backends-xodus-shaded")>
 org.jetbrains.kotlin:kotlin-stdlib
     Copyright JetBrains s.r.o and respective authors and developers
     Contains code derived from GWT, (C) 2007-08 Google Inc.
@@ -116,7 +117,7 @@ THEORY OF LIABILITY, WHETHER IN CONTRACT, STRICT LIABILITY, OR TORT
 OF THIS SOFTWARE, EVEN IF ADVISED OF THE POSSIBILITY OF SUCH DAMAGE.
 
 </#if>
-<#if bundles("org.jetbrains.kotlin:kotlin-stdlib")>
+<#if bundles("org.jetbrains.kotlin:kotlin-stdlib", "io.quorate:quorate-backends-xodus-shaded")>
 ====================================================================================================
 BSD-3-Clause: code from ThreeTen in org.jetbrains.kotlin:kotlin-stdlib
 ====================================================================================================

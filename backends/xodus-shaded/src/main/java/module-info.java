@@ -1,21 +1,21 @@
 /**
- * JetBrains Xodus 2.0.1 as a single module. Its published jars have split packages, so they cannot
- * be used on the module path. One method is patched; see the README.
+ * JetBrains Xodus 2.0.1 and the Kotlin runtime, relocated so that they do not collide with an
+ * application's copies. Two methods are patched; see the README.
  */
 module io.quorate.xodus {
     requires java.management;
     requires jdk.management;
     requires jdk.unsupported;
-    requires kotlin.stdlib;
     requires org.slf4j;
 
-    exports jetbrains.exodus;
-    exports jetbrains.exodus.bindings;
-    exports jetbrains.exodus.env;
-    exports jetbrains.exodus.io;
-    exports jetbrains.exodus.log;
-    exports jetbrains.exodus.tree;
-    exports jetbrains.exodus.tree.btree;
+    exports quorate.shaded.jetbrains.exodus;
+    exports quorate.shaded.jetbrains.exodus.bindings;
+    exports quorate.shaded.jetbrains.exodus.crypto;
+    exports quorate.shaded.jetbrains.exodus.env;
+    exports quorate.shaded.jetbrains.exodus.io;
+    exports quorate.shaded.jetbrains.exodus.log;
+    exports quorate.shaded.jetbrains.exodus.tree;
+    exports quorate.shaded.jetbrains.exodus.tree.btree;
 
-    uses jetbrains.exodus.io.DataReaderWriterProvider;
+    uses quorate.shaded.jetbrains.exodus.io.DataReaderWriterProvider;
 }

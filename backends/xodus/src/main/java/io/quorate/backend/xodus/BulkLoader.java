@@ -3,7 +3,7 @@ package io.quorate.backend.xodus;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.WriteBatch;
 
-import jetbrains.exodus.ByteIterable;
+import quorate.shaded.jetbrains.exodus.ByteIterable;
 
 import java.util.ArrayList;
 import java.util.List;

@@ -3,12 +3,12 @@ package io.quorate.backend.xodus;
 import io.quorate.spi.storage.FileIo;
 import io.quorate.spi.storage.StorageException;
 
-import jetbrains.exodus.io.Block;
-import jetbrains.exodus.io.DataReader;
-import jetbrains.exodus.io.DataWriter;
-import jetbrains.exodus.io.RemoveBlockType;
-
 import org.jspecify.annotations.Nullable;
+
+import quorate.shaded.jetbrains.exodus.io.Block;
+import quorate.shaded.jetbrains.exodus.io.DataReader;
+import quorate.shaded.jetbrains.exodus.io.DataWriter;
+import quorate.shaded.jetbrains.exodus.io.RemoveBlockType;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -450,7 +450,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
                             io, path(address), checkpoint().fileBytes(), checkpoint().pageBytes());
             files.put(address, file);
         }
-        if (file.length() != length) throw failInconsistentLog(address);
+        if (file.length() != length) throw failTruncation(address, length);
         if (unflushedFiles.peekLast() != file) unflushedFiles.add(file);
         currentFile = file;
         currentAddress = address;
@@ -468,15 +468,24 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
 
     @Override
     public void truncateBlock(long address, long length) {
-        throw failInconsistentLog(address);
+        throw failTruncation(address, length);
     }
 
     /**
-     * Fails the store when Xodus tries to truncate its log. Xodus does that if it cannot find its
-     * newest root on open, which means corruption, or if a transaction failed partway through its
-     * writes, after which its in-memory state cannot be trusted.
+     * Fails the store when Xodus tries to truncate its log. Xodus truncates durable data if it
+     * cannot find its newest root on open, which means corruption. It truncates later data if a
+     * transaction failed partway through its writes. The files are then intact, but its in-memory
+     * state cannot be trusted.
      */
-    private StorageException failInconsistentLog(long address) {
+    private StorageException failTruncation(long address, long length) {
+        if (address + length >= checkpoint().highAddress()) {
+            return markFailed(
+                    new StorageException.FatalException(
+                            "Xodus failed while it wrote "
+                                    + path(address)
+                                    + "; restart this member",
+                            null));
+        }
         return markFailed(
                 new StorageException.CorruptionException(
                         "Xodus found "
@@ -489,7 +498,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
     @Override
     public void removeBlock(long address, RemoveBlockType type) {
         requireUsable();
-        if (checkpoint().highAddress() == 0) throw failInconsistentLog(address);
+        if (checkpoint().highAddress() == 0) throw failTruncation(address, 0);
         synchronized (garbageFiles) {
             ChecksummedFile file = files.remove(address);
             if (file != null) garbageFiles.add(file);

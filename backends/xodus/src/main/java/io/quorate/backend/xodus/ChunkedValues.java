@@ -4,13 +4,13 @@ import static io.quorate.backend.xodus.XodusDatabase.toByteIterable;
 
 import io.quorate.spi.storage.StorageException;
 
-import jetbrains.exodus.ByteIterable;
-import jetbrains.exodus.ByteIterator;
-import jetbrains.exodus.FixedLengthByteIterable;
-import jetbrains.exodus.env.Store;
-import jetbrains.exodus.env.Transaction;
-import jetbrains.exodus.log.BlockByteIterator;
-import jetbrains.exodus.log.ByteIterableWithAddress;
+import quorate.shaded.jetbrains.exodus.ByteIterable;
+import quorate.shaded.jetbrains.exodus.ByteIterator;
+import quorate.shaded.jetbrains.exodus.FixedLengthByteIterable;
+import quorate.shaded.jetbrains.exodus.env.Store;
+import quorate.shaded.jetbrains.exodus.env.Transaction;
+import quorate.shaded.jetbrains.exodus.log.BlockByteIterator;
+import quorate.shaded.jetbrains.exodus.log.ByteIterableWithAddress;
 
 import java.nio.ByteBuffer;
 import java.util.Arrays;

@@ -4,11 +4,11 @@ import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.WriteBatch;
 
-import jetbrains.exodus.ByteIterable;
-import jetbrains.exodus.env.Cursor;
-import jetbrains.exodus.env.Transaction;
-
 import org.jspecify.annotations.Nullable;
+
+import quorate.shaded.jetbrains.exodus.ByteIterable;
+import quorate.shaded.jetbrains.exodus.env.Cursor;
+import quorate.shaded.jetbrains.exodus.env.Transaction;
 
 import java.util.Arrays;
 

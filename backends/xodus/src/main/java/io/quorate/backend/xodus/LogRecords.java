@@ -8,11 +8,11 @@ import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.LogIdentity;
 import io.quorate.spi.storage.StorageException;
 
-import jetbrains.exodus.ByteIterable;
-import jetbrains.exodus.env.Cursor;
-import jetbrains.exodus.env.Transaction;
-
 import org.jspecify.annotations.Nullable;
+
+import quorate.shaded.jetbrains.exodus.ByteIterable;
+import quorate.shaded.jetbrains.exodus.env.Cursor;
+import quorate.shaded.jetbrains.exodus.env.Transaction;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -2,7 +2,7 @@ package io.quorate.backend.xodus;
 
 import io.quorate.spi.storage.LogPosition;
 
-import jetbrains.exodus.env.Transaction;
+import quorate.shaded.jetbrains.exodus.env.Transaction;
 
 /**
  * The Xodus read transaction behind a view. If no commit intervenes, it is reused for the next

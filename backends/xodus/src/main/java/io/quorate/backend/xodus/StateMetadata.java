@@ -5,8 +5,8 @@ import static io.quorate.backend.xodus.XodusDatabase.toByteIterable;
 
 import io.quorate.spi.storage.LogPosition;
 
-import jetbrains.exodus.ByteIterable;
-import jetbrains.exodus.env.Transaction;
+import quorate.shaded.jetbrains.exodus.ByteIterable;
+import quorate.shaded.jetbrains.exodus.env.Transaction;
 
 import java.nio.ByteBuffer;
 

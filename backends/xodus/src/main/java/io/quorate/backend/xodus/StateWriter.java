@@ -6,11 +6,11 @@ import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.WriteBatch;
 
-import jetbrains.exodus.ByteIterable;
-import jetbrains.exodus.env.Cursor;
-import jetbrains.exodus.env.Transaction;
-
 import org.jspecify.annotations.Nullable;
+
+import quorate.shaded.jetbrains.exodus.ByteIterable;
+import quorate.shaded.jetbrains.exodus.env.Cursor;
+import quorate.shaded.jetbrains.exodus.env.Transaction;
 
 import java.util.ArrayList;
 import java.util.List;

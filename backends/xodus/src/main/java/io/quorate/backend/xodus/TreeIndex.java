@@ -1,15 +1,15 @@
 package io.quorate.backend.xodus;
 
-import jetbrains.exodus.ByteIterable;
-import jetbrains.exodus.ByteIterator;
-import jetbrains.exodus.log.ByteIteratorWithAddress;
-import jetbrains.exodus.log.CompressedUnsignedLongByteIterable;
-import jetbrains.exodus.log.Log;
-import jetbrains.exodus.log.Loggable;
-import jetbrains.exodus.log.RandomAccessLoggable;
-import jetbrains.exodus.tree.btree.BTreeBase;
-
 import org.jspecify.annotations.Nullable;
+
+import quorate.shaded.jetbrains.exodus.ByteIterable;
+import quorate.shaded.jetbrains.exodus.ByteIterator;
+import quorate.shaded.jetbrains.exodus.log.ByteIteratorWithAddress;
+import quorate.shaded.jetbrains.exodus.log.CompressedUnsignedLongByteIterable;
+import quorate.shaded.jetbrains.exodus.log.Log;
+import quorate.shaded.jetbrains.exodus.log.Loggable;
+import quorate.shaded.jetbrains.exodus.log.RandomAccessLoggable;
+import quorate.shaded.jetbrains.exodus.tree.btree.BTreeBase;
 
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -122,7 +122,8 @@ final class TreeIndex {
         Node(RandomAccessLoggable page) {
             byte type = page.getType();
             if (type < BTreeBase.BOTTOM_ROOT || type > BTreeBase.INTERNAL) {
-                throw new IllegalStateException("no tree node at address " + page.getAddress());
+                throw ChecksummedLogFiles.corruptionError(
+                        "there is no tree node at address " + page.getAddress());
             }
             ByteIterator data = page.getData().iterator();
             // A root begins with the size of its tree.

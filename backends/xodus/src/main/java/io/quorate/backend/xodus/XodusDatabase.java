@@ -3,26 +3,30 @@ package io.quorate.backend.xodus;
 import io.quorate.spi.storage.FileIo;
 import io.quorate.spi.storage.StorageException;
 
-import jetbrains.exodus.ArrayByteIterable;
-import jetbrains.exodus.ByteIterable;
-import jetbrains.exodus.env.EnvironmentConfig;
-import jetbrains.exodus.env.EnvironmentImpl;
-import jetbrains.exodus.env.Environments;
-import jetbrains.exodus.env.Store;
-import jetbrains.exodus.env.StoreConfig;
-import jetbrains.exodus.env.StoreImpl;
-import jetbrains.exodus.env.Transaction;
-import jetbrains.exodus.env.TransactionBase;
-import jetbrains.exodus.io.DataReaderWriterProvider;
-import jetbrains.exodus.log.LogConfig;
-
 import org.jspecify.annotations.Nullable;
+
+import quorate.shaded.jetbrains.exodus.ArrayByteIterable;
+import quorate.shaded.jetbrains.exodus.ByteIterable;
+import quorate.shaded.jetbrains.exodus.ConfigurationStrategy;
+import quorate.shaded.jetbrains.exodus.crypto.InvalidCipherParametersException;
+import quorate.shaded.jetbrains.exodus.env.EnvironmentConfig;
+import quorate.shaded.jetbrains.exodus.env.EnvironmentImpl;
+import quorate.shaded.jetbrains.exodus.env.Environments;
+import quorate.shaded.jetbrains.exodus.env.Store;
+import quorate.shaded.jetbrains.exodus.env.StoreConfig;
+import quorate.shaded.jetbrains.exodus.env.StoreImpl;
+import quorate.shaded.jetbrains.exodus.env.Transaction;
+import quorate.shaded.jetbrains.exodus.env.TransactionBase;
+import quorate.shaded.jetbrains.exodus.io.DataReaderWriterProvider;
+import quorate.shaded.jetbrains.exodus.log.DataCorruptionException;
+import quorate.shaded.jetbrains.exodus.log.LogConfig;
 
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 
 /**
  * A Xodus environment on {@link ChecksummedLogFiles}, with three stores: {@code data}, {@code
@@ -39,6 +43,13 @@ final class XodusDatabase implements AutoCloseable {
 
     /** Values of this size bypass the page cache, in which they would displace the tree. */
     private static final int UNCACHED_VALUE_BYTES = 1024;
+
+    /** How the messages begin with which Xodus 2.0.1 rejects a malformed record. */
+    private static final Pattern MALFORMED_RECORD =
+            Pattern.compile(
+                    "Bad compressed number|Invalid length of address|Try to load leaf with"
+                            + "|Unexpected (loggable type|root page type|structure id)"
+                            + "|Unknown loggable type|Can't read (expected|full page|loggable)");
 
     private final FileIo io;
     private final Path directory;
@@ -98,7 +109,7 @@ final class XodusDatabase implements AutoCloseable {
         try {
             database.sync();
             return database;
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) {
             database.close();
             throw e;
         }
@@ -144,7 +155,7 @@ final class XodusDatabase implements AutoCloseable {
             }
             return new XodusDatabase(
                     io, directory, generation, effectiveSettings, files, environment);
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) {
             files.beginClose();
             if (environment != null) environment.close();
             files.closeAll();
@@ -162,7 +173,7 @@ final class XodusDatabase implements AutoCloseable {
     }
 
     private static EnvironmentConfig config(XodusSettings settings, boolean hasData) {
-        return new EnvironmentConfig()
+        return new EnvironmentConfig(ConfigurationStrategy.IGNORE)
                 // Not used, because we supply the files. The default provider would inspect the
                 // file system.
                 .setLogDataReaderWriterProvider(
@@ -373,17 +384,19 @@ final class XodusDatabase implements AutoCloseable {
     }
 
     /**
-     * Handles a read failure and returns the exception to throw. Corruption fails the environment
-     * permanently.
+     * Handles a read failure and returns the exception to throw. Corruption and fatal errors fail
+     * the environment permanently.
      */
     StorageException onReadFailure(StorageException readFailure) {
         return readFailure instanceof StorageException.CorruptionException
+                        || readFailure instanceof StorageException.FatalException
                 ? files.markFailed(readFailure)
                 : readFailure;
     }
 
     /**
-     * Runs a read and converts Xodus exceptions to {@link StorageException.CorruptionException}.
+     * Runs a read and converts Xodus's exceptions. Only evidence of damaged data becomes {@link
+     * StorageException.CorruptionException}, because automatic membership replaces such a member.
      */
     static <T> T callXodus(Supplier<T> call) {
         try {
@@ -391,12 +404,27 @@ final class XodusDatabase implements AutoCloseable {
         } catch (RuntimeException e) {
             StorageException storageException = findStorageException(e);
             if (storageException != null) throw storageException;
+            if (!isCorruption(e)) {
+                throw new StorageException.FatalException(
+                        "Xodus failed: " + e + "; restart this member", e);
+            }
             throw new StorageException.CorruptionException(
                     "Xodus cannot read its data: "
                             + e
                             + "; restore the member from its peers or from a backup",
                     e);
         }
+    }
+
+    /**
+     * Returns whether Xodus has rejected data that passed the page checksums, such as a misplaced
+     * file. Xodus blames the cipher if a log has no valid root, even if there is no cipher.
+     */
+    private static boolean isCorruption(RuntimeException e) {
+        return e instanceof DataCorruptionException
+                || e instanceof InvalidCipherParametersException
+                || (e.getCause() == null
+                        && MALFORMED_RECORD.matcher(String.valueOf(e.getMessage())).lookingAt());
     }
 
     private static @Nullable StorageException findStorageException(Throwable failure) {

@@ -10,9 +10,9 @@ import io.quorate.spi.storage.StorageEnv;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider;
 
-import jetbrains.exodus.env.Transaction;
-
 import org.jspecify.annotations.Nullable;
+
+import quorate.shaded.jetbrains.exodus.env.Transaction;
 
 import java.io.IOException;
 import java.util.ArrayDeque;

@@ -6,10 +6,10 @@ import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StorageException;
 
-import jetbrains.exodus.ByteIterable;
-import jetbrains.exodus.env.Transaction;
-
 import org.jspecify.annotations.Nullable;
+
+import quorate.shaded.jetbrains.exodus.ByteIterable;
+import quorate.shaded.jetbrains.exodus.env.Transaction;
 
 import java.util.Arrays;
 import java.util.function.BooleanSupplier;
@@ -86,7 +86,7 @@ final class XodusReadView implements ReadView {
     }
 
     private final class XodusCursor implements Cursor {
-        private final jetbrains.exodus.env.Cursor cursor;
+        private final quorate.shaded.jetbrains.exodus.env.Cursor cursor;
         private final byte[] from; // prefixed with the keyspace ID
         private final byte @Nullable [] toExclusive; // likewise; null for the end of keyspace 255
         private final boolean descending;

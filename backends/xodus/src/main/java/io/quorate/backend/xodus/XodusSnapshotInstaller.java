@@ -8,9 +8,9 @@ import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StorageException;
 
-import jetbrains.exodus.ByteIterable;
-
 import org.jspecify.annotations.Nullable;
+
+import quorate.shaded.jetbrains.exodus.ByteIterable;
 
 import java.util.ArrayList;
 import java.util.Arrays;

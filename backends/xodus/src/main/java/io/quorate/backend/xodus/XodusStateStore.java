@@ -11,9 +11,9 @@ import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.WriteBatch;
 
-import jetbrains.exodus.env.Transaction;
-
 import org.jspecify.annotations.Nullable;
+
+import quorate.shaded.jetbrains.exodus.env.Transaction;
 
 import java.io.IOException;
 import java.lang.System.Logger.Level;

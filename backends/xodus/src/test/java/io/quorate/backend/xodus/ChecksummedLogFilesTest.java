@@ -8,9 +8,9 @@ import io.quorate.spi.storage.tck.SimulatedDisk;
 import io.quorate.spi.storage.tck.SimulatedDisk.Operation;
 import io.quorate.spi.storage.tck.TestStorageEnv;
 
-import jetbrains.exodus.io.RemoveBlockType;
-
 import org.junit.jupiter.api.Test;
+
+import quorate.shaded.jetbrains.exodus.io.RemoveBlockType;
 
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,28 +1,58 @@
 package io.quorate.backend.xodus;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-
-import jetbrains.exodus.env.Environment;
-import jetbrains.exodus.env.Environments;
-import jetbrains.exodus.env.ReadWriteTransaction;
-import jetbrains.exodus.tree.ExpiredLoggableCollection;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+import quorate.shaded.jetbrains.exodus.env.Environment;
+import quorate.shaded.jetbrains.exodus.env.EnvironmentConfig;
+import quorate.shaded.jetbrains.exodus.env.Environments;
+import quorate.shaded.jetbrains.exodus.env.ReadWriteTransaction;
+import quorate.shaded.jetbrains.exodus.tree.ExpiredLoggableCollection;
+
 import java.io.File;
 
-/** Verifies the patch of {@code backends/xodus-shaded}. */
+/** Verifies the relocation and the patches of {@code backends/xodus-shaded}. */
 class XodusPatchTest {
     /** The garbage collector makes such a commit for a file without live records. */
     @Test
     void emptyCommitLeavesNoGarbageForLaterCommits(@TempDir File directory) {
-        try (Environment environment = Environments.newInstance(directory)) {
+        try (Environment environment = open(directory)) {
             environment.executeInTransaction(
                     transaction -> assertTrue(((ReadWriteTransaction) transaction).forceFlush()));
         }
 
         assertEquals(0, ExpiredLoggableCollection.getEMPTY().getSize());
+    }
+
+    @Test
+    void noThreadIsSharedBetweenEnvironments(@TempDir File directory) {
+        open(directory).close();
+
+        for (Thread thread : Thread.getAllStackTraces().keySet()) {
+            assertFalse(
+                    thread.getName().matches("Exodus shared .*|threadJobProcessorPoolSpawner"),
+                    thread::getName);
+        }
+    }
+
+    /** The name looks like that of a system property, but existing data directories contain it. */
+    @Test
+    void storeOfTheGarbageCollectorKeepsItsName(@TempDir File directory) {
+        open(directory).close();
+
+        try (Environment environment = open(directory)) {
+            environment.executeInReadonlyTransaction(
+                    txn -> assertTrue(environment.storeExists("exodus.gc.up", txn)));
+        }
+    }
+
+    /** Opens an environment with a cache of its own, as the backend does. */
+    private static Environment open(File directory) {
+        return Environments.newInstance(
+                directory, new EnvironmentConfig().setLogCacheShared(false));
     }
 }

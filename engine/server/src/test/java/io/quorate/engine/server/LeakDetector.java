@@ -22,10 +22,10 @@ import java.util.stream.Stream;
 
 /** Finds the threads, sockets, files and objects that have appeared since its creation. */
 final class LeakDetector {
-    /** Threads that the JDK, the test libraries, Xodus and Helidon share in a JVM. */
+    /** Threads that the JDK, the test libraries and Helidon share in a JVM. */
     private static final Pattern SHARED_THREAD =
             Pattern.compile(
-                    "\"(ForkJoinPool|VirtualThread-|.*Poller|.*-Updater|Cleaner-|process reaper|junit-|surefire|grpc-(default|nio|shared)|Exodus |threadJobProcessorPoolSpawner|helidon-http-timer)");
+                    "\"(ForkJoinPool|VirtualThread-|.*Poller|.*-Updater|Cleaner-|process reaper|junit-|surefire|grpc-(default|nio|shared)|helidon-http-timer)");
 
     private final Path directory;
     private final Map<String, String> before;

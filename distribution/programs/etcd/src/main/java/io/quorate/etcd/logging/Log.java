@@ -70,7 +70,7 @@ public final class Log implements ConfigLog {
                     "com.hazelcast",
                     "io.helidon",
                     "io.opentelemetry",
-                    "jetbrains.exodus",
+                    "quorate.shaded.jetbrains.exodus",
                     "org.glassfish",
                     "org.jvnet");
 

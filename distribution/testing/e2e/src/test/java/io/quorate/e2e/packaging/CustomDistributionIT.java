@@ -64,7 +64,6 @@ class CustomDistributionIT {
         for (String excluded :
                 List.of(
                         "backends-xodus",
-                        "kotlin-stdlib",
                         "transports-http2",
                         "engine-v2",
                         "bcprov",
