@@ -59,5 +59,58 @@
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-distribution-test-kit</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <!-- An application's own Xodus, for GuestIT. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>xodus-1</id>
+            <phase>process-test-resources</phase>
+            <goals>
+              <goal>copy</goal>
+            </goals>
+            <configuration>
+              <outputDirectory>${project.build.directory}/xodus-1</outputDirectory>
+              <artifactItems>
+                <artifactItem><groupId>org.jetbrains.xodus</groupId><artifactId>xodus-environment</artifactId><version>1.3.232</version></artifactItem>
+                <artifactItem><groupId>org.jetbrains.xodus</groupId><artifactId>xodus-openAPI</artifactId><version>1.3.232</version></artifactItem>
+                <artifactItem><groupId>org.jetbrains.xodus</groupId><artifactId>xodus-utils</artifactId><version>1.3.232</version></artifactItem>
+                <artifactItem><groupId>io.github.microutils</groupId><artifactId>kotlin-logging</artifactId><version>1.5.4</version></artifactItem>
+                <artifactItem><groupId>org.jetbrains.kotlin</groupId><artifactId>kotlin-stdlib</artifactId><version>1.3.10</version></artifactItem>
+                <artifactItem><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>1.7.25</version></artifactItem>
+              </artifactItems>
+            </configuration>
+          </execution>
+          <execution>
+            <id>xodus-2</id>
+            <phase>process-test-resources</phase>
+            <goals>
+              <goal>copy</goal>
+            </goals>
+            <configuration>
+              <outputDirectory>${project.build.directory}/xodus-2</outputDirectory>
+              <artifactItems>
+                <artifactItem><groupId>org.jetbrains.xodus</groupId><artifactId>xodus-environment</artifactId><version>2.0.1</version></artifactItem>
+                <artifactItem><groupId>org.jetbrains.xodus</groupId><artifactId>xodus-openAPI</artifactId><version>2.0.1</version></artifactItem>
+                <artifactItem><groupId>org.jetbrains.xodus</groupId><artifactId>xodus-utils</artifactId><version>2.0.1</version></artifactItem>
+                <artifactItem><groupId>io.github.microutils</groupId><artifactId>kotlin-logging</artifactId><version>1.7.9</version></artifactItem>
+                <artifactItem><groupId>org.jetbrains.kotlin</groupId><artifactId>kotlin-stdlib</artifactId><version>1.6.10</version></artifactItem>
+                <artifactItem><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>1.7.30</version></artifactItem>
+              </artifactItems>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>

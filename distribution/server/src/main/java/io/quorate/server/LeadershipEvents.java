@@ -1,5 +1,6 @@
 package io.quorate.server;
 
+import io.quorate.api.common.ContextLoaders;
 import io.quorate.api.common.LogFields;
 
 import java.util.List;
@@ -22,7 +23,8 @@ final class LeadershipEvents implements AutoCloseable {
                     0,
                     TimeUnit.SECONDS,
                     new ArrayBlockingQueue<>(MAX_PENDING),
-                    Thread.ofPlatform().daemon().name("quorate-leadership").factory(),
+                    ContextLoaders.ofCaller(
+                            Thread.ofPlatform().daemon().name("quorate-leadership").factory()),
                     new ThreadPoolExecutor.DiscardOldestPolicy());
     private volatile Leadership latest = new Leadership(0, 0);
 

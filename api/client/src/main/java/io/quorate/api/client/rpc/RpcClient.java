@@ -12,6 +12,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.connection.ConnectionException;
+import io.quorate.api.common.ContextLoaders;
 import io.quorate.api.http.grpc.client.GrpcClientConnection;
 import io.quorate.api.http.grpc.client.GrpcClientSettings;
 import io.quorate.api.http.grpc.server.InProcessChannel;
@@ -149,11 +150,12 @@ public final class RpcClient implements AutoCloseable {
 
     /**
      * Returns a pool whose idle threads exit. It also runs tasks after its shutdown, because calls
-     * can end later than their client.
+     * can end later than their client. Its threads have the caller's context class loader.
      *
      * @param maxThreads {@code Integer.MAX_VALUE} if no task may wait for another
      */
-    public static ThreadPoolExecutor newThreadPool(int maxThreads, ThreadFactory threads) {
+    public static ThreadPoolExecutor newThreadPool(int maxThreads, ThreadFactory factory) {
+        ThreadFactory threads = ContextLoaders.ofCaller(factory);
         boolean queues = maxThreads < Integer.MAX_VALUE;
         var pool =
                 new ThreadPoolExecutor(

@@ -179,18 +179,12 @@ public final class PluginInvoker implements AutoCloseable {
 
     /** Returns a factory of numbered daemon threads with the caller's context class loader. */
     public static ThreadFactory threads(String prefix) {
-        ClassLoader loader = Thread.currentThread().getContextClassLoader();
-        ThreadFactory factory =
+        return ContextLoaders.ofCaller(
                 Thread.ofPlatform()
                         .daemon()
                         .inheritInheritableThreadLocals(false)
                         .name(prefix, 0)
-                        .factory();
-        return task -> {
-            Thread thread = factory.newThread(task);
-            thread.setContextClassLoader(loader);
-            return thread;
-        };
+                        .factory());
     }
 
     /** One call. Its mutable fields are guarded by the invoker. */

@@ -1,6 +1,7 @@
 package io.quorate.engine.server.plugin;
 
 import io.quorate.api.common.ConfigException;
+import io.quorate.api.common.MemberScope;
 import io.quorate.spi.loader.LinkageErrors;
 import io.quorate.spi.loader.PluginBundle;
 import io.quorate.spi.plugin.ClosestMatch;
@@ -77,10 +78,13 @@ final class PluginCatalog<P extends Plugin> {
         }
     }
 
-    /** Returns the context class loader if it descends from the server's, or else the server's. */
+    /**
+     * Returns the caller's context class loader if it descends from the server's, or else the
+     * server's.
+     */
     private static ClassLoader applicationLoader() {
         ClassLoader server = PluginCatalog.class.getClassLoader();
-        ClassLoader context = Thread.currentThread().getContextClassLoader();
+        ClassLoader context = MemberScope.applicationLoader();
         for (ClassLoader loader = context; loader != null; loader = loader.getParent()) {
             if (loader == server) return context;
         }

@@ -60,7 +60,8 @@ public final class ResourceLimits {
         if (config.get(MEMORY_MLOCK)) {
             throw new ConfigException("--memory-mlock would lock the whole JVM; remove the flag");
         }
-        return new MemberScope(budget(config.get(MEMORY_LIMIT), MemberScope.PROCESS.heapBytes()));
+        long heapBytes = budget(config.get(MEMORY_LIMIT), MemberScope.PROCESS.heapBytes());
+        return new MemberScope(heapBytes, ResourceLimits.class.getClassLoader());
     }
 
     /** Returns an embedded member's budget in bytes. A limit of 0 selects the default. */

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.common.ConfigException;
+import io.quorate.api.common.MemberScope;
 import io.quorate.engine.server.TestPluginBuilder;
 import io.quorate.spi.loader.ContextProxy;
 import io.quorate.spi.storage.StorageProvider;
@@ -112,6 +113,12 @@ class PluginRegistryTest {
                 PluginRegistry plugins = PluginRegistry.load(Optional.empty());
                 assertEquals(loader == child, plugins.findTransport("acme").isPresent());
                 assertTrue(plugins.findTransport("tcp").isPresent());
+
+                // The start of an embedded member replaces the context class loader.
+                try (var scope = new MemberScope(1, PluginRegistry.class.getClassLoader())) {
+                    plugins = scope.start(() -> PluginRegistry.load(Optional.empty()));
+                    assertEquals(loader == child, plugins.findTransport("acme").isPresent());
+                }
             }
         } finally {
             thread.setContextClassLoader(original);

@@ -40,6 +40,10 @@ public final class HttpListener implements AutoCloseable {
 
     private static final Duration DRAIN_POLL_INTERVAL = Duration.ofMillis(20);
 
+    static {
+        HelidonDateTimer.prevent();
+    }
+
     private final ListenSocket listenSocket;
     private final ConnectionAcceptor acceptor;
     private final ReadHeaderTimeout headerTimeout;

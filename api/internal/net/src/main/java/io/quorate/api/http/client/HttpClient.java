@@ -14,8 +14,10 @@ import java.net.ProtocolException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -37,6 +39,9 @@ public final class HttpClient implements AutoCloseable {
     private final Optional<MemberUrl> proxy;
     private final Duration connectTimeout;
     private final StrictConnPool<MemberUrl, ClientConnection> pool;
+
+    /** Cancelled by {@link #close}, because a pending timer keeps this class loaded. */
+    private final Set<CompletableFuture<Void>> expiryTimers = ConcurrentHashMap.newKeySet();
 
     /**
      * Creates a client that connects directly. It starts no thread, and opens no socket until it is
@@ -122,12 +127,25 @@ public final class HttpClient implements AutoCloseable {
         ClientConnection connection =
                 new ClientConnection(entry.getRoute(), proxy, tls, connectTimeout);
         entry.assignConnection(connection);
-        // Checked after the assignment, so that either this thread or close() observes the other's
-        // write.
-        if (pool.isShutdown()) throw closedException();
-        CompletableFuture.delayedExecutor(CONNECTION_LIFETIME_SECONDS + 1, TimeUnit.SECONDS)
-                .execute(pool::closeExpired);
+        scheduleExpiry();
         return connection;
+    }
+
+    /** Closes the expired connections once a new one has reached its lifetime. */
+    private void scheduleExpiry() throws IOException {
+        var timer = new CompletableFuture<Void>();
+        expiryTimers.add(timer);
+        // Checked after the connection and the timer are stored, so that either this thread or
+        // close() observes the other's write.
+        if (pool.isShutdown()) {
+            expiryTimers.remove(timer);
+            throw closedException();
+        }
+        timer.completeOnTimeout(null, CONNECTION_LIFETIME_SECONDS + 1, TimeUnit.SECONDS)
+                .thenRunAsync(() -> {
+                    expiryTimers.remove(timer);
+                    pool.closeExpired();
+                });
     }
 
     private PoolEntry<MemberUrl, ClientConnection> leaseConnection(MemberUrl origin, long deadline)
@@ -180,5 +198,6 @@ public final class HttpClient implements AutoCloseable {
     @Override
     public void close() {
         pool.close(CloseMode.IMMEDIATE);
+        expiryTimers.forEach(timer -> timer.cancel(false));
     }
 }
