@@ -1,5 +1,7 @@
 package io.quorate.server.internal;
 
+import io.quorate.api.common.ContextLoaders;
+
 import org.jspecify.annotations.Nullable;
 
 import java.time.Duration;
@@ -11,6 +13,7 @@ import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ThreadFactory;
 
 /**
  * Hands out independent futures for one event in a member's life. Their dependent stages never run
@@ -27,6 +30,9 @@ final class Milestone {
     private static final Duration PATIENCE = Duration.ofMillis(10);
 
     private final CompletableFuture<Void> source;
+    private final ThreadFactory threads =
+            ContextLoaders.ofCaller(
+                    Thread.ofPlatform().daemon(false).name("quorate-callback").factory());
 
     // Guarded by this.
     private final Set<Copy> reachable = Collections.newSetFromMap(new WeakHashMap<>());
@@ -80,7 +86,7 @@ final class Milestone {
     }
 
     /** Completes the futures in turn, and leaves them to another thread if that takes long. */
-    private static void completeAll(Queue<Copy> pending, @Nullable Throwable failure) {
+    private void completeAll(Queue<Copy> pending, @Nullable Throwable failure) {
         while (!pending.isEmpty()) {
             Thread worker =
                     startThread(() -> {
@@ -97,7 +103,9 @@ final class Milestone {
         }
     }
 
-    private static Thread startThread(Runnable task) {
-        return Thread.ofPlatform().daemon(false).name("quorate-callback").start(task);
+    private Thread startThread(Runnable task) {
+        Thread thread = threads.newThread(task);
+        thread.start();
+        return thread;
     }
 }

@@ -69,6 +69,16 @@ class MilestoneTest {
         released.complete(null);
     }
 
+    @Test
+    void stagesHaveTheContextClassLoaderOfTheApplication() throws InterruptedException {
+        var loader = milestone.future().thenApply(_ -> Thread.currentThread().getContextClassLoader());
+        Thread member = Thread.ofPlatform().unstarted(() -> source.complete(null));
+        member.setContextClassLoader(ClassLoader.getPlatformClassLoader());
+        member.start();
+        member.join();
+        assertEquals(Thread.currentThread().getContextClassLoader(), loader.join());
+    }
+
     private void poll() {
         for (int i = 0; i < 2 * Milestone.RECENT_FUTURES; i++) {
             assertFalse(milestone.future().isDone());
