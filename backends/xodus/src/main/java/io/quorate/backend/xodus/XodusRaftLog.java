@@ -127,7 +127,12 @@ final class XodusRaftLog implements RaftLog {
             XodusDatabase database =
                     CurrentGeneration.openCurrent(
                             env, StorageProvider.Part.LOG, settings, failureLatch);
-            return new XodusRaftLog(env, settings, directoryLock, failureLatch, database);
+            try {
+                return new XodusRaftLog(env, settings, directoryLock, failureLatch, database);
+            } catch (RuntimeException e) {
+                database.close();
+                throw e;
+            }
         } catch (IOException e) {
             throw StorageException.of("cannot open the log in " + env.directory(), e);
         }

@@ -141,7 +141,12 @@ final class XodusStateStore implements StateStore {
             XodusDatabase database =
                     CurrentGeneration.openCurrent(
                             env, StorageProvider.Part.STATE, settings, failureLatch);
-            return new XodusStateStore(env, settings, directoryLock, failureLatch, database);
+            try {
+                return new XodusStateStore(env, settings, directoryLock, failureLatch, database);
+            } catch (RuntimeException e) {
+                database.close();
+                throw e;
+            }
         } catch (IOException e) {
             throw StorageException.of("cannot open the state store in " + env.directory(), e);
         }
