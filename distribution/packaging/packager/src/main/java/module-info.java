@@ -7,5 +7,6 @@ module io.quorate.packager {
     requires io.quorate.api.common;
     requires io.quorate.cli;
     requires io.quorate.spi.plugin;
+    requires org.apache.commons.compress;
     requires org.snakeyaml.engine;
 }

@@ -6,7 +6,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.List;
 import java.util.Optional;
 
 /** Runs programs of the build host and waits for them. */
@@ -18,21 +17,6 @@ final class ExternalTools {
                 .map(directory -> Path.of(directory, program))
                 .filter(Files::isExecutable)
                 .findFirst();
-    }
-
-    /**
-     * Writes a tar archive with fixed timestamps, owners and entry order.
-     *
-     * @param arguments additional GNU tar options, followed by paths in the directory
-     */
-    static void tar(Path archive, Path directory, String... arguments) throws IOException {
-        ProcessBuilder tar =
-                new ProcessBuilder("tar", "-cf", archive.toString(), "-C", directory.toString());
-        tar.command()
-                .addAll(List.of("--format=gnu", "--sort=name", "--mtime=" + FileTrees.TIMESTAMP));
-        tar.command().addAll(List.of("--owner=0", "--group=0", "--numeric-owner"));
-        tar.command().addAll(List.of(arguments));
-        run(tar);
     }
 
     static String run(String... command) throws IOException {

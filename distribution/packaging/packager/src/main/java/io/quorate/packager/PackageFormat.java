@@ -1,5 +1,7 @@
 package io.quorate.packager;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
@@ -7,17 +9,17 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** The output formats, each with the program that it requires in addition to GNU tar. */
+/** The output formats, each with the program that it requires, if any. */
 enum PackageFormat {
-    TARBALL("gzip"),
-    WITH_RUNTIME("gzip"),
-    BINARIES("gzip"),
+    TARBALL(null),
+    WITH_RUNTIME(null),
+    BINARIES(null),
     DEB("dpkg-deb"),
     RPM("rpmbuild");
 
-    private final String requiredTool;
+    private final @Nullable String requiredTool;
 
-    PackageFormat(String requiredTool) {
+    PackageFormat(@Nullable String requiredTool) {
         this.requiredTool = requiredTool;
     }
 
@@ -35,7 +37,8 @@ enum PackageFormat {
             }
             PackageFormat format = values()[knownNames.indexOf(name)];
             String message = "cannot build format " + name + "; install " + format.requiredTool;
-            if (ExternalTools.findOnPath(format.requiredTool).isPresent()) {
+            if (format.requiredTool == null
+                    || ExternalTools.findOnPath(format.requiredTool).isPresent()) {
                 selectedFormats.add(format);
             } else if (names.isEmpty()) log.accept(message);
             else throw new PackagingException(message);

@@ -130,9 +130,7 @@ final class Packager {
             StagingArea staging, Path directory, String name, String suffix) throws IOException {
         Path file = staging.artifactsDirectory().resolve(name + suffix + ".tar.gz");
         FileTrees.normalizeModesAndTimestamps(directory);
-        // The S flag leaves the targets of symbolic links unchanged.
-        String transform = "--transform=s,^\\.," + name + ",S";
-        ExternalTools.tar(file, directory, "--use-compress-program=gzip -n", transform, ".");
+        TarArchive.write(file, directory, name);
         return file;
     }
 

@@ -23,7 +23,7 @@ final class SelfExtractingCommands {
     static Path write(StagingArea staging) throws IOException {
         Path archive = staging.workDirectory().resolve("installation.tar.gz");
         FileTrees.normalizeModesAndTimestamps(staging.home());
-        ExternalTools.tar(archive, staging.home(), "--use-compress-program=gzip -n", ".");
+        TarArchive.write(archive, staging.home(), ".");
         String release =
                 staging.releaseName()
                         + "-"
