@@ -50,18 +50,24 @@ use_pkcs11_module() {
   done
 }
 
-java_major() {
-  JAVA_TOOL_OPTIONS='' JDK_JAVA_OPTIONS='' _JAVA_OPTIONS='' "$1" -XshowSettings:properties -version 2>&1 | sed -n 's/^ *java\.specification\.version = //p'
-}
+# Prints the system property $2 of the java command $1. Apple's wrapper can hang if JAVA_HOME is not a JDK.
+java_property() (
+  [ -r "${JAVA_HOME-}/release" ] || unset JAVA_HOME
+  JAVA_TOOL_OPTIONS='' JDK_JAVA_OPTIONS='' _JAVA_OPTIONS='' "$1" -XshowSettings:properties -version 2>&1 </dev/null | sed -n "s/^ *$2 = //p"
+)
 
 find_java() {
   noexec_remedy=${command:+run \"$command --help\" once as root}
   for candidate in "${jdk:-/nonexistent}/bin/java" "$home/runtime/bin/java" "$(command -v java || echo /nonexistent)" \
-      /usr/lib/jvm/*25*/bin/java /usr/lib/jvm/*/bin/java /opt/java/*/bin/java; do
+      /usr/lib/jvm/*25*/bin/java /usr/lib/jvm/*/bin/java /opt/java/*/bin/java \
+      /Library/Java/JavaVirtualMachines/*/Contents/Home/bin/java; do
     [ -x "$candidate" ] || continue
     resolved=$(readlink -f "$candidate")
+    # Without a release file, it may be a wrapper: /usr/bin/java on macOS, or the shim of a version manager.
+    [ -r "${resolved%/bin/java}/release" ] || resolved=$(java_property "$candidate" java.home)/bin/java
+    [ "$resolved" != /bin/java ] || continue
     major=$(sed -n 's/^JAVA_VERSION="\([0-9]*\).*/\1/p' "${resolved%/bin/java}/release" 2>/dev/null || true)
-    [ -n "$major" ] || major=$(java_major "$candidate")
+    [ -n "$major" ] || major=$(java_property "$resolved" java.specification.version)
     [ "${major:-0}" -ge 25 ] 2>/dev/null && { echo "$resolved"; return 0; }
   done
   if [ -d "$home/runtime" ] && [ ! -x "$home/runtime/bin/java" ]; then

@@ -479,8 +479,10 @@ class LauncherTest {
                 buildConfig("--listen-peer-urls http://0.0.0.0:2380")
                         .orElseThrow()
                         .get(INITIAL_ADVERTISE_PEER_URLS);
+        Path routes = Path.of("/proc/net/route");
+        assumeTrue(Files.exists(routes), "only Linux lists its routes in a file");
         assumeTrue(
-                Files.readAllLines(Path.of("/proc/net/route")).stream()
+                Files.readAllLines(routes).stream()
                         .anyMatch(route -> route.matches("\\S+\t00000000\t.*")),
                 "this host has no default route");
         InetAddress address =

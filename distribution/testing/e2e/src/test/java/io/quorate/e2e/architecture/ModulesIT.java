@@ -10,6 +10,7 @@ import io.quorate.e2e.framework.ReleaseArtifacts;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
@@ -194,7 +195,8 @@ class ModulesIT {
         assertTrue(lines.get(0).startsWith("etcd Version: 3.7."), lines.get(0));
         assertTrue(lines.get(1).startsWith("Git SHA: "), lines.get(1));
         assertTrue(lines.get(2).startsWith("Go Version: "), lines.get(2));
-        assertTrue(lines.get(3).startsWith("Go OS/Arch: linux/"), lines.get(3));
+        String system = OS.MAC.isCurrentOs() ? "darwin" : "linux";
+        assertTrue(lines.get(3).startsWith("Go OS/Arch: " + system + "/"), lines.get(3));
         assertEquals("Quorate Release: " + ReleaseArtifacts.VERSION, lines.get(4));
     }
 

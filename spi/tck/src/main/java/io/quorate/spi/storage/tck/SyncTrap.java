@@ -69,7 +69,8 @@ final class SyncTrap {
     }
 
     static boolean supportsArchitecture() {
-        return ARCHITECTURES.containsKey(System.getProperty("os.arch"));
+        return System.getProperty("os.name").equals("Linux")
+                && ARCHITECTURES.containsKey(System.getProperty("os.arch"));
     }
 
     /**

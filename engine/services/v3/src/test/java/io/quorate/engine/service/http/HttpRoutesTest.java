@@ -22,6 +22,7 @@ import io.quorate.engine.state.model.DowngradeInfo;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -310,8 +311,6 @@ class HttpRoutesTest {
                 List.of(
                         "os_fd_used",
                         "os_fd_limit",
-                        "process_resident_memory_bytes",
-                        "process_virtual_memory_bytes",
                         "process_cpu_seconds_total",
                         "process_open_fds",
                         "process_max_fds",
@@ -319,6 +318,11 @@ class HttpRoutesTest {
                         "jvm_threads_current",
                         "jvm_memory_used_bytes{area=\"heap\"}")) {
             assertTrue(sampleValue(response.body(), sample) > 0, sample);
+        }
+        // These come from /proc.
+        if (OS.LINUX.isCurrentOs()) {
+            assertTrue(sampleValue(response.body(), "process_resident_memory_bytes") > 0);
+            assertTrue(sampleValue(response.body(), "process_virtual_memory_bytes") > 0);
         }
         double startTimeMillis = sampleValue(response.body(), "process_start_time_seconds") * 1000;
         long expected = ProcessHandle.current().info().startInstant().orElseThrow().toEpochMilli();
