@@ -6,6 +6,7 @@ import static java.util.Objects.requireNonNullElse;
 import io.quorate.spi.backup.BackupStore;
 import io.quorate.spi.backup.Listing;
 import io.quorate.spi.backup.ObjectNames;
+import io.quorate.spi.toolkit.NioFileIo;
 
 import java.io.File;
 import java.io.IOException;
@@ -25,7 +26,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -48,6 +48,8 @@ final class FileBackupStore implements BackupStore {
     private static final int MAX_TRANSFER_BYTES = 256 << 10;
 
     private static final int MAX_RENAME_ATTEMPTS = 100;
+
+    private static final NioFileIo FILES = new NioFileIo();
 
     private final Path root;
     private final Path temporaryDirectory;
@@ -89,7 +91,7 @@ final class FileBackupStore implements BackupStore {
             }
             // Another writer may have created any of these directories, and not synced it yet.
             for (Path path = file; !path.equals(root); path = parent(path)) {
-                syncDirectory(parent(path));
+                FILES.syncDirectory(parent(path));
             }
         } catch (IOException e) {
             throw failure("write", file, e);
@@ -131,21 +133,12 @@ final class FileBackupStore implements BackupStore {
         if (Files.isDirectory(directory)) return;
         createDirectories(parent(directory));
         try {
-            Files.createDirectory(
-                    directory,
-                    PosixFilePermissions.asFileAttribute(
-                            PosixFilePermissions.fromString("rwx------")));
+            FILES.createDirectory(directory);
         } catch (FileAlreadyExistsException e) {
             // Created concurrently. If it is not a directory, the next step fails.
             return;
         }
-        syncDirectory(parent(directory));
-    }
-
-    private static void syncDirectory(Path directory) throws IOException {
-        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-            channel.force(true);
-        }
+        FILES.syncDirectory(parent(directory));
     }
 
     private void deleteAbandonedFiles() throws IOException {

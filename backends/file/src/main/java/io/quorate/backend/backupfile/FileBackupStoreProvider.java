@@ -4,6 +4,7 @@ import io.quorate.spi.backup.BackupStore;
 import io.quorate.spi.backup.BackupStoreProvider;
 import io.quorate.spi.plugin.Settings;
 
+import java.io.File;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -39,6 +40,8 @@ public final class FileBackupStoreProvider implements BackupStoreProvider {
                     "the backup URL %s has a host or a relative path; write file:// followed by an absolute path, such as file:///var/backups/etcd"
                             .formatted(url));
         }
-        return new FileBackupStore(Path.of(url.getPath()), minFreeBytes, InstantSource.system());
+        // Unlike Path.of, File accepts the slash before a drive letter.
+        Path root = new File(url.getPath()).toPath();
+        return new FileBackupStore(root, minFreeBytes, InstantSource.system());
     }
 }

@@ -2,10 +2,10 @@ package io.quorate.backend.witnessfile;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
-import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static java.util.Objects.requireNonNullElse;
 
+import io.quorate.spi.toolkit.NioFileIo;
 import io.quorate.spi.witness.WitnessRecords;
 import io.quorate.spi.witness.WitnessStore;
 
@@ -20,7 +20,6 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
-import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Optional;
@@ -132,14 +131,14 @@ final class FileWitnessStore implements WitnessStore {
         try {
             // Comes first, so that the link fails if the share is unmounted after the comparison.
             Files.writeString(temporary, "1 " + version + " " + value + "\n", CREATE_NEW, WRITE);
-            sync(temporary, WRITE);
+            sync(temporary);
             if (expectedVersion != null && !hasVersion(file(name, previous), expectedVersion)) {
                 return Optional.empty();
             }
             if (!link(file, temporary, version)) return Optional.empty();
             // SMB and FUSE clients may ignore the sync of a directory, but forward that of a file.
-            sync(temporary, WRITE);
-            sync(root, READ);
+            sync(temporary);
+            new NioFileIo().syncDirectory(root);
             // An NFSv3 client keeps its cached entries while the directory's timestamps are
             // unchanged. Deleting the temporary file a tick later is sure to change them.
             links.awaitNextTimestamp();
@@ -186,8 +185,8 @@ final class FileWitnessStore implements WitnessStore {
                 file + " is corrupt or has an unknown format; give both members a new directory");
     }
 
-    private static void sync(Path path, OpenOption mode) throws IOException {
-        try (FileChannel channel = FileChannel.open(path, mode)) {
+    private static void sync(Path path) throws IOException {
+        try (FileChannel channel = FileChannel.open(path, WRITE)) {
             channel.force(true);
         }
     }

@@ -4,6 +4,7 @@ import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.witness.WitnessStore;
 import io.quorate.spi.witness.WitnessStoreProvider;
 
+import java.io.File;
 import java.net.URI;
 import java.nio.file.Path;
 
@@ -37,6 +38,8 @@ public final class FileWitnessStoreProvider implements WitnessStoreProvider {
                     "the witness URL %s has a host or a relative path; mount the share, and write file:// followed by an absolute path, such as file:///mnt/share/witness"
                             .formatted(url));
         }
-        return new FileWitnessStore(Path.of(url.getPath()), new FileWitnessStore.Links() {});
+        // Unlike Path.of, File accepts the slash before a drive letter.
+        Path root = new File(url.getPath()).toPath();
+        return new FileWitnessStore(root, new FileWitnessStore.Links() {});
     }
 }

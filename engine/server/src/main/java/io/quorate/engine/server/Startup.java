@@ -201,6 +201,7 @@ final class Startup {
         // 3. Convert the data directory if needed, and open it.
         runWrappingConfigErrors(this::convertDataDirectory);
         Stores stores = wrapConfigErrors(this::openStores);
+        if (isDurable()) DataDirectory.warnIfForDevelopmentOnly();
         long defragThreshold = config.get(BOOTSTRAP_DEFRAG_THRESHOLD_MEGABYTES);
         if (defragThreshold != 0) StartupDefragmenter.run(stores.state(), defragThreshold);
 

@@ -17,7 +17,9 @@ import java.nio.channels.FileLock;
 import java.nio.channels.NonWritableChannelException;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.DirectoryStream;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -42,6 +44,10 @@ import java.util.Set;
  *
  * <p>{@link Channel#reserve} uses {@code fallocate} on Linux if this module has native access, and
  * otherwise writes zeros.
+ *
+ * <p>This class hides the differences between operating systems from storage plugins. On Windows,
+ * new files inherit the access control list of their directory, and {@link #syncDirectory} does
+ * nothing. A power failure can therefore lose data there.
  */
 public final class NioFileIo implements FileIo {
     /**
@@ -58,10 +64,19 @@ public final class NioFileIo implements FileIo {
      */
     private static final int MAX_HEAP_TRANSFER_BYTES = 256 << 10;
 
-    private static final FileAttribute<?> FILE_MODE =
-            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
-    private static final FileAttribute<?> DIRECTORY_MODE =
-            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
+    /** False on Windows, where files have no modes and Java cannot open a directory. */
+    private static final boolean IS_POSIX =
+            FileSystems.getDefault().supportedFileAttributeViews().contains("posix");
+
+    private static final FileAttribute<?>[] FILE_MODE = mode("rw-------");
+    private static final FileAttribute<?>[] DIRECTORY_MODE = mode("rwx------");
+
+    private static FileAttribute<?>[] mode(String permissions) {
+        if (!IS_POSIX) return new FileAttribute<?>[0];
+        return new FileAttribute<?>[] {
+            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(permissions))
+        };
+    }
 
     @Override
     public Channel open(Path path, Mode mode) throws IOException {
@@ -98,6 +113,7 @@ public final class NioFileIo implements FileIo {
 
     @Override
     public void syncDirectory(Path directory) throws IOException {
+        if (!IS_POSIX) return;
         try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);
         }
@@ -142,7 +158,8 @@ public final class NioFileIo implements FileIo {
     }
 
     /**
-     * Acquires an operating system lock on the file, creating the file if necessary.
+     * Acquires an operating system lock on the file, creating the file if necessary. The file must
+     * not be a symbolic link, through which another user could make root create any file.
      *
      * <p>Closing any descriptor of a file releases the process's POSIX lock on it, so a second
      * caller in this JVM must not even open the file. It is stopped by a shared lock on one byte of
@@ -150,6 +167,8 @@ public final class NioFileIo implements FileIo {
      */
     @Override
     public AutoCloseable lock(Path path) throws IOException {
+        // On Windows, a lock belongs to its handle.
+        if (!IS_POSIX) return lockFile(path);
         FileChannel directory = FileChannel.open(path.toAbsolutePath().resolveSibling("."));
         try {
             claim(directory, path);
@@ -180,7 +199,12 @@ public final class NioFileIo implements FileIo {
         FileChannel channel =
                 FileChannel.open(
                         path,
-                        Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
+                        Set.of(
+                                StandardOpenOption.CREATE,
+                                // Opening a FIFO only for writing would block.
+                                StandardOpenOption.READ,
+                                StandardOpenOption.WRITE,
+                                LinkOption.NOFOLLOW_LINKS),
                         FILE_MODE);
         boolean acquired = false;
         try {

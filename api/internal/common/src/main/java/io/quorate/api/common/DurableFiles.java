@@ -12,7 +12,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -25,10 +24,6 @@ import java.util.stream.Stream;
  * interrupted, a method fails with an {@link IOException}.
  */
 public final class DurableFiles {
-    /** Mode 600, which data files have in etcd. */
-    public static final FileAttribute<?> OWNER_ONLY_FILE =
-            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
-
     private DurableFiles() {}
 
     /**
@@ -36,10 +31,15 @@ public final class DurableFiles {
      * Durable on return.
      *
      * @param stagingPath the temporary file or directory, on the same file system as the target
-     * @param target replaced if it is a file or an empty directory
+     * @param target replaced if it is a file or an empty directory; a crash may delete the latter
      */
     public static void publish(Path stagingPath, Path target) throws IOException {
         syncTree(stagingPath);
+        // Windows cannot rename onto a directory, even an empty one.
+        if (Files.isDirectory(stagingPath)
+                && Files.isDirectory(target, LinkOption.NOFOLLOW_LINKS)) {
+            Files.delete(target);
+        }
         Files.move(stagingPath, target, StandardCopyOption.ATOMIC_MOVE);
         syncDirectory(parent(target.toAbsolutePath()));
     }
@@ -48,22 +48,22 @@ public final class DurableFiles {
     public static void syncTree(Path tree) throws IOException {
         for (Path path : listTree(tree)) {
             if (Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) syncDirectory(path);
-            else if (Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)) sync(path);
+            else if (Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)) Platform.syncFile(path);
         }
     }
 
-    /** Calls {@link #write(Path, byte[], FileAttribute)} with mode 600. */
+    /** Calls {@link #write(Path, byte[], FileAttribute[])} with mode 600. */
     public static void write(Path target, byte[] content) throws IOException {
-        write(target, content, OWNER_ONLY_FILE);
+        write(target, content, Platform.ownerOnlyFile());
     }
 
     /**
      * Atomically creates or replaces a file. The content is first written to {@code NAME.tmp},
      * replacing any such file left by an interrupted call. Durable on return.
      *
-     * @param permissions the permissions of the new file
+     * @param permissions the permissions of the new file, from {@link Platform#mode}
      */
-    public static void write(Path target, byte[] content, FileAttribute<?> permissions)
+    public static void write(Path target, byte[] content, FileAttribute<?>[] permissions)
             throws IOException {
         Path stagingPath = target.resolveSibling(target.getFileName() + ".tmp");
         Files.deleteIfExists(stagingPath);
@@ -95,11 +95,12 @@ public final class DurableFiles {
 
     /**
      * Calls fsync on a directory to make its entries durable. As in PostgreSQL, the failure is
-     * ignored if the directory is not readable or the file system reports {@code EINVAL}.
+     * ignored if the directory is not readable or the file system reports {@code EINVAL}. Does
+     * nothing on Windows.
      */
     public static void syncDirectory(Path directory) throws IOException {
         try {
-            sync(directory);
+            Platform.syncDirectory(directory);
         } catch (IOException e) {
             boolean unsupported =
                     e instanceof AccessDeniedException || "Invalid argument".equals(e.getMessage());
@@ -118,12 +119,6 @@ public final class DurableFiles {
     /** Returns the parent of an absolute path other than the root. */
     private static Path parent(Path path) {
         return requireNonNull(path.getParent());
-    }
-
-    private static void sync(Path path) throws IOException {
-        try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
-            channel.force(true);
-        }
     }
 
     /** Returns all paths of a tree, each directory before its entries. */

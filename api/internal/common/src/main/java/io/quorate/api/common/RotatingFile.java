@@ -11,7 +11,6 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -151,12 +150,8 @@ public final class RotatingFile extends OutputStream {
      * user names and keys.
      */
     private static OutputStream openForAppend(Path path) throws IOException {
-        if (Files.notExists(path, LinkOption.NOFOLLOW_LINKS)
-                && path.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-            Files.createFile(
-                    path,
-                    PosixFilePermissions.asFileAttribute(
-                            PosixFilePermissions.fromString("rw-------")));
+        if (Files.notExists(path, LinkOption.NOFOLLOW_LINKS)) {
+            Files.createFile(path, Platform.ownerOnlyFile());
         }
         return Files.newOutputStream(path, CREATE, APPEND);
     }

@@ -5,6 +5,7 @@ import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.DurableFiles;
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.Platform;
 import io.quorate.api.optional.CertificateGenerator;
 import io.quorate.api.optional.OptionalModules;
 import io.quorate.api.tls.pem.Pem;
@@ -13,8 +14,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileAttribute;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.time.ZonedDateTime;
@@ -67,7 +66,7 @@ public final class SelfSignedCertificates {
         var generator =
                 OptionalModules.load(
                         CertificateGenerator.class, MODULE, "--auto-tls or --peer-auto-tls");
-        DurableFiles.createDirectories(absoluteDirectory, permissionsAttribute("rwx------"));
+        DurableFiles.createDirectories(absoluteDirectory, Platform.ownerOnlyDirectory());
         // The certificate is written last, and an old certificate must never be paired with the new
         // key.
         if (Files.deleteIfExists(files.certificate())) {
@@ -93,14 +92,10 @@ public final class SelfSignedCertificates {
 
     private static void writeFile(Path file, String permissions, String text) throws IOException {
         DurableFiles.write(
-                file, text.getBytes(StandardCharsets.US_ASCII), permissionsAttribute(permissions));
+                file, text.getBytes(StandardCharsets.US_ASCII), Platform.mode(permissions));
     }
 
     private static boolean hasContent(Path file) throws IOException {
         return Files.exists(file) && Files.size(file) > 0;
-    }
-
-    private static FileAttribute<?> permissionsAttribute(String permissions) {
-        return PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(permissions));
     }
 }

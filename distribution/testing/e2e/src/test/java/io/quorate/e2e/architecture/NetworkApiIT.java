@@ -60,7 +60,7 @@ final class NetworkApiIT {
     }
 
     /** Returns the classes of the distribution that refer to a matching {@code owner.member}. */
-    private static Set<String> classesReferencing(String memberPattern) throws IOException {
+    static Set<String> classesReferencing(String memberPattern) throws IOException {
         Set<String> classNames = new TreeSet<>();
         try (DirectoryStream<Path> jars =
                 Files.newDirectoryStream(Binaries.home().resolve("lib"), "quorate-*.jar")) {

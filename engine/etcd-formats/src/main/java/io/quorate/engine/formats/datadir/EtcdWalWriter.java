@@ -6,6 +6,7 @@ import com.google.protobuf.MessageLite;
 import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.UnsafeByteOperations;
 
+import io.quorate.api.common.Platform;
 import io.quorate.api.proto.datadir.Entry;
 import io.quorate.api.proto.datadir.Metadata;
 import io.quorate.api.proto.datadir.Record;
@@ -25,7 +26,6 @@ import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Set;
 import java.util.zip.CRC32C;
@@ -180,7 +180,7 @@ public final class EtcdWalWriter implements Closeable {
         return FileChannel.open(
                 path,
                 Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+                Platform.ownerOnlyFile());
     }
 
     @Override

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.api.common.DurableFiles;
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.Platform;
 import io.quorate.engine.node.automation.Origin;
 import io.quorate.engine.node.automation.Volume;
 import io.quorate.engine.server.storage.DataDirectory;
@@ -140,7 +141,7 @@ public final class FileVolume implements Volume {
     public void acceptCopy() {
         if (anchorTime().isPresent() && anchorTime().equals(recordedAnchorTime())) return;
         change(() -> {
-            DurableFiles.createDirectories(directory, DataDirectory.OWNER_ONLY);
+            DurableFiles.createDirectories(directory, Platform.ownerOnlyDirectory());
             if (Files.deleteIfExists(layout.anchorTimeFile())) {
                 DurableFiles.syncDirectory(directory);
             }
@@ -185,7 +186,7 @@ public final class FileVolume implements Volume {
     @Override
     public void saveJoinState(JoinState joinState) {
         change(() -> {
-            DurableFiles.createDirectories(directory, DataDirectory.OWNER_ONLY);
+            DurableFiles.createDirectories(directory, Platform.ownerOnlyDirectory());
             DurableFiles.write(layout.joinStateFile(), AutomationJson.write(joinState));
             if (!Files.exists(layout.anchorTimeFile())) acceptCopy();
         });
@@ -204,7 +205,7 @@ public final class FileVolume implements Volume {
         String name = reason.name().toLowerCase(Locale.ROOT);
         Path target = reason == Obsolescence.REMOVED ? directory.resolve(name) : unusedPath(name);
         change(() -> {
-            DurableFiles.createDirectories(directory, DataDirectory.OWNER_ONLY);
+            DurableFiles.createDirectories(directory, Platform.ownerOnlyDirectory());
             DurableFiles.deleteTree(target);
             Files.move(layout.memberDir(), target, StandardCopyOption.ATOMIC_MOVE);
             DurableFiles.syncDirectory(directory);
@@ -229,11 +230,10 @@ public final class FileVolume implements Volume {
         change(() -> {
             if (!(origin instanceof Origin.Founded && origin.restoreId() > 0)) {
                 DurableFiles.deleteTree(stagingDir());
-                DurableFiles.createDirectories(staged, DataDirectory.OWNER_ONLY);
+                DurableFiles.createDirectories(staged, Platform.ownerOnlyDirectory());
             }
             DurableFiles.write(layout.nextMember().originFile(), AutomationJson.write(origin));
-            Files.move(staged, layout.memberDir(), StandardCopyOption.ATOMIC_MOVE);
-            DurableFiles.syncDirectory(layout.dataDir());
+            DurableFiles.publish(staged, layout.memberDir());
         });
     }
 

@@ -1,5 +1,6 @@
 package io.quorate.engine.server.compat;
 
+import io.quorate.api.common.Platform;
 import io.quorate.engine.formats.bbolt.BoltFile;
 
 import java.io.IOException;
@@ -8,7 +9,6 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
 
@@ -46,9 +46,7 @@ public final class ScratchFile implements AutoCloseable {
     public static ScratchFile write(Path path, Writer writer) throws IOException {
         Files.createDirectories(path.getParent());
         Files.deleteIfExists(path);
-        Files.createFile(
-                path,
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+        Files.createFile(path, Platform.ownerOnlyFile());
         ScratchFile file = new ScratchFile(path);
         try (OutputStream raw = Files.newOutputStream(path);
                 OutputStream out = new CipherOutputStream(raw, file.cipherAt(0))) {

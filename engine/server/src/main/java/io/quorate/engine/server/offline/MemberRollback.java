@@ -1,6 +1,7 @@
 package io.quorate.engine.server.offline;
 
 import io.quorate.api.common.ConfigException;
+import io.quorate.api.common.Platform;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.formats.bbolt.BoltWriter;
 import io.quorate.engine.formats.datadir.EtcdWalWriter;
@@ -35,7 +36,6 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -234,9 +234,7 @@ public final class MemberRollback {
 
     private static void writeDatabase(BoltWriter database, Path file, ProgressLog progress)
             throws IOException {
-        Files.createFile(
-                file,
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+        Files.createFile(file, Platform.ownerOnlyFile());
         OutputStream reporting =
                 new FilterOutputStream(Files.newOutputStream(file)) {
                     @Override

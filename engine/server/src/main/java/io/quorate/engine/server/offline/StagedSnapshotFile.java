@@ -4,14 +4,14 @@ import static java.util.Objects.requireNonNull;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.DurableFiles;
+import io.quorate.api.common.Platform;
 import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.formats.bbolt.BoltWriter;
 import io.quorate.engine.formats.bbolt.SnapshotExporter;
+import io.quorate.engine.server.storage.LockFile;
 import io.quorate.engine.server.storage.PathResolver;
-import io.quorate.spi.storage.DirectoryLock;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StorageException;
-import io.quorate.spi.toolkit.NioFileIo;
 
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -20,8 +20,6 @@ import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileAttribute;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.DigestOutputStream;
 
 /**
@@ -37,8 +35,7 @@ final class StagedSnapshotFile implements AutoCloseable {
     private final Path stagingDir;
     private final Path stagedFile;
     private final Path workDir;
-    private final Path lockFile;
-    private final AutoCloseable lock;
+    private final LockFile lock;
 
     /**
      * Locks the target.
@@ -56,8 +53,7 @@ final class StagedSnapshotFile implements AutoCloseable {
             Path stable = resolver.createPrivateDirectory(stagingDir);
             this.stagedFile = stable.resolve("db");
             this.workDir = stable.resolve("work");
-            this.lockFile = stable.resolve("LOCK");
-            this.lock = new NioFileIo().lock(lockFile);
+            this.lock = LockFile.acquire(stable.resolve("LOCK"));
         } catch (StorageException.LockedException e) {
             resolver.close();
             throw new ConfigException(
@@ -67,10 +63,6 @@ final class StagedSnapshotFile implements AutoCloseable {
             resolver.close();
             throw e;
         }
-    }
-
-    private static FileAttribute<?> permissions(String mode) {
-        return PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(mode));
     }
 
     private void requireAbsent() {
@@ -88,7 +80,7 @@ final class StagedSnapshotFile implements AutoCloseable {
     /** Writes a state with its digest, as {@code etcdctl snapshot save} does. Durable on return. */
     void write(ReadView view) throws IOException {
         BoltWriter writer = BoltWriter.plan(new SnapshotExporter(view));
-        Files.createFile(stagedFile, permissions("rw-------"));
+        Files.createFile(stagedFile, Platform.ownerOnlyFile());
         try (OutputStream out =
                 new BufferedOutputStream(Files.newOutputStream(stagedFile), BUFFER_BYTES)) {
             var digesting = new DigestOutputStream(out, BoltFile.sha256());
@@ -109,13 +101,12 @@ final class StagedSnapshotFile implements AutoCloseable {
     @Override
     public void close() throws IOException {
         try (resolver) {
-            discardTemporaryData();
-            Files.deleteIfExists(lockFile);
+            try (lock) {
+                discardTemporaryData();
+            }
             Files.deleteIfExists(stagingDir);
         } catch (DirectoryNotEmptyException e) {
             // The remaining files were not written by this class.
-        } finally {
-            DirectoryLock.release(lock);
         }
     }
 }

@@ -3,6 +3,7 @@ package io.quorate.engine.server.plugin;
 import io.quorate.spi.loader.ContextProxy;
 import io.quorate.spi.loader.PluginBundle;
 
+import java.io.File;
 import java.lang.module.ModuleDescriptor;
 import java.net.URI;
 import java.nio.file.Path;
@@ -67,10 +68,12 @@ public record PluginOrigin(String version, String location, String loader) {
         CodeSource source = type.getProtectionDomain().getCodeSource();
         return source == null || source.getLocation() == null
                 ? "unknown"
-                : source.getLocation().getPath();
+                : new File(source.getLocation().getPath()).getPath();
     }
 
     private static String path(URI location) {
-        return location.getScheme().equals("file") ? location.getPath() : location.toString();
+        return location.getScheme().equals("file")
+                ? new File(location.getPath()).getPath()
+                : location.toString();
     }
 }

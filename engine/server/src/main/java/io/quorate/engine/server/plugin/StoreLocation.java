@@ -1,7 +1,10 @@
 package io.quorate.engine.server.plugin;
 
+import static java.util.Objects.requireNonNull;
+
 import io.quorate.api.common.ConfigException;
 
+import java.io.File;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -34,7 +37,8 @@ final class StoreLocation {
         if (!"file".equalsIgnoreCase(url.getScheme())) return;
         Path store;
         try {
-            store = Path.of("/", url.getPath());
+            // Unlike Path.of, File accepts the slash before a drive letter.
+            store = new File("/", url.getPath()).toPath().toAbsolutePath();
         } catch (InvalidPathException e) {
             return; // The store reports it.
         }
@@ -59,7 +63,7 @@ final class StoreLocation {
     private static Path resolveLinks(Path absolute) {
         Deque<Path> names = new ArrayDeque<>();
         absolute.forEach(names::add);
-        Path resolved = Path.of("/");
+        Path resolved = requireNonNull(absolute.getRoot());
         for (int links = 0; !names.isEmpty(); ) {
             Path next = resolved.resolve(names.removeFirst()).normalize();
             try {
@@ -68,7 +72,7 @@ final class StoreLocation {
                 List<Path> targetNames = new ArrayList<>();
                 target.forEach(targetNames::add);
                 targetNames.reversed().forEach(names::addFirst);
-                if (target.isAbsolute()) resolved = Path.of("/");
+                if (target.isAbsolute()) resolved = requireNonNull(target.getRoot());
             } catch (IOException notALink) {
                 resolved = next;
             }

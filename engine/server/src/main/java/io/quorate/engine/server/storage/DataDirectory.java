@@ -9,6 +9,7 @@ import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.DurableFiles;
 import io.quorate.api.common.FileErrors;
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.Platform;
 import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.state.schema.Keyspaces;
@@ -19,11 +20,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileAttribute;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -34,10 +34,6 @@ import java.util.stream.Stream;
  */
 public final class DataDirectory {
     private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
-
-    /** Permissions of every directory that holds data. */
-    public static final FileAttribute<?> OWNER_ONLY =
-            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
 
     private final Path dataDir;
     private final Path log;
@@ -70,7 +66,8 @@ public final class DataDirectory {
         requireNoMisplacedData(dataDir);
         boolean hasMember = names.contains(MEMBER_DIR);
         for (String name : names) {
-            if (Set.of(MEMBER_DIR, PROXY_DIR, AUTOMATION_DIR).contains(name)) {
+            if (Set.of(MEMBER_DIR, PROXY_DIR, AUTOMATION_DIR, MemberLayout.STAGING_LOCK_FILE)
+                    .contains(name)) {
                 continue;
             }
             LOG.log(
@@ -121,7 +118,7 @@ public final class DataDirectory {
                 if (Files.isDirectory(path)) {
                     warnIfNotOwnerOnly(path);
                 } else {
-                    DurableFiles.createDirectories(path, OWNER_ONLY);
+                    DurableFiles.createDirectories(path, Platform.ownerOnlyDirectory());
                 }
             } catch (IOException e) {
                 throw new ConfigException(
@@ -137,16 +134,26 @@ public final class DataDirectory {
         }
     }
 
+    /**
+     * Logs a warning if this operating system cannot keep a member's data through a power failure.
+     */
+    public static void warnIfForDevelopmentOnly() {
+        if (Platform.canSyncDirectories()) return;
+        LOG.log(
+                System.Logger.Level.WARNING,
+                "a member on Windows is for development and tests only, because a power failure can lose its data; use Linux in production");
+    }
+
     private static void warnIfNotOwnerOnly(Path path) throws IOException {
-        String permissions = PosixFilePermissions.toString(Files.getPosixFilePermissions(path));
-        if (permissions.endsWith("------")) return;
+        Optional<String> permissions = Platform.modeOf(path);
+        if (permissions.isEmpty() || permissions.get().endsWith("------")) return;
         LOG.log(
                 System.Logger.Level.WARNING,
                 "check file permission",
                 LogFields.of(
                         "error",
                         "directory \"%s\" exist, but the permission is \"d%s\". The recommended permission is \"-rwx------\" to prevent possible unprivileged access to the data"
-                                .formatted(path, permissions)));
+                                .formatted(path, permissions.get())));
     }
 
     /**
@@ -184,6 +191,7 @@ public final class DataDirectory {
                         layout.indexDir(),
                         layout.snapDir(),
                         data.resolve(PROXY_DIR),
+                        data.resolve(MemberLayout.STAGING_LOCK_FILE),
                         data.resolve(INCOMPLETE_MEMBER_DIR))
                 .anyMatch(log::startsWith)) {
             throw new ConfigException(

@@ -1,9 +1,9 @@
 package io.quorate.engine.server.storage;
 
+import io.quorate.api.common.Platform;
 import io.quorate.spi.storage.StorageException;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
@@ -23,10 +23,10 @@ public final class DiskSpace {
             throws IOException {
         Map<Object, Long> bytesByDevice = new HashMap<>();
         for (var entry : bytesByDirectory.entrySet()) {
-            bytesByDevice.merge(device(entry.getKey()), entry.getValue(), Long::sum);
+            bytesByDevice.merge(Platform.device(entry.getKey()), entry.getValue(), Long::sum);
         }
         for (Path directory : bytesByDirectory.keySet()) {
-            long required = bytesByDevice.getOrDefault(device(directory), 0L);
+            long required = bytesByDevice.getOrDefault(Platform.device(directory), 0L);
             long available = directory.toFile().getUsableSpace();
             if (available >= required) continue;
             throw new StorageException.NoSpaceException(
@@ -39,9 +39,5 @@ public final class DiskSpace {
                                     available >> 20),
                     null);
         }
-    }
-
-    private static Object device(Path directory) throws IOException {
-        return Files.getAttribute(directory, "unix:dev");
     }
 }

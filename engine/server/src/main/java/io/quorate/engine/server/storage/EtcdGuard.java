@@ -1,6 +1,7 @@
 package io.quorate.engine.server.storage;
 
 import io.quorate.api.common.DurableFiles;
+import io.quorate.api.common.Platform;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -48,10 +49,10 @@ final class EtcdGuard {
 
     /** Creates one guard, and its parent directory if necessary. Durable on return. */
     static void create(Path guard) throws IOException {
-        DurableFiles.createDirectories(guard, DataDirectory.OWNER_ONLY);
+        DurableFiles.createDirectories(guard, Platform.ownerOnlyDirectory());
         // Some copying tools skip empty directories.
         Path readme = guard.resolve("README");
-        if (!Files.exists(readme)) Files.createFile(readme, DurableFiles.OWNER_ONLY_FILE);
+        if (!Files.exists(readme)) Files.createFile(readme, Platform.ownerOnlyFile());
         Files.writeString(readme, README);
     }
 

@@ -2,6 +2,7 @@ package io.quorate.engine.server.storage;
 
 import static io.quorate.engine.node.settings.MemberSettings.WAL_DIR;
 
+import io.quorate.api.common.Platform;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.spi.storage.FormatMarker;
 import io.quorate.spi.storage.StorageException;
@@ -31,6 +32,7 @@ import java.util.regex.Pattern;
  * member/wal/                 the default WAL directory: etcd's WAL, or {@link EtcdGuard}
  * member/backup-X-N/          the files that a {@link MemberReplacement} has replaced
  * member.incomplete/          the member that a {@link StagedDataDirectory} is writing
+ * member.incomplete.lock      the {@link LockFile} of the command that writes it
  * fixtures/                   self-signed certificates
  * proxy/                      the data of etcd's v2 proxy, which is rejected
  * </pre>
@@ -60,6 +62,7 @@ public record MemberLayout(Path dataDir, Optional<Path> configuredWalDir) {
     // The entries of the data directory.
     static final String MEMBER_DIR = "member";
     static final String INCOMPLETE_MEMBER_DIR = "member.incomplete";
+    static final String STAGING_LOCK_FILE = "member.incomplete.lock";
     static final String AUTOMATION_DIR = "membership";
     static final String PROXY_DIR = "proxy";
 
@@ -252,8 +255,7 @@ public record MemberLayout(Path dataDir, Optional<Path> configuredWalDir) {
         try {
             return Files.isDirectory(directory)
                     && (Files.isSymbolicLink(directory)
-                            || !Files.getAttribute(directory, "unix:dev")
-                                    .equals(Files.getAttribute(memberDir(), "unix:dev")));
+                            || !Platform.device(directory).equals(Platform.device(memberDir())));
         } catch (IOException e) {
             throw StorageException.of("cannot read the attributes of " + directory, e);
         }

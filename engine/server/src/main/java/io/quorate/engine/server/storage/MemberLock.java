@@ -2,17 +2,13 @@ package io.quorate.engine.server.storage;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.FileErrors;
-import io.quorate.spi.storage.DirectoryLock;
 import io.quorate.spi.storage.StorageException;
-import io.quorate.spi.toolkit.NioFileIo;
 
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.attribute.BasicFileAttributes;
 
 /**
  * The exclusive right to inspect and rearrange a member's directories. Not thread-safe.
@@ -25,9 +21,9 @@ public final class MemberLock implements AutoCloseable {
     private final Path file;
 
     /** Null if there is no member directory, and therefore nothing to protect. */
-    private final @Nullable AutoCloseable lock;
+    private final @Nullable LockFile lock;
 
-    private MemberLock(Path file, @Nullable AutoCloseable lock) {
+    private MemberLock(Path file, @Nullable LockFile lock) {
         this.file = file;
         this.lock = lock;
     }
@@ -44,7 +40,7 @@ public final class MemberLock implements AutoCloseable {
         if (!Files.isDirectory(layout.memberDir())) return new MemberLock(file, null);
         MemberLock lock;
         try {
-            lock = new MemberLock(file, lock(file));
+            lock = new MemberLock(file, LockFile.acquire(file));
         } catch (IOException e) {
             throw new ConfigException(
                     "cannot access data directory: open %s: %s"
@@ -65,33 +61,13 @@ public final class MemberLock implements AutoCloseable {
         return Stores.openWhenUnlocked(layout.memberDir(), () -> acquire(layout));
     }
 
-    /** Locks the file, and retries if its previous holder has deleted it in the meantime. */
-    private static AutoCloseable lock(Path file) throws IOException {
-        while (true) {
-            Object keyBefore = fileKey(file);
-            AutoCloseable lock = new NioFileIo().lock(file);
-            if (keyBefore != null && keyBefore.equals(fileKey(file))) return lock;
-            DirectoryLock.release(lock);
-        }
-    }
-
-    private static @Nullable Object fileKey(Path file) throws IOException {
-        try {
-            return Files.readAttributes(file, BasicFileAttributes.class).fileKey();
-        } catch (NoSuchFileException e) {
-            return null;
-        }
-    }
-
     @Override
     public void close() {
         if (lock == null) return;
         try {
-            Files.deleteIfExists(file);
+            lock.close();
         } catch (IOException e) {
             throw StorageException.of("cannot delete " + file, e);
-        } finally {
-            DirectoryLock.release(lock);
         }
     }
 }

@@ -5,6 +5,7 @@ import static io.quorate.engine.server.storage.MemberLayout.canonical;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.DurableFiles;
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.Platform;
 import io.quorate.spi.storage.StorageException;
 
 import java.io.IOException;
@@ -239,7 +240,7 @@ public final class MemberReplacement implements AutoCloseable {
 
     private void createDirectory(Path directory) throws IOException {
         if (Files.isDirectory(directory)) return;
-        DurableFiles.createDirectories(directory, DataDirectory.OWNER_ONLY);
+        DurableFiles.createDirectories(directory, Platform.ownerOnlyDirectory());
         afterStep.run();
     }
 

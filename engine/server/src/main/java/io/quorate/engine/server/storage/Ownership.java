@@ -1,9 +1,8 @@
 package io.quorate.engine.server.storage;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberScope;
+import io.quorate.api.common.Platform;
 
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -27,7 +26,7 @@ import java.util.Set;
  * ConfigException} for a symbolic link that {@link PathResolver} does not follow.
  */
 public final class Ownership {
-    private static final boolean IS_ROOT = isRoot();
+    private static final boolean IS_ROOT = Platform.isRootOnLinux();
 
     private Ownership() {}
 
@@ -37,17 +36,6 @@ public final class Ownership {
     static boolean isChecked() {
         boolean hasNativeAccess = Ownership.class.getModule().isNativeAccessEnabled();
         return IS_ROOT && (hasNativeAccess || !MemberScope.current().isEmbedded());
-    }
-
-    private static boolean isRoot() {
-        try {
-            // The real user ID is followed by the effective one.
-            return Files.readAllLines(Path.of("/proc/self/status"), ISO_8859_1).stream()
-                    .anyMatch(
-                            line -> line.startsWith("Uid:") && line.split("\t", -1)[2].equals("0"));
-        } catch (IOException e) {
-            return false;
-        }
     }
 
     /**

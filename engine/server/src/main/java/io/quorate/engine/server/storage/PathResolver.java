@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.DurableFiles;
+import io.quorate.api.common.Platform;
 
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
@@ -53,7 +54,7 @@ public final class PathResolver implements AutoCloseable {
     /** Creates a directory and its parents durably with mode 0700, and returns a stable path. */
     public Path createDirectories(Path directory) throws IOException {
         if (Ownership.isChecked()) return walk(directory, true);
-        DurableFiles.createDirectories(directory, DataDirectory.OWNER_ONLY);
+        DurableFiles.createDirectories(directory, Platform.ownerOnlyDirectory());
         return directory;
     }
 
@@ -105,7 +106,8 @@ public final class PathResolver implements AutoCloseable {
             }
             if (create && !Files.exists(entry, NOFOLLOW_LINKS)) createDirectory(entry);
             // Only the kernel can follow a link such as /proc/1/root.
-            boolean isInProc = device(current).equals(device(Path.of("/proc/self")));
+            boolean isInProc =
+                    Platform.device(current).equals(Platform.device(Path.of("/proc/self")));
             if (isInProc) componentsInProc++;
             current = isInProc ? entry : enter(entry);
             if (uid(current) != 0) otherOwners.add(Files.getOwner(current));
@@ -115,7 +117,7 @@ public final class PathResolver implements AutoCloseable {
 
     private static void createDirectory(Path entry) throws IOException {
         try {
-            Files.createDirectory(entry, DataDirectory.OWNER_ONLY);
+            Files.createDirectory(entry, Platform.ownerOnlyDirectory());
         } catch (FileAlreadyExistsException e) {
             // Created concurrently, and checked like any other entry.
         }
@@ -196,10 +198,6 @@ public final class PathResolver implements AutoCloseable {
 
     private static int mode(Path path) throws IOException {
         return (int) Files.getAttribute(path, "unix:mode");
-    }
-
-    private static Object device(Path path) throws IOException {
-        return Files.getAttribute(path, "unix:dev");
     }
 
     @Override

@@ -6,11 +6,11 @@ import com.google.protobuf.ByteString;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.DurableFiles;
-import io.quorate.spi.storage.DirectoryLock;
+import io.quorate.api.common.Platform;
 import io.quorate.spi.storage.StorageException;
-import io.quorate.spi.toolkit.NioFileIo;
 
 import java.io.IOException;
+import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -26,6 +26,9 @@ import java.util.UUID;
  * start while {@code member.incomplete} exists; it would otherwise start empty and with auth
  * disabled. The next command with the same target discards the content and starts over.
  *
+ * <p>A {@link LockFile} keeps other commands out until {@link #close}. It is beside {@code
+ * member.incomplete}, because Windows cannot rename a directory that holds an open file.
+ *
  * <p>A separate WAL directory may be on another file system, so it is written in place before the
  * rename. An empty token file with the same random name in both directories proves that the WAL
  * directory's content belongs to the unfinished command. Without that proof, the content is never
@@ -34,7 +37,6 @@ import java.util.UUID;
  * <p>Root may write into the service user's directory, so all changes use a {@link PathResolver}.
  */
 public final class StagedDataDirectory implements AutoCloseable {
-    private static final String LOCK_FILE_NAME = "LOCK";
     private static final String WORK_DIR_NAME = "work";
     private static final String TOKEN_FILE_PREFIX = "incomplete-";
 
@@ -42,7 +44,6 @@ public final class StagedDataDirectory implements AutoCloseable {
     private final PathResolver resolver = new PathResolver();
     private final boolean hasSeparateLogDir;
     private final boolean dataDirExisted;
-    private final String tokenFileName;
 
     // Replaced by their stable paths before anything is written to them.
     private Path memberDir;
@@ -50,8 +51,9 @@ public final class StagedDataDirectory implements AutoCloseable {
     private Path logDir;
 
     @SuppressWarnings("NullAway.Init") // set by acquire() before the instance can be closed
-    private AutoCloseable lock;
+    private LockFile lock;
 
+    private String tokenFileName;
     private boolean writingStarted; // this command or an earlier one has started writing
     private boolean hasWorkDir;
     private boolean committed;
@@ -67,8 +69,12 @@ public final class StagedDataDirectory implements AutoCloseable {
                         ? log
                         : stagingDir.resolve(memberDir.normalize().relativize(log.normalize()));
         this.dataDirExisted = Files.exists(dataDir);
-        this.writingStarted = Files.exists(stagingDir);
-        this.tokenFileName =
+        findLeftovers();
+    }
+
+    private void findLeftovers() {
+        writingStarted = Files.exists(stagingDir);
+        tokenFileName =
                 (writingStarted ? DataDirectory.listNames(stagingDir) : Set.<String>of())
                         .stream()
                                 .filter(name -> name.startsWith(TOKEN_FILE_PREFIX))
@@ -124,20 +130,28 @@ public final class StagedDataDirectory implements AutoCloseable {
         try {
             // Another command may have committed between the check and the lock.
             requireUnoccupied(dataDir, walDir);
+            target.createStagingDirectory();
             return target;
-        } catch (RuntimeException e) {
-            try (target) {
+        } catch (IOException | RuntimeException e) {
+            try (PathResolver _ = target.resolver;
+                    LockFile _ = target.lock) {
                 throw e;
             }
         }
     }
 
     private void createAndLock() throws IOException {
-        memberDir = MemberLayout.of(resolver.createDirectories(dataDir)).memberDir();
+        Path stableDataDir = resolver.createDirectories(dataDir);
+        memberDir = MemberLayout.of(stableDataDir).memberDir();
+        lock = LockFile.acquire(stableDataDir.resolve(MemberLayout.STAGING_LOCK_FILE));
+    }
+
+    private void createStagingDirectory() throws IOException {
+        // Another command may have failed between the constructor and the lock.
+        findLeftovers();
         Path stable = resolver.createPrivateDirectory(stagingEntry());
         if (!hasSeparateLogDir) logDir = stable.resolve(stagingDir.relativize(logDir));
         stagingDir = stable;
-        lock = new NioFileIo().lock(stagingDir.resolve(LOCK_FILE_NAME));
     }
 
     /** Returns the path by which the staging directory is renamed or deleted. */
@@ -158,6 +172,7 @@ public final class StagedDataDirectory implements AutoCloseable {
             boolean containsLogDir =
                     logDir.normalize().startsWith(dataDir.resolve(name).normalize());
             if (!name.equals(MemberLayout.INCOMPLETE_MEMBER_DIR)
+                    && !name.equals(MemberLayout.STAGING_LOCK_FILE)
                     && !(writingStarted && containsLogDir)) return true;
         }
         return false;
@@ -232,7 +247,7 @@ public final class StagedDataDirectory implements AutoCloseable {
 
     private void createTokenFile(Path directory) throws IOException {
         if (!Files.exists(directory.resolve(tokenFileName))) {
-            Files.createFile(directory.resolve(tokenFileName), DurableFiles.OWNER_ONLY_FILE);
+            Files.createFile(directory.resolve(tokenFileName), Platform.ownerOnlyFile());
         }
         DurableFiles.syncDirectory(directory);
     }
@@ -247,16 +262,15 @@ public final class StagedDataDirectory implements AutoCloseable {
         committed = true;
         // The path of a descriptor follows the rename.
         Path published = stagingDir.equals(stagingEntry()) ? memberDir : stagingDir;
-        // A crash may leave these three empty files behind; nothing reads them after the rename.
+        // A crash may leave these two empty files behind; nothing reads them after the rename.
         Files.deleteIfExists(published.resolve(tokenFileName));
-        Files.deleteIfExists(published.resolve(LOCK_FILE_NAME));
         if (hasSeparateLogDir) Files.deleteIfExists(logDir.resolve(tokenFileName));
     }
 
     /** Deletes an unfinished copy, except for the staging directory and the token files. */
     private void discardIncompleteData() throws IOException {
         for (String name : DataDirectory.listNamesExceptLostAndFound(stagingDir)) {
-            if (name.equals(LOCK_FILE_NAME) || name.equals(tokenFileName)) continue;
+            if (name.equals(tokenFileName)) continue;
             if (hasWorkDir && name.equals(WORK_DIR_NAME)) continue;
             DurableFiles.deleteTree(stagingDir.resolve(name));
         }
@@ -273,24 +287,29 @@ public final class StagedDataDirectory implements AutoCloseable {
     @Override
     public void close() throws IOException {
         try (resolver) {
-            // The rename may have happened even if the commit failed afterwards.
-            if (committed || !Files.exists(stagingEntry())) return;
-            if (writingStarted) {
-                deleteWorkDirectory();
-                discardIncompleteData();
-            } else {
+            try (LockFile _ = lock) {
+                // The rename may have happened even if the commit failed afterwards.
+                if (committed || !Files.exists(stagingEntry())) return;
+                if (writingStarted) {
+                    deleteWorkDirectory();
+                    discardIncompleteData();
+                    return;
+                }
                 for (String name : DataDirectory.listNames(stagingDir)) {
                     DurableFiles.deleteTree(stagingDir.resolve(name));
                 }
                 Files.delete(stagingEntry());
-                if (!dataDirExisted
-                        && DataDirectory.listNamesExceptLostAndFound(dataDir).isEmpty()) {
-                    Path parent = resolver.resolve(requireNonNull(dataDir.getParent()));
-                    Files.delete(parent.resolve(requireNonNull(dataDir.getFileName())));
-                }
             }
-        } finally {
-            DirectoryLock.release(lock);
+            if (!dataDirExisted) deleteDataDirIfEmpty();
+        }
+    }
+
+    private void deleteDataDirIfEmpty() throws IOException {
+        Path parent = resolver.resolve(requireNonNull(dataDir.getParent()));
+        try {
+            Files.deleteIfExists(parent.resolve(requireNonNull(dataDir.getFileName())));
+        } catch (DirectoryNotEmptyException e) {
+            // Another command has locked it meanwhile.
         }
     }
 }

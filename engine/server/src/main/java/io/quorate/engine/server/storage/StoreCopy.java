@@ -1,5 +1,6 @@
 package io.quorate.engine.server.storage;
 
+import io.quorate.api.common.Platform;
 import io.quorate.spi.storage.StorageException;
 
 import java.io.IOException;
@@ -73,7 +74,7 @@ public final class StoreCopy implements AutoCloseable {
             if (file.tryLock(0, Long.MAX_VALUE, true) != null) return file;
         } catch (OverlappingFileLockException e) {
             // This process has the lock; it is one of these if the file has several hard links.
-            if ((int) Files.getAttribute(source, "unix:nlink") > 1) return file;
+            if (Platform.hasSeveralLinks(source)) return file;
         }
         throw new StorageException.LockedException(source.toRealPath() + " is locked");
     }

@@ -85,7 +85,13 @@ public final class ListenSocket implements AutoCloseable {
                 Files.deleteIfExists(url.socketPath());
                 return channel.bind(UnixDomainSocketAddress.of(url.socketPath()), BACKLOG);
             }
-            if (reusePort) channel.setOption(StandardSocketOptions.SO_REUSEPORT, true);
+            if (reusePort) {
+                if (!channel.supportedOptions().contains(StandardSocketOptions.SO_REUSEPORT)) {
+                    throw new IOException(
+                            "this system lacks SO_REUSEPORT; remove --socket-reuse-port");
+                }
+                channel.setOption(StandardSocketOptions.SO_REUSEPORT, true);
+            }
             // Unlike the channel, its adapter reports an unresolved host as an IOException.
             channel.socket().bind(url.address(), BACKLOG);
             return channel;

@@ -4,6 +4,7 @@ import io.quorate.api.tls.pem.Pem;
 
 import org.jspecify.annotations.Nullable;
 
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -86,7 +87,9 @@ final class SystemRoots {
             if (certificates.isPresent()) break;
         }
         for (String directory :
-                certDirVariable.isEmpty() ? directories : List.of(certDirVariable.split(":"))) {
+                certDirVariable.isEmpty()
+                        ? directories
+                        : List.of(certDirVariable.split(File.pathSeparator))) {
             for (String entry : listFiles(directory)) {
                 readCertificates(entry).ifPresent(encodedRoots::addAll);
             }

@@ -7,6 +7,7 @@ import io.quorate.api.common.ByteSizes;
 import io.quorate.api.common.DurableFiles;
 import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.Latin1Strings;
+import io.quorate.api.common.Platform;
 import io.quorate.api.proto.MaintenanceGrpc;
 import io.quorate.api.proto.SnapshotRequest;
 import io.quorate.api.proto.SnapshotResponse;
@@ -26,7 +27,6 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
@@ -200,15 +200,13 @@ public final class SnapshotCommand {
     }
 
     private FileChannel openPartFile() {
-        var ownerOnly =
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
         try {
             // Another user may have left a link, or a file that it can read.
             Files.deleteIfExists(partFile);
             return FileChannel.open(
                     partFile,
                     Set.of(StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW),
-                    ownerOnly);
+                    Platform.ownerOnlyFile());
         } catch (IOException e) {
             String name = Latin1Strings.encodeUtf8(partFile.toString());
             String reason =
