@@ -17,7 +17,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [tests, simulator, bugs, models, versions, jdks, crypto, upstream, hosts, witness-file, witness-s3, soak, fuzz]
+        part: [tests, simulator, bugs, models, versions, jdks, windows, crypto, upstream, hosts, witness-file, witness-s3, soak, fuzz]
     runs-on: ubuntu-24.04
     # As in test.yml.
     container:

@@ -34,6 +34,38 @@ jobs:
           cache: maven
       - run: .build/mvn -B verify
 
+  # The README's two commands. No real Mac has run this job yet (docs/reference/versions.md).
+  macos:
+    runs-on: macos-15
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+          cache: maven
+      - run: distribution/start --version
+      - run: .build/mvn -B verify
+
+  # The tests that ".ci/nightly windows" runs under Wine. No real Windows machine has run this job yet.
+  windows:
+    runs-on: windows-2025
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+          cache: maven
+      - run: .ci/windows-tests mvn
+        shell: bash
+
   tier-2:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
