@@ -7,11 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.quorate.api.client.Client;
 import io.quorate.api.client.Watch;
 import io.quorate.api.client.connection.ClientConfig;
-import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.DurableFiles;
-import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.engine.server.offline.RestoredMember;
-import io.quorate.engine.server.offline.SnapshotRestore;
 import io.quorate.server.QuorateServer;
 import io.quorate.testing.Wait;
 
@@ -21,10 +17,7 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
@@ -107,32 +100,16 @@ final class MemberLife {
     }
 
     private void restore(Path snapshot) throws IOException {
-        String peerUrl = unusedUrl();
-        var storage = new ServerConfig.Storage(backend, backend, Map.of(), Optional.empty());
-        var target =
-                new RestoredMember(
-                        0,
-                        "restored",
-                        peerUrl,
-                        "restored=" + peerUrl,
-                        "token",
-                        directory.resolve("restored"),
-                        Optional.empty(),
-                        storage);
+        QuorateServer.Builder target = member("restored", backend, unusedUrl());
         // A failed restore removes its directories.
-        Path withoutDigest = directory.resolve("without-digest.db");
         byte[] bytes = Files.readAllBytes(snapshot);
-        Files.write(withoutDigest, Arrays.copyOf(bytes, bytes.length - 32));
-        assertThrows(
-                ConfigException.class,
-                () ->
-                        SnapshotRestore.run(
-                                new SnapshotRestore.Request(withoutDigest, false, target),
-                                (_, _) -> {}));
-        assertFalse(Files.exists(target.dataDir()));
+        bytes[bytes.length - 1] ^= 1;
+        Path wrongDigest = Files.write(directory.resolve("wrong-digest.db"), bytes);
+        assertThrows(IllegalStateException.class, () -> target.restore(wrongDigest));
+        assertFalse(Files.exists(directory.resolve("restored")));
 
-        SnapshotRestore.run(new SnapshotRestore.Request(snapshot, false, target), (_, _) -> {});
-        try (QuorateServer server = start(member("restored", backend, peerUrl));
+        target.restore(snapshot);
+        try (QuorateServer server = start(target);
                 Client client = connect(server)) {
             assertHasKeys(client);
             joinFromSnapshot(client, peerUrl);
