@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
@@ -90,9 +91,10 @@ public final class Fleet {
             instances[n].client().close();
             instances[n].member().orElseThrow().closeWithoutLeadershipTransfer();
         }
+        Instant recoveryTime = Instant.now();
         for (int n = 0; n < voters; n++) {
             moveData(n, "lost");
-            Instance.configure(n, home(n)).restore(backup);
+            Instance.configure(n, home(n)).restore(backup, recoveryTime);
         }
         start(0, voters);
         count = savedCount;

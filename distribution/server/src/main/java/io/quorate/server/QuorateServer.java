@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -87,8 +88,9 @@ public final class QuorateServer implements AutoCloseable {
 
     /**
      * Returns a new future that completes when the member has stopped and released its ports and
-     * its data directory. It completes normally after {@link #close} or the member's removal from
-     * the cluster. After a fatal error, such as a disk failure, it fails with that error.
+     * its data directory. It completes normally after {@link #close}, and after the member's
+     * removal from the cluster unless the membership is automatic. After a fatal error, such as a
+     * disk failure, it fails with that error.
      */
     public CompletableFuture<Void> terminated() {
         return server.terminated();
@@ -204,9 +206,6 @@ public final class QuorateServer implements AutoCloseable {
      * variables are not read. Not thread-safe.
      */
     public static final class Builder {
-        /** More than eleven days of 1,000 writes a second. */
-        private static final long DEFAULT_REVISION_BUMP = 1_000_000_000;
-
         private final List<String> arguments = new ArrayList<>();
         private final List<Consumer<Leadership>> listeners = new ArrayList<>();
 
@@ -311,39 +310,32 @@ public final class QuorateServer implements AutoCloseable {
             }
         }
 
-        /** Calls {@link #restore(Path, long)} with a revision bump of one billion. */
-        public void restore(Path snapshot) {
-            restore(snapshot, DEFAULT_REVISION_BUMP);
-        }
-
         /**
          * Creates this member's data directory from a snapshot, like {@code etcdutl snapshot
          * restore}. Blocks until the data is durable. Afterwards, call {@link #start}.
          *
          * <p>The result is a member of a new cluster. Its members are those of {@code
          * initial-cluster}, or the desired voters of automatic membership. Restore each of them
-         * with the same snapshot, the same bump and this method. Members that were restored
-         * differently get different cluster IDs, and refuse each other.
+         * with this method, the same snapshot and the same recovery time. Members that were
+         * restored differently get different cluster IDs, and refuse each other.
          *
          * @param snapshot a file from {@link io.quorate.api.client.MaintenanceClient#saveSnapshot}
          *     or {@code etcdctl snapshot save}
-         * @param revisionBump added to the snapshot's revision, whose history is compacted. It must
-         *     exceed the number of revisions since the snapshot, so that fencing tokens keep
-         *     rising. That includes the bumps of earlier restores since the snapshot
-         * @throws IllegalArgumentException if a flag is invalid, or the bump is not positive
+         * @param recoveryTime a time after the old cluster has stopped, and within the last day.
+         *     Choose it once for all members, and choose a later one for each new recovery. In
+         *     microseconds since 1970, it becomes the revision of the new cluster. Fencing tokens
+         *     therefore keep rising, whichever snapshot is restored
+         * @throws IllegalArgumentException if a flag or the recovery time is invalid
          * @throws IllegalStateException if the data directory is not empty, the members are not
          *     known, the snapshot is missing or corrupt, or the data cannot be written. Existing
          *     data is never changed, and a failed restore can be repeated
          */
-        public void restore(Path snapshot, long revisionBump) {
+        public void restore(Path snapshot, Instant recoveryTime) {
             Objects.requireNonNull(snapshot, "snapshot");
-            if (revisionBump <= 0) {
-                throw new IllegalArgumentException(
-                        "the revision bump must be positive, but is " + revisionBump);
-            }
+            Objects.requireNonNull(recoveryTime, "recoveryTime");
             try {
                 LibraryVersions.check();
-                EmbeddedRestore.run(loadConfig(), snapshot, revisionBump);
+                EmbeddedRestore.run(loadConfig(), snapshot, recoveryTime);
             } catch (ConfigException | StorageException e) {
                 throw new IllegalStateException(e.getMessage(), e);
             }

@@ -2,15 +2,22 @@ package io.quorate.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Client;
+import io.quorate.api.client.CompactedException;
 import io.quorate.api.client.Keys;
+import io.quorate.api.proto.AlarmMember;
+import io.quorate.api.proto.AlarmRequest;
+import io.quorate.api.proto.AlarmType;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 
 import java.util.List;
+import java.util.stream.IntStream;
 
 /** Overwrites keys on a member that has no settings for compaction. */
 class DefaultCompactionIT extends MemberTestBase {
@@ -43,6 +50,36 @@ class DefaultCompactionIT extends MemberTestBase {
             for (int i = 0; i < 5_000; i++) client.kv().txn(overwrites);
         }
         assertEquals(List.of(), server.alarms());
+    }
+
+    /** Follows the embedding guide. */
+    @Test
+    void fullMemberRecoversAfterDeletionsAndCompaction() {
+        QuorateServer server = start(member(0).set("quota-backend-bytes", QUOTA_BYTES));
+        String value = "v".repeat(QUOTA_BYTES / 8);
+        try (Client client = server.client(CLIENT)) {
+            Executable fill =
+                    () -> IntStream.range(0, 99).forEach(i -> client.kv().put("k" + i, value));
+            assertFails(StatusRuntimeException.class, "space exceeded", fill);
+            for (int i = 0; i < 8; i++) client.kv().delete("k" + i);
+
+            try {
+                client.kv().compact(client.maintenance().status().getHeader().getRevision(), true);
+            } catch (CompactedException alreadyDone) {
+                // The member has compacted by itself.
+            }
+            for (AlarmMember alarm : server.alarms()) {
+                client.maintenance()
+                        .alarm(
+                                AlarmRequest.newBuilder()
+                                        .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
+                                        .setMemberID(alarm.getMemberID())
+                                        .setAlarm(AlarmType.NOSPACE)
+                                        .build());
+            }
+
+            client.kv().put("key", value);
+        }
     }
 
     private static TxnRequest puts(String prefix) {

@@ -211,6 +211,27 @@ class QuorateServerIT extends MemberTestBase {
 
     @Test
     @Tag("ci")
+    void callsFailAfterRemovedInstanceRestartsWithItsOldSize() throws IOException {
+        resize(2);
+        start(automaticMember(0));
+        QuorateServer surplus = start(automaticMember(1));
+        awaitReadiness(surplus);
+        resize(1);
+        Wait.until(() -> surplus.readiness().reason().contains("not among"));
+        surplus.close();
+        Path stale = Files.writeString(directory.resolve("stale"), "size=2");
+
+        QuorateServer restarted =
+                start(automaticMember(1).set("discovery-setting", "auto.file=" + stale));
+
+        assertFails(
+                StatusRuntimeException.class,
+                "the leader has 1 desired members",
+                () -> put(restarted, "value"));
+    }
+
+    @Test
+    @Tag("ci")
     void concurrentCloseWaitsForTheFirst() throws Exception {
         resize(1);
         ServerConfig config = automaticMember(0).loadConfig();

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.api.client.Client;
 import io.quorate.api.client.CompactedException;
 import io.quorate.api.client.FencedLock;
+import io.quorate.api.proto.ResponseHeader;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -15,11 +16,15 @@ import org.junit.jupiter.api.Test;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 
 /** Restores snapshots through the builder. */
 class RestoreIT extends MemberTestBase {
+    private final Instant now = Instant.now();
+
     /** The revision of the last write of the original cluster. */
     private long lastRevision;
 
@@ -27,7 +32,7 @@ class RestoreIT extends MemberTestBase {
     void restoredClusterHasTheDataAndHigherRevisions() throws IOException {
         Path snapshot = snapshotOf("saved");
 
-        for (int index : List.of(0, 1)) clusterMember(index).restore(snapshot);
+        for (int index : List.of(0, 1)) clusterMember(index).restore(snapshot, now);
         start(clusterMember(0));
         QuorateServer server = start(clusterMember(1));
 
@@ -41,15 +46,20 @@ class RestoreIT extends MemberTestBase {
 
     @Test
     @Tag("ci")
-    void clusterIdDependsOnTheSnapshotAndTheBump() throws IOException {
-        Path first = snapshotOf("first");
-        Path second = snapshotOf("second");
+    void eachRecoveryHasNewClusterIdAndHigherRevision() throws IOException {
+        Path older = snapshotOf("older");
+        Path newer = snapshotOf("newer");
 
-        long id = restoredClusterId(first, 100);
+        ResponseHeader first = restoredHeader(newer, now.minusSeconds(1));
 
-        assertEquals(id, restoredClusterId(first, 100));
-        assertNotEquals(id, restoredClusterId(first, 200));
-        assertNotEquals(id, restoredClusterId(second, 100));
+        assertEquals(first, restoredHeader(newer, now.minusSeconds(1)));
+        assertNotEquals(
+                first.getClusterId(), restoredHeader(older, now.minusSeconds(1)).getClusterId());
+        for (Path snapshot : List.of(older, newer)) {
+            ResponseHeader second = restoredHeader(snapshot, now);
+            assertNotEquals(first.getClusterId(), second.getClusterId());
+            assertEquals(first.getRevision() + 1_000_000, second.getRevision());
+        }
     }
 
     @Test
@@ -69,17 +79,22 @@ class RestoreIT extends MemberTestBase {
         assertRefused("--initial-cluster", member(0).set("discovery-srv", "example.com"), snapshot);
         resize(1);
         assertRefused("not among the 1 desired", automaticMember(1), snapshot);
-        assertFails(IllegalArgumentException.class, "bump", () -> member(0).restore(snapshot, 0));
+        for (Instant time : List.of(now.minus(Duration.ofDays(2)), now.plusSeconds(3600))) {
+            assertFails(
+                    IllegalArgumentException.class,
+                    "recovery time",
+                    () -> member(0).restore(snapshot, time));
+        }
 
-        member(0).restore(snapshot);
+        member(0).restore(snapshot, now);
         QuorateServer server = start(member(0));
         put(server, "newer");
-        assertRefused("not empty", member(0), snapshot);
+        assertRefused("move that directory", member(0), snapshot);
         assertEquals("newer", get(server));
     }
 
-    private static void assertRefused(String text, QuorateServer.Builder builder, Path snapshot) {
-        assertFails(IllegalStateException.class, text, () -> builder.restore(snapshot));
+    private void assertRefused(String text, QuorateServer.Builder builder, Path snapshot) {
+        assertFails(IllegalStateException.class, text, () -> builder.restore(snapshot, now));
     }
 
     /** Returns a snapshot with a value, of a cluster that has then gone on. */
@@ -95,12 +110,12 @@ class RestoreIT extends MemberTestBase {
         return snapshot;
     }
 
-    private long restoredClusterId(Path snapshot, long bump) throws IOException {
+    private ResponseHeader restoredHeader(Path snapshot, Instant time) throws IOException {
         QuorateServer.Builder builder = withNewDirectory();
-        builder.restore(snapshot, bump);
+        builder.restore(snapshot, time);
         try (QuorateServer server = builder.start();
                 Client client = server.client(CLIENT)) {
-            return client.maintenance().status().getHeader().getClusterId();
+            return client.maintenance().status().getHeader();
         }
     }
 

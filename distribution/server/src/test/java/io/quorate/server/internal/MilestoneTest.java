@@ -71,7 +71,8 @@ class MilestoneTest {
 
     @Test
     void stagesHaveTheContextClassLoaderOfTheApplication() throws InterruptedException {
-        var loader = milestone.future().thenApply(_ -> Thread.currentThread().getContextClassLoader());
+        var loader =
+                milestone.future().thenApply(_ -> Thread.currentThread().getContextClassLoader());
         Thread member = Thread.ofPlatform().unstarted(() -> source.complete(null));
         member.setContextClassLoader(ClassLoader.getPlatformClassLoader());
         member.start();

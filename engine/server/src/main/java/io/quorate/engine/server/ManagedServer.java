@@ -89,7 +89,7 @@ public final class ManagedServer implements Server {
 
     private volatile @Nullable EtcdServer current;
 
-    /** Whether the last member was removed from the cluster after this process had served. */
+    /** Whether the cluster has removed the last member, and callers must not wait for the next. */
     private volatile boolean removed;
 
     // Used only by the membership thread.
@@ -376,7 +376,20 @@ public final class ManagedServer implements Server {
             // The step that stops a removed member does not report what the process waits for.
             boolean wasRemoved = controller.isRemoved();
             if (!closing.get()) controller.step(desired, statuses, replicas);
-            removed = wasRemoved && controller.isRemoved() && ready.isDone();
+            // A process that has not served yet may have been started in order to rejoin.
+            removed =
+                    wasRemoved
+                            && controller.isRemoved()
+                            && (ready.isDone() || leaderDesiresFewer(desired, statuses));
+        }
+
+        private static boolean leaderDesiresFewer(
+                DesiredMembership desired, Map<String, PeerStatus> statuses) {
+            return statuses.values().stream()
+                    .anyMatch(status ->
+                            status instanceof PeerStatus.Running peer
+                                    && peer.leader()
+                                    && peer.desiresFewerThan(desired.size()));
         }
 
         private Map<String, PeerStatus> askPeers(Optional<DesiredMembership> desired) {

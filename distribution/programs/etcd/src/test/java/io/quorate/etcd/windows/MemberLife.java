@@ -17,6 +17,7 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -100,15 +101,16 @@ final class MemberLife {
     }
 
     private void restore(Path snapshot) throws IOException {
-        QuorateServer.Builder target = member("restored", backend, unusedUrl());
+        String peerUrl = unusedUrl();
+        QuorateServer.Builder target = member("restored", backend, peerUrl);
         // A failed restore removes its directories.
         byte[] bytes = Files.readAllBytes(snapshot);
         bytes[bytes.length - 1] ^= 1;
         Path wrongDigest = Files.write(directory.resolve("wrong-digest.db"), bytes);
-        assertThrows(IllegalStateException.class, () -> target.restore(wrongDigest));
+        assertThrows(IllegalStateException.class, () -> target.restore(wrongDigest, Instant.now()));
         assertFalse(Files.exists(directory.resolve("restored")));
 
-        target.restore(snapshot);
+        target.restore(snapshot, Instant.now());
         try (QuorateServer server = start(target);
                 Client client = connect(server)) {
             assertHasKeys(client);

@@ -254,9 +254,14 @@ final class ClusterJoiner {
             return Optional.of(
                     RESTORING.because("waiting for all members to stop for the restore"));
         }
-        if (peers.running().anyMatch(Running::leader)) {
+        Optional<Running> leader = peers.running().filter(Running::leader).findFirst();
+        if (leader.isPresent()) {
             return Optional.of(
-                    WAITING_FOR_ADMISSION.because("waiting for the leader to add this member"));
+                    WAITING_FOR_ADMISSION.because(
+                            leader.get().desiresFewerThan(desired.size())
+                                    ? "the leader has %d desired members, but this process has %d; set the same size on all hosts"
+                                            .formatted(leader.get().desiredSize(), desired.size())
+                                    : "waiting for the leader to add this member"));
         }
         List<String> dissenting =
                 peers.waiting()

@@ -91,6 +91,11 @@ public sealed interface PeerStatus {
             return appliedIndex > 0;
         }
 
+        /** Returns whether this process has read a desired size below the given one. */
+        public boolean desiresFewerThan(int size) {
+            return desiredSize != 0 && desiredSize < size;
+        }
+
         long restoreId() {
             return origin.map(Origin::restoreId).orElse(0L);
         }

@@ -11,12 +11,14 @@ import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.engine.formats.bbolt.BoltFile;
+import io.quorate.engine.formats.bbolt.SnapshotStatus;
 import io.quorate.engine.server.automation.AutomationConfig;
 import io.quorate.engine.server.bootstrap.MembershipDiscovery;
 import io.quorate.engine.server.config.DiscoverySelection;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.process.ResourceLimits;
+import io.quorate.engine.server.storage.StagedDataDirectory;
 import io.quorate.spi.discovery.DiscoveryException;
 import io.quorate.spi.discovery.MembershipSource;
 import io.quorate.spi.storage.StorageException;
@@ -24,6 +26,9 @@ import io.quorate.spi.storage.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -33,11 +38,20 @@ import java.util.stream.Collectors;
 /**
  * Runs a {@link SnapshotRestore} for the member that a configuration describes.
  *
- * <p>The ID of the new cluster depends on the snapshot and on the revision bump. Members that were
- * restored differently therefore refuse each other instead of diverging, as do the old members.
+ * <p>The members are restored separately, but need the same cluster ID and the same revision. Both
+ * must also differ from those of any earlier restore, which the snapshot cannot know. So the caller
+ * supplies a recovery time. The revision is that time in microseconds since 1970, and therefore
+ * rises from one restore to the next. The ID depends on that time and on the snapshot, so that
+ * members that were restored differently refuse each other instead of diverging.
  */
 public final class EmbeddedRestore {
     private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
+
+    /** An older recovery time is probably that of an earlier restore. */
+    private static final Duration MAX_AGE = Duration.ofDays(1);
+
+    /** A later recovery time would make the revision go back at a restore before that time. */
+    private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(5);
 
     /** The members of the new cluster with their peer URLs, and which of them is restored. */
     private record Members(Map<String, List<String>> peerUrls, String localName) {
@@ -48,37 +62,53 @@ public final class EmbeddedRestore {
         }
     }
 
+    /** The SHA-256 digest and the latest revision of a snapshot. */
+    private record Source(String digest, long revision) {}
+
     private EmbeddedRestore() {}
 
     /**
      * Creates the data directory, and blocks until it is durable.
      *
-     * @param revisionBump see {@link RestoredMember}
+     * @throws IllegalArgumentException if the recovery time is not within the last day
      * @throws ConfigException if the members are unknown, or the file or a directory is unsuitable
      * @throws StorageException if the file is corrupt, or a store cannot be written
      */
-    public static void run(ServerConfig config, Path snapshot, long revisionBump) {
+    public static void run(ServerConfig config, Path snapshot, Instant recoveryTime) {
+        Instant now = Instant.now();
+        if (recoveryTime.isBefore(now.minus(MAX_AGE))
+                || recoveryTime.isAfter(now.plus(MAX_CLOCK_SKEW))) {
+            throw new IllegalArgumentException(
+                    "the recovery time %s is not within the last day; use the time at which this recovery began, such as %s, on all members"
+                            .formatted(recoveryTime, now.truncatedTo(ChronoUnit.SECONDS)));
+        }
+        long revision = ChronoUnit.MICROS.between(Instant.EPOCH, recoveryTime);
         try (MemberScope scope = ResourceLimits.scopeOf(config)) {
-            var _ = scope.start(() -> restore(config, snapshot, revisionBump));
+            var _ = scope.start(() -> restore(config, snapshot, revision));
         }
     }
 
-    private static RestoredMember restore(ServerConfig config, Path snapshot, long revisionBump) {
+    private static RestoredMember restore(ServerConfig config, Path snapshot, long revision) {
         Members members = membersOf(config, PluginRegistry.load(config.get(PLUGINS_DIR)));
+        requireNoData(config);
         try {
-            String token =
-                    "%s-%s-%d"
-                            .formatted(
-                                    config.get(INITIAL_CLUSTER_TOKEN),
-                                    digestOf(snapshot),
-                                    revisionBump);
+            Source source = inspect(snapshot);
+            if (source.revision >= revision) {
+                throw new ConfigException(
+                        "the revision of %s, %d, is not below the recovery time in microseconds; check the clock, and use a later time"
+                                .formatted(snapshot, source.revision));
+            }
             var member =
                     new RestoredMember(
-                            revisionBump,
+                            revision - source.revision,
                             members.localName,
                             String.join(",", members.peerUrls.get(members.localName)),
                             members.initialCluster(),
-                            token,
+                            config.get(INITIAL_CLUSTER_TOKEN)
+                                    + "-"
+                                    + source.digest
+                                    + "-"
+                                    + revision,
                             config.dataDir(),
                             config.get(WAL_DIR),
                             config.storage());
@@ -93,11 +123,22 @@ public final class EmbeddedRestore {
         }
     }
 
-    private static String digestOf(Path snapshot) throws IOException {
-        if (Files.isDirectory(snapshot)) throw notASnapshot(snapshot);
+    /** Unlike the message of {@code etcdutl}, this one names the next step. */
+    private static void requireNoData(ServerConfig config) {
+        if (StagedDataDirectory.isIncomplete(config.dataDir())) return;
+        StagedDataDirectory.findNonEmptyTarget(config.dataDir(), config.get(WAL_DIR))
+                .ifPresent(directory -> {
+                    throw new ConfigException(
+                            directory
+                                    + " is not empty; stop the member, and move that directory elsewhere");
+                });
+    }
+
+    private static Source inspect(Path snapshot) throws IOException {
+        if (Files.isDirectory(snapshot) || Files.size(snapshot) == 0) throw notASnapshot(snapshot);
         try (BoltFile file = BoltFile.open(snapshot)) {
-            return HexFormat.of()
-                    .formatHex(file.storedDigest().orElseThrow(() -> notASnapshot(snapshot)));
+            byte[] digest = file.storedDigest().orElseThrow(() -> notASnapshot(snapshot));
+            return new Source(HexFormat.of().formatHex(digest), SnapshotStatus.of(file).revision());
         }
     }
 
