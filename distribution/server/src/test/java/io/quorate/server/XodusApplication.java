@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 import javax.management.ObjectName;
 
 /**
- * An application that has a Xodus environment of its own while it runs a member on {@code xodus}.
+ * An application that has its own Xodus environment while it runs a member on {@code xodus}.
  * It calls Xodus by reflection, because {@link GuestIT} selects the version.
  */
 final class XodusApplication {

@@ -50,7 +50,7 @@ class XodusPatchTest {
         }
     }
 
-    /** Opens an environment with a cache of its own, as the backend does. */
+    /** Opens an environment with a separate cache, as the backend does. */
     private static Environment open(File directory) {
         return Environments.newInstance(
                 directory, new EnvironmentConfig().setLogCacheShared(false));

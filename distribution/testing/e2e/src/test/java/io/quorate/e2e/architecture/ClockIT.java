@@ -55,6 +55,8 @@ final class ClockIT {
                     // Backups are restored to, and expire at, an absolute time.
                     "io/quorate/engine/backup/capture/ContinuousBackup",
                     "io/quorate/engine/server/automation/StoredBackups",
+                    // Rejects a recovery time that is far from the present.
+                    "io/quorate/engine/server/offline/EmbeddedRestore",
                     // The age of abandoned temporary files.
                     "io/quorate/backend/backupfile/FileBackupStoreProvider",
                     // Certificate validity periods.
