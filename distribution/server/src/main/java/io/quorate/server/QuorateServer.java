@@ -297,6 +297,10 @@ public final class QuorateServer implements AutoCloseable {
          * discovery. A failed start leaves nothing open. May be called again, to restart a member
          * that has terminated.
          *
+         * <p>With automatic membership, the ports and the data are opened later. An error is then
+         * logged, and reported by {@link QuorateServer#terminated} and {@link
+         * QuorateServer#liveness}.
+         *
          * @throws IllegalArgumentException if a flag or the configuration file is invalid
          * @throws IllegalStateException if a provider is missing, a library has an unsupported
          *     version, or a port, a certificate or the data cannot be used

@@ -11,6 +11,7 @@ import io.quorate.api.proto.AlarmMember;
 import io.quorate.api.proto.AlarmRequest;
 import io.quorate.api.proto.AlarmType;
 import io.quorate.engine.node.Node;
+import io.quorate.testing.CapturedLog;
 import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
@@ -96,8 +97,11 @@ class HealthIT extends MemberTestBase {
         server.ready().join();
         assertTrue(server.metrics().contains("\netcd_server_has_leader 1\n"));
 
-        node.join().fail(new IllegalStateException("thrown by the test"));
-        assertThrows(CompletionException.class, server.terminated()::join);
+        try (var log = new CapturedLog("io.quorate.server")) {
+            node.join().fail(new IllegalStateException("thrown by the test"));
+            assertThrows(CompletionException.class, server.terminated()::join);
+            assertTrue(log.contains("the member has stopped after a fatal error"));
+        }
 
         for (Health health : List.of(server.liveness(), server.readiness())) {
             assertFalse(health.ok());

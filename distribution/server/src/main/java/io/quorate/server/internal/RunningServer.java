@@ -6,6 +6,7 @@ import io.quorate.engine.server.Server;
 import io.quorate.engine.server.config.ServerConfig;
 
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 
 /**
@@ -13,6 +14,8 @@ import java.util.function.Consumer;
  * futures never run on a thread that the member needs. Thread-safe.
  */
 public final class RunningServer implements AutoCloseable {
+    private static final System.Logger LOG = System.getLogger("io.quorate.server");
+
     private final Server server;
     private final CompletableFuture<Void> released = new CompletableFuture<>();
     private final Milestone ready;
@@ -54,6 +57,13 @@ public final class RunningServer implements AutoCloseable {
                 if (embedded) server.close();
             } finally {
                 afterStop.run();
+            }
+            // The application may never look at the future. bin/etcd logs the error itself.
+            if (embedded && failure != null) {
+                LOG.log(
+                        System.Logger.Level.ERROR,
+                        "the member has stopped after a fatal error",
+                        failure instanceof CompletionException ? failure.getCause() : failure);
             }
         } catch (RuntimeException | Error e) {
             if (failure == null) failure = e;

@@ -79,7 +79,7 @@ public final class EmbeddedRestore {
         if (recoveryTime.isBefore(now.minus(MAX_AGE))
                 || recoveryTime.isAfter(now.plus(MAX_CLOCK_SKEW))) {
             throw new IllegalArgumentException(
-                    "the recovery time %s is not within the last day; use the time at which this recovery began, such as %s, on all members"
+                    "the recovery time %s is in the future, or more than a day ago; use the time at which this recovery began, such as %s, on all members"
                             .formatted(recoveryTime, now.truncatedTo(ChronoUnit.SECONDS)));
         }
         long revision = ChronoUnit.MICROS.between(Instant.EPOCH, recoveryTime);

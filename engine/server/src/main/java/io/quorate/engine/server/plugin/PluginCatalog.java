@@ -85,6 +85,7 @@ final class PluginCatalog<P extends Plugin> {
     private static ClassLoader applicationLoader() {
         ClassLoader server = PluginCatalog.class.getClassLoader();
         ClassLoader context = MemberScope.applicationLoader();
+        if (context == null) return server;
         for (ClassLoader loader = context; loader != null; loader = loader.getParent()) {
             if (loader == server) return context;
         }
