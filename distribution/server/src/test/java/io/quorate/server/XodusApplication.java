@@ -15,8 +15,8 @@ import java.util.stream.Collectors;
 import javax.management.ObjectName;
 
 /**
- * An application that has its own Xodus environment while it runs a member on {@code xodus}.
- * It calls Xodus by reflection, because {@link GuestIT} selects the version.
+ * An application that has its own Xodus environment while it runs a member on {@code xodus}. It
+ * calls Xodus by reflection, because {@link GuestIT} selects the version.
  */
 final class XodusApplication {
     /** Each of these breaks a member that reads it. */

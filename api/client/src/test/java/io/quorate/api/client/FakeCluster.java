@@ -158,7 +158,11 @@ public final class FakeCluster implements AutoCloseable {
                             Deadline.getSystemTicker());
             var local =
                     new InProcessServer(
-                            grpc, (method, request, headers) -> request instanceof RangeRequest);
+                            grpc,
+                            (method, request, headers) ->
+                                    request instanceof RangeRequest
+                                            ? InProcessServer.Route.CALLER_THREAD
+                                            : InProcessServer.Route.CONNECTION);
             channelsByEndpoint.put(
                     endpoint(),
                     new InProcessChannel(() -> Optional.of(local), () -> false, Optional::empty));

@@ -7,6 +7,7 @@ import static io.quorate.engine.server.TestConfigs.withShortTimeouts;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -14,6 +15,7 @@ import com.google.protobuf.UnsafeByteOperations;
 
 import io.grpc.Context;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Client;
@@ -25,11 +27,13 @@ import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.WatchCreateRequest;
 import io.quorate.api.proto.lock.LockGrpc;
 import io.quorate.api.proto.lock.LockRequest;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.state.command.Command;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -49,6 +53,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicReference;
 
 /** Tests how an in-process client and its member are isolated, and how they start and stop. */
 @Timeout(120)
@@ -190,7 +195,54 @@ final class InProcessClientIT {
 
     private boolean isDirect(RangeRequest request, Metadata headers) {
         var local = server.channel().server().get().orElseThrow();
-        return local.tryCall(KVGrpc.getRangeMethod(), request, headers, 1000, _ -> {}).isPresent();
+        var thread = new AtomicReference<Thread>();
+        local.tryCall(
+                        KVGrpc.getRangeMethod(),
+                        request,
+                        headers,
+                        true,
+                        1000,
+                        _ -> thread.set(Thread.currentThread()))
+                .ifPresent(CompletableFuture::join);
+        return Thread.currentThread().equals(thread.get());
+    }
+
+    @Test
+    void onlySmallRequestsForKeysBypassTheConnection() {
+        start("memory").kv().put("k", "v");
+        var put = PutRequest.newBuilder().setKey(Keys.of("k"));
+        assertTrue(bypassesConnection(KVGrpc.getPutMethod(), put.build()));
+        assertTrue(bypassesConnection(KVGrpc.getTxnMethod(), TxnRequest.getDefaultInstance()));
+        put.setValue(Keys.of("v".repeat(2_000)));
+        assertFalse(bypassesConnection(KVGrpc.getPutMethod(), put.build()));
+        assertFalse(bypassesConnection(LockGrpc.getLockMethod(), LockRequest.getDefaultInstance()));
+    }
+
+    private <ReqT> boolean bypassesConnection(MethodDescriptor<ReqT, ?> method, ReqT request) {
+        var local = server.channel().server().get().orElseThrow();
+        return local.tryCall(method, request, new Metadata(), true, 1 << 20, _ -> {})
+                .map(outcome -> outcome.join().isOk())
+                .orElse(false);
+    }
+
+    @Test
+    void blockedWriteEndsWithItsDeadlineItsClientOrItsMember() throws Exception {
+        Client client = start("memory");
+        // The new voter never starts, so no later write is committed.
+        client.cluster().add(List.of("http://127.0.0.1:" + FreePorts.next()), false);
+        Client impatient =
+                connect(ClientConfig.builder().callTimeout(Duration.ofMillis(50)).build());
+        Client closed = connect(ClientConfig.builder().build());
+        CompletableFuture<?> ofClosedClient = putAsync(closed);
+        CompletableFuture<?> ofFailedMember = putAsync(client);
+        Wait.until(() -> server.node().maintenance().pendingProposalCount() >= 2);
+
+        assertFails("DEADLINE_EXCEEDED", () -> impatient.kv().put("k", "v"));
+        closed.close();
+        assertFails("CANCELLED", () -> RpcClient.await(ofClosedClient));
+        assertFalse(ofFailedMember.isDone());
+        server.node().fail(new IllegalStateException("an injected failure"));
+        assertThrows(StatusRuntimeException.class, () -> RpcClient.await(ofFailedMember));
     }
 
     @Test

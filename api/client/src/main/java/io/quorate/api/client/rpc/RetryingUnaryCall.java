@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
 /**
@@ -179,7 +180,7 @@ public final class RetryingUnaryCall<ReqT, RespT> {
             return;
         }
         headers.merge(extraMetadata);
-        if (tryOnThisThread(connection, message, headers)) return;
+        if (tryDirectly(connection, message, headers)) return;
         ClientCall<ReqT, RespT> call = connection.newCall(method, options);
         startAttempt(
                 call,
@@ -195,19 +196,37 @@ public final class RetryingUnaryCall<ReqT, RespT> {
                 });
     }
 
-    /** Makes an attempt without a thread handoff, if a member in this process allows that. */
-    private boolean tryOnThisThread(
-            GrpcClientConnection connection, ReqT message, Metadata headers) {
+    /** Makes an attempt without the connection, if a member in this process allows that. */
+    private boolean tryDirectly(GrpcClientConnection connection, ReqT message, Metadata headers) {
         InProcessServer server = client.inProcessServer().orElse(null);
-        if (server == null || !Thread.currentThread().equals(caller)) return false;
-        int maxBytes = client.config().maxSendBytes();
-        var status = server.tryCall(method, message, headers, maxBytes, this::readResponse);
-        if (status.isEmpty()) return false;
-        if (!result.isDone()) onAttemptFailure(connection, headers, status.get(), new Metadata());
+        if (server == null || (deadline != null && deadline.isExpired())) return false;
+        var response = new AtomicReference<RespT>();
+        CompletableFuture<Status> outcome =
+                server.tryCall(
+                                method,
+                                message,
+                                headers,
+                                Thread.currentThread().equals(caller),
+                                client.config().maxSendBytes(),
+                                serialized -> response.set(readResponse(serialized)))
+                        .orElse(null);
+        if (outcome == null) return false;
+        client.supervise(outcome, deadline);
+        var unusedCancel =
+                result.whenComplete((value, failure) -> outcome.complete(Status.CANCELLED));
+        var unused =
+                outcome.thenAccept(status -> {
+                    if (status.isOk()) {
+                        result.complete(response.get());
+                    } else {
+                        runOrFail(() ->
+                                onAttemptFailure(connection, headers, status, new Metadata()));
+                    }
+                });
         return true;
     }
 
-    private void readResponse(InputStream serialized) throws IOException {
+    private RespT readResponse(InputStream serialized) throws IOException {
         int size = serialized.available();
         int limit = client.config().maxReceiveBytes();
         if (Thread.currentThread().isInterrupted()) {
@@ -220,7 +239,7 @@ public final class RetryingUnaryCall<ReqT, RespT> {
             String text = "grpc: received message larger than max (" + size + " vs. " + limit + ")";
             throw Status.RESOURCE_EXHAUSTED.withDescription(text).asRuntimeException();
         }
-        result.complete(method.parseResponse(serialized));
+        return method.parseResponse(serialized);
     }
 
     private void onAttemptFailure(

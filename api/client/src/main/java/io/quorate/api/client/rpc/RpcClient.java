@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
@@ -80,6 +81,7 @@ public final class RpcClient implements AutoCloseable {
     private final Profile profile;
     private final KeyPrefix namespace;
     private final @Nullable InProcessChannel channel;
+    private final Set<CompletableFuture<Status>> directCalls = ConcurrentHashMap.newKeySet();
     private final ThreadPoolExecutor executor;
     private final ScheduledThreadPoolExecutor timer =
             new ScheduledThreadPoolExecutor(
@@ -413,6 +415,24 @@ public final class RpcClient implements AutoCloseable {
         return channel == null ? Optional.empty() : channel.server().get();
     }
 
+    /** Ends a call that has no connection at its deadline, or when this client is closed. */
+    void supervise(CompletableFuture<Status> outcome, @Nullable Deadline deadline) {
+        if (outcome.isDone()) return;
+        directCalls.add(outcome);
+        Future<?> timeout =
+                deadline == null
+                        ? null
+                        : schedule(
+                                () -> outcome.complete(timeoutStatus()),
+                                deadline.timeRemaining(TimeUnit.NANOSECONDS));
+        var unused =
+                outcome.thenRun(() -> {
+                    directCalls.remove(outcome);
+                    if (timeout != null) timeout.cancel(false);
+                });
+        if (timer.isShutdown()) outcome.complete(Statuses.CLIENT_CLOSED);
+    }
+
     /** Returns whether this client's member in this process has stopped or was removed. */
     public boolean isRefused() {
         return channel != null && channel.refusal().get().isPresent();
@@ -428,6 +448,7 @@ public final class RpcClient implements AutoCloseable {
     public void close() {
         connections.close();
         timer.shutdown();
+        directCalls.forEach(outcome -> outcome.complete(Statuses.CLIENT_CLOSED));
         // The delayed tasks close sockets and fail waiting calls. They need not keep the thread.
         for (Runnable task : List.copyOf(timer.getQueue())) {
             task.run();

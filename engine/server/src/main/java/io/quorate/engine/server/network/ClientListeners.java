@@ -108,9 +108,15 @@ public final class ClientListeners implements AutoCloseable {
         this.lifecycle = lifecycle;
         var endpoint = new GrpcEndpoint(services.grpcServices(), connectionSettings());
         endpoints.add(endpoint);
-        this.inProcess = new InProcessServer(endpoint.server(), services::isDirect);
+        this.inProcess = new InProcessServer(endpoint.server(), services::routeOf);
         // The application outlives a failed member, so its calls must end.
-        var _ = lifecycle.terminated().whenComplete((_, _) -> endpoint.close());
+        var _ =
+                lifecycle
+                        .terminated()
+                        .whenComplete((_, _) -> {
+                            endpoint.close();
+                            inProcess.abort();
+                        });
     }
 
     /** Returns the channel for clients in this process. Does not block. */
@@ -297,6 +303,7 @@ public final class ClientListeners implements AutoCloseable {
                     LogFields.of("grace-period", gracePeriod));
         }
         endpoints.forEach(GrpcEndpoint::close);
+        inProcess.abort();
         listeners.forEach(HttpListener::close);
         extensionListeners.close();
         metricsListeners.forEach(HttpListener::close);

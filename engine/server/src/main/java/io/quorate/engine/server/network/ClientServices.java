@@ -23,6 +23,7 @@ import io.quorate.api.gateway.GrpcGateway;
 import io.quorate.api.http.ConnectionAttributes;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.HttpRequest;
+import io.quorate.api.http.grpc.server.InProcessServer.Route;
 import io.quorate.api.http.server.filter.CorsFilter;
 import io.quorate.api.http.server.filter.FilteredHttpHandler;
 import io.quorate.api.http.server.filter.HostAllowlistFilter;
@@ -58,6 +59,13 @@ import java.util.concurrent.CompletableFuture;
 public final class ClientServices {
     /** etcd's allowance for gRPC overhead on top of the maximum request size. */
     private static final int GRPC_OVERHEAD_BYTES = 512 * 1024;
+
+    private static final Set<String> KEY_METHODS =
+            Set.of(
+                    KVGrpc.getRangeMethod().getFullMethodName(),
+                    KVGrpc.getPutMethod().getFullMethodName(),
+                    KVGrpc.getDeleteRangeMethod().getFullMethodName(),
+                    KVGrpc.getTxnMethod().getFullMethodName());
 
     private final ServerConfig config;
     private final NodeApi node;
@@ -105,17 +113,22 @@ public final class ClientServices {
     }
 
     /**
-     * Returns whether a call may run on a thread of the application, which can be interrupted. A
-     * serializable read of one key never runs the Raft loop, and the storage SPI requires reads to
-     * survive interrupts.
+     * Returns how a call of the application reaches its handler. The reads and writes of keys need
+     * no connection, because the request timeout ends them.
+     *
+     * <p>The application can interrupt its own thread, so only a serializable read of one key runs
+     * there. It never runs the Raft loop, and the storage SPI requires reads to survive interrupts.
      */
-    boolean isDirect(MethodDescriptor<?, ?> method, Object request, Metadata headers) {
-        return method.equals(KVGrpc.getRangeMethod())
-                && request instanceof RangeRequest range
-                && range.getSerializable()
-                && range.getRangeEnd().isEmpty()
-                && range.getUnknownFields().getSerializedSize() == 0
-                && !pipeline.mayDelay(Credentials.of(headers, Attributes.EMPTY));
+    Route routeOf(MethodDescriptor<?, ?> method, Object request, Metadata headers) {
+        if (!KEY_METHODS.contains(method.getFullMethodName())
+                || pipeline.mayDelay(Credentials.of(headers, Attributes.EMPTY))) {
+            return Route.CONNECTION;
+        }
+        return request instanceof RangeRequest range
+                        && range.getSerializable()
+                        && range.getRangeEnd().isEmpty()
+                ? Route.CALLER_THREAD
+                : Route.SERVER_THREAD;
     }
 
     /** Returns the handler for the JSON gateway and the HTTP extensions. */

@@ -1,20 +1,30 @@
 package io.quorate.api.http.grpc.server;
 
 import io.grpc.Attributes;
+import io.grpc.KnownLength;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.quorate.api.common.FairYield;
+import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberScope;
 import io.quorate.api.http.grpc.GrpcMessageCodec;
 import io.quorate.api.http.grpc.client.GrpcClientConnection;
 import io.quorate.api.http.http2.ByteSink;
 import io.quorate.api.http.memory.ServerMemory;
 
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -24,11 +34,12 @@ import java.util.function.Function;
  * Serves clients in the same process. Thread-safe.
  *
  * <p>A client {@linkplain #connect connects} with HTTP/2 through memory, so parsing, limits, flow
- * control and shutdown are those of a socket. Thread handoffs cost far more than a short read, so
- * such a call can instead {@linkplain #tryCall run on the caller's thread}.
+ * control and shutdown are those of a socket. A unary call with a small request needs none of that,
+ * and can {@linkplain #tryCall reach its handler directly}. The handler, with its authorization,
+ * limits and auditing, is the same on every route.
  */
 public final class InProcessServer {
-    /** The largest direct request. The fixed cost of a call covers its copies. */
+    /** The largest direct request. Larger ones may have to wait for memory. */
     private static final int MAX_DIRECT_REQUEST_BYTES = 1 << 10;
 
     /** About a millisecond of direct calls. */
@@ -36,23 +47,42 @@ public final class InProcessServer {
 
     private static final int PERMITS = Integer.MAX_VALUE;
 
+    private static final System.Logger LOG = LogFields.logger("io.quorate.api.http");
+    private static final Status ABORTED =
+            Status.UNAVAILABLE.withDescription("the server has stopped");
+    private static final Status HANDLER_FAILED =
+            Status.UNKNOWN.withDescription("Application error processing RPC");
+
     private final MemberScope scope = MemberScope.current();
     private final GrpcServer server;
-    private final DirectCalls isDirect;
+    private final Router router;
 
     /** Each connection and each direct call holds one permit. */
     private final Semaphore active = new Semaphore(PERMITS);
 
-    /** Selects the unary calls that may run on the caller's thread. Must be thread-safe. */
-    public interface DirectCalls {
-        /** Returns whether the handler of a call is short, and tolerates interrupts. */
-        boolean test(MethodDescriptor<?, ?> method, Object request, Metadata headers);
+    /** The outcomes of the direct calls that have not ended. */
+    private final Set<CompletableFuture<Status>> running = ConcurrentHashMap.newKeySet();
+
+    /** How a unary call reaches its handler. */
+    public enum Route {
+        /** Through a connection, like any other call. */
+        CONNECTION,
+        /** Directly, on a new thread. The handler must end soon even if its call is cancelled. */
+        SERVER_THREAD,
+        /** Directly, on the thread of a caller that waits. The handler must tolerate interrupts. */
+        CALLER_THREAD
     }
 
-    /** Creates an instance for a server, which the caller must stop. */
-    public InProcessServer(GrpcServer server, DirectCalls isDirect) {
+    /** Selects the cheapest route that the handler of a call allows. Must be thread-safe. */
+    public interface Router {
+        /** Returns the route for a call. */
+        Route routeOf(MethodDescriptor<?, ?> method, Object request, Metadata headers);
+    }
+
+    /** Creates an instance for a server, which the caller must stop, and then {@link #abort}. */
+    public InProcessServer(GrpcServer server, Router router) {
         this.server = server;
-        this.isDirect = isDirect;
+        this.router = router;
     }
 
     /**
@@ -103,49 +133,107 @@ public final class InProcessServer {
     }
 
     /**
-     * Runs a unary call on this thread, if it qualifies. The handler gets a parsed copy of the
-     * request, and a gRPC context that is independent of the caller's.
+     * Starts a unary call without a connection, if it qualifies. The handler gets a parsed copy of
+     * the request, and a gRPC context that is independent of the caller's.
      *
+     * @param callerWaits whether the call may run on this thread
      * @param maxSendBytes the client's limit on the size of the request
      * @param response reads the serialized response, and fails the call by throwing
-     * @return the final status, or empty if the call has not started and needs a connection
+     * @return the final status, or empty if the call has not started and needs a connection. The
+     *     future never fails, and its stages must not block. Completing it cancels the call
      */
-    public <ReqT> Optional<Status> tryCall(
+    public <ReqT> Optional<CompletableFuture<Status>> tryCall(
             MethodDescriptor<ReqT, ?> method,
             ReqT request,
             Metadata headers,
+            boolean callerWaits,
             int maxSendBytes,
             LocalCall.Responses response) {
-        if (!isDirect.test(method, request, headers)) return Optional.empty();
-        // A virtual thread that polls a key would otherwise keep its carrier from the server.
-        if (ThreadLocalRandom.current().nextInt(CALLS_PER_YIELD) == 0) FairYield.yieldCarrier();
-        byte[] frame = GrpcMessageCodec.frame(method.getRequestMarshaller(), request);
-        byte[] bytes = Arrays.copyOfRange(frame, GrpcMessageCodec.PREFIX_BYTES, frame.length);
-        ServerMemory memory = server.settings().memory();
-        if (bytes.length > Math.min(maxSendBytes, MAX_DIRECT_REQUEST_BYTES)
-                || !memory.tryCharge(StreamOpener.UNARY_CALL_BYTES, ServerMemory.Priority.NORMAL)) {
-            return Optional.empty();
-        }
-        active.acquireUninterruptibly();
-        try {
-            if (server.isStopping()) return Optional.empty();
-            var definition = server.methods().findByPath("/" + method.getFullMethodName());
-            return definition.map(found -> run(found, bytes, headers, response));
-        } finally {
-            active.release();
-            memory.connections().release(StreamOpener.UNARY_CALL_BYTES);
+        Route route = router.routeOf(method, request, headers);
+        boolean onThisThread = route == Route.CALLER_THREAD && callerWaits;
+        boolean limitsStreams =
+                server.settings().maxConcurrentStreams() != GrpcServerSettings.UNLIMITED_STREAMS;
+        if (route == Route.CONNECTION || (limitsStreams && !onThisThread)) return Optional.empty();
+        byte[] bytes = serialize(method, request, Math.min(maxSendBytes, MAX_DIRECT_REQUEST_BYTES));
+        if (bytes == null) return Optional.empty();
+        return server.methods()
+                .findByPath("/" + method.getFullMethodName())
+                .map(definition -> start(definition, bytes, headers, onThisThread, response));
+    }
+
+    private static <ReqT> byte @Nullable [] serialize(
+            MethodDescriptor<ReqT, ?> method, ReqT request, int maxBytes) {
+        try (InputStream in = method.streamRequest(request)) {
+            if (!(in instanceof KnownLength) || in.available() > maxBytes) return null;
+            return in.readNBytes(in.available());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
-    private static <ReqT> Status run(
-            ServerMethodDefinition<ReqT, ?> method,
-            byte[] request,
+    /** Returns null for a call that a connection would reject, so that it does. */
+    private <ReqT> @Nullable CompletableFuture<Status> start(
+            ServerMethodDefinition<ReqT, ?> definition,
+            byte[] bytes,
             Metadata headers,
+            boolean onThisThread,
             LocalCall.Responses response) {
-        var call = new LocalCall<>(method, Attributes.EMPTY, response, Status::fromThrowable);
-        var marshaller = method.getMethodDescriptor().getRequestMarshaller();
-        call.run(headers, GrpcMessageCodec.parse(marshaller, request));
-        return call.status().join();
+        MethodDescriptor<ReqT, ?> method = definition.getMethodDescriptor();
+        ReqT request;
+        try {
+            request = GrpcMessageCodec.parse(method.getRequestMarshaller(), bytes);
+        } catch (StatusRuntimeException malformed) {
+            return null;
+        }
+        ServerMemory memory = server.settings().memory();
+        long charge =
+                StreamOpener.UNARY_CALL_BYTES + memory.classifier().parsedBytes(method, bytes);
+        if (!memory.tryCharge(charge, ServerMemory.Priority.NORMAL)) return null;
+        var outcome = new CompletableFuture<Status>();
+        active.acquireUninterruptibly();
+        running.add(outcome);
+        if (server.isStopping()) {
+            release(outcome, charge);
+            return null;
+        }
+        var call = new LocalCall<>(definition, Attributes.EMPTY, response, this::toStatus);
+        Runnable task =
+                () -> {
+                    try {
+                        call.run(headers, request);
+                    } finally {
+                        outcome.complete(call.status().getNow(HANDLER_FAILED));
+                        release(outcome, charge);
+                    }
+                };
+        if (onThisThread) {
+            // A virtual thread that polls a key would otherwise keep its carrier from the server.
+            if (ThreadLocalRandom.current().nextInt(CALLS_PER_YIELD) == 0) FairYield.yieldCarrier();
+            task.run();
+        } else {
+            var unused = outcome.thenAccept(call::cancel);
+            scope.startThread("grpc-in-process", task);
+        }
+        return outcome;
+    }
+
+    private void release(CompletableFuture<Status> outcome, long charge) {
+        running.remove(outcome);
+        active.release();
+        server.settings().memory().connections().release(charge);
+    }
+
+    /** Maps what a handler throws as {@link GrpcServerCall} does. */
+    private Status toStatus(Throwable failure) {
+        if (failure instanceof StatusRuntimeException e) return e.getStatus();
+        scope.failIfFatal(failure);
+        LOG.log(System.Logger.Level.ERROR, "the handler of an in-process call failed", failure);
+        return HANDLER_FAILED;
+    }
+
+    /** Ends the direct calls that remain after the server has closed its connections. */
+    public void abort() {
+        running.forEach(outcome -> outcome.complete(ABORTED));
     }
 
     /**
