@@ -100,7 +100,7 @@ final class MemberAutoConfiguration {
             return () -> combine(member.liveness(), standard, Health.down());
         }
 
-        private static Health combine(
+        private static @Nullable Health combine(
                 io.quorate.server.Health member, HealthIndicator standard, Health.Builder failed) {
             if (member.ok()) return standard.health();
             return failed.withDetail("reason", member.reason()).build();

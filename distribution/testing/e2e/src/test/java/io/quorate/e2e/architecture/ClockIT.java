@@ -56,7 +56,7 @@ final class ClockIT {
                     "io/quorate/engine/backup/capture/ContinuousBackup",
                     "io/quorate/engine/server/automation/StoredBackups",
                     // Rejects a recovery time that is far from the present.
-                    "io/quorate/engine/server/offline/EmbeddedRestore",
+                    "io/quorate/engine/server/EmbeddedRestore",
                     // The age of abandoned temporary files.
                     "io/quorate/backend/backupfile/FileBackupStoreProvider",
                     // Certificate validity periods.

@@ -1,4 +1,4 @@
-package io.quorate.engine.server.offline;
+package io.quorate.engine.server;
 
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
@@ -16,6 +16,8 @@ import io.quorate.engine.server.automation.AutomationConfig;
 import io.quorate.engine.server.bootstrap.MembershipDiscovery;
 import io.quorate.engine.server.config.DiscoverySelection;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.offline.RestoredMember;
+import io.quorate.engine.server.offline.SnapshotRestore;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.process.ResourceLimits;
 import io.quorate.engine.server.storage.StagedDataDirectory;
