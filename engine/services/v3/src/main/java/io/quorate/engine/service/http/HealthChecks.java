@@ -14,6 +14,7 @@ import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.spi.storage.StorageException;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -116,13 +117,14 @@ public final class HealthChecks {
         };
     }
 
-    /** Runs checks, and records their results in the metrics. */
+    /** Runs checks, and records each result in the metrics before the next check can block. */
     List<Result> run(Probe probe, List<Check> checks) {
-        List<Result> results =
-                checks.stream()
-                        .map(check -> new Result(check.name, runCheck(check.action)))
-                        .toList();
-        results.forEach(result -> recordResult(probe.label(), result.name, result.passed()));
+        List<Result> results = new ArrayList<>();
+        for (Check check : checks) {
+            var result = new Result(check.name, runCheck(check.action));
+            recordResult(probe.label(), result.name, result.passed());
+            results.add(result);
+        }
         return results;
     }
 
