@@ -181,7 +181,6 @@ public abstract class KeyValueContract extends ContractBase {
 
             assertEquals("v", value(name + "/k"));
             assertEquals(Keys.of("k"), watch.next().orElseThrow().getEvents(0).getKv().getKey());
-            assertEquals(Optional.empty(), other.tryLock(name + "/job", Duration.ZERO));
             assertEquals(
                     confined.kv().prefix(""),
                     List.copyOf(cache.awaitRevision(revision, LONG).entries()));
@@ -189,6 +188,8 @@ public abstract class KeyValueContract extends ContractBase {
             var serializable = RangeRequest.newBuilder().setKey(Keys.of("k")).setSerializable(true);
             assertEquals(
                     Keys.of("k"), confined.kv().range(serializable.build()).getKvs(0).getKey());
+            // Comes last, because it briefly adds a key to the namespace.
+            assertEquals(Optional.empty(), other.tryLock(name + "/job", Duration.ZERO));
         }
     }
 
