@@ -21,6 +21,9 @@ import java.util.concurrent.ThreadFactory;
  *
  * <p>A health check may take a new future every second for years. So a future that nothing depends
  * on can be garbage-collected, and only a stage that blocks occupies a thread.
+ *
+ * <p>One use is not noticed: passing a future to a method such as {@code allOf} after {@link
+ * #RECENT_FUTURES} further calls. The caller must then keep a reference to that future.
  */
 final class Milestone {
     /** A new future is kept for this many further calls, while its caller adds stages. */

@@ -6,11 +6,12 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * Compacts before the history fills a limited space, however fast it grows.
+ * Compacts before the history fills a limited space. A burst that fills the remaining space between
+ * two ticks still raises the NOSPACE alarm.
  *
  * <p>The history is divided into generations. A generation ends when the state has used a third of
  * the space that was free at its lowest point in that generation. All older generations are then
- * compacted, so watchers and paged reads always have one generation to catch up. Under steady
+ * compacted, which leaves watchers and paged reads one generation to catch up. Under steady
  * overwrites, the history takes between a quarter and a half of the space that the live data
  * leaves.
  */
