@@ -43,12 +43,13 @@ record LsmSettings(
     }
 
     /**
-     * Returns the memory usage at which the memtable is flushed to an SSTable. A small store is
-     * cheap to rewrite, so a large memtable would save it little.
+     * Returns the memory usage at which the memtable is flushed to an SSTable. The memory of a
+     * small store follows its data. A growing store doubles with each flush, so it reaches the
+     * largest memtable before it has enough SSTables for a compaction.
      *
      * @param liveBytes the size of the store's live entries, including those in the memtable
      */
     long memtableBytes(long liveBytes) {
-        return Math.clamp(liveBytes / 4, minMemtableBytes, maxMemtableBytes);
+        return Math.clamp(liveBytes / 2, minMemtableBytes, maxMemtableBytes);
     }
 }

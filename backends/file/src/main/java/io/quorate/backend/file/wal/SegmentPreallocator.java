@@ -36,8 +36,8 @@ final class SegmentPreallocator {
     private static final long MAX_FIRST_SEGMENT_BYTES = 1 << 20;
     private static final int GROWTH_FACTOR = 4;
 
-    /** At a cloud disk's 125 MiB/s, this many zeros take about as long as a journal commit. */
-    private static final long LARGE_GROUP_BYTES = 32 << 10;
+    /** A journal commit writes at least three blocks, so more zeros per group save no bytes. */
+    private static final long LARGE_GROUP_BYTES = 12 << 10;
 
     private final FileIo io;
     private final Path directory;

@@ -23,7 +23,7 @@ class MemoryFootprintTest {
     void memtableGrowsWithTheDataWithinTheBudget() {
         LsmSettings ample = LsmSettings.of(env.settings(), 4096 * MIB);
         assertEquals(4 * MIB, ample.memtableBytes(0));
-        assertEquals(10 * MIB, ample.memtableBytes(40 * MIB));
+        assertEquals(20 * MIB, ample.memtableBytes(40 * MIB));
         assertEquals(64 * MIB, ample.memtableBytes(8192 * MIB));
 
         LsmSettings scarce = LsmSettings.of(env.settings(), 8 * MIB);

@@ -1,10 +1,14 @@
 package io.quorate.backend.file.lsm;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.spi.storage.tck.TestStorageEnv;
 
 import org.junit.jupiter.api.Test;
 
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -32,6 +36,30 @@ final class SsTableCompactionTest {
                 3,
                 SsTableCompaction.countTablesToCompact(
                         new long[] {1, 2, 3, 40, 500, 600, 700}, MAX_TABLES));
+    }
+
+    /** With the default settings, a store that only grows writes its first 500 MiB once. */
+    @Test
+    void growingStoreIsNotRewrittenWhileItIsSmall() {
+        var defaults =
+                LsmSettings.of(
+                        TestStorageEnv.forDirectory(Path.of("/simulated")).settings(), 4L << 30);
+        int tableCount = 0;
+        long flushedBytes = 0;
+        for (long liveBytes = 0; liveBytes < 500L << 20; liveBytes += 1 << 10) {
+            if (liveBytes - flushedBytes >= defaults.memtableBytes(liveBytes)) {
+                flushedBytes = liveBytes;
+                tableCount++;
+            }
+        }
+        assertTrue(tableCount <= defaults.maxTables(), tableCount + " tables");
+    }
+
+    @Test
+    void reclaimingSpaceFreesMoreThanItWrites() {
+        long liveBytes = 100L << 20;
+        assertFalse(SsTableCompaction.hasExcessGarbage(2 * liveBytes, liveBytes));
+        assertTrue(SsTableCompaction.hasExcessGarbage(2 * liveBytes + 1, liveBytes));
     }
 
     /**

@@ -74,9 +74,9 @@ class SegmentPreallocatorTest {
                         .withFileIo(io)
                         .with(Map.of("segment-bytes", "256KiB"));
         try (RaftLog log = new FileStorageProvider().openLog(env)) {
-            appendUpToIndex(log, 10, 100 << 10);
+            appendUpToIndex(log, 50, 16 << 10);
             assertEquals("reserve", allocations.getLast());
-            appendUpToIndex(log, 110, 10 << 10);
+            appendUpToIndex(log, 150, 10 << 10);
             assertEquals("preallocate", allocations.getLast());
         }
     }
