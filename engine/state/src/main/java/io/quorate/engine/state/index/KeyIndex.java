@@ -131,6 +131,29 @@ public final class KeyIndex {
     }
 
     /**
+     * Removes the versions that precede the given ones. This copies each leaf once, however many of
+     * its keys change, which keeps a compaction from filling the young generation.
+     *
+     * @param oldestKept versions that are in the index, of different keys, in ascending key order
+     */
+    public void trim(List<IndexEntry> oldestKept) {
+        for (int next = 0; next < oldestKept.size(); ) {
+            Leaf leaf = descend(oldestKept.get(next).key);
+            List<Leaf.Cut> cuts = new ArrayList<>();
+            for (; next < oldestKept.size(); next++) {
+                IndexEntry version = oldestKept.get(next);
+                Leaf.Slot slot = leaf.find(version.key);
+                if (!slot.found()) break;
+                cuts.add(new Leaf.Cut(slot, version.mainRevision, version.subRevision()));
+            }
+            if (cuts.isEmpty()) throw new IllegalArgumentException("a key is not in the index");
+            Leaf newLeaf = leaf.trim(cuts);
+            replace(leaf, newLeaf);
+            if (newLeaf.isUnderfull()) rebalance();
+        }
+    }
+
+    /**
      * Frees the tree, to make room for the index that replaces this one. From now on, reading keys
      * from the root throws {@link StorageException.CorruptionException}.
      */
@@ -198,17 +221,23 @@ public final class KeyIndex {
     }
 
     /**
-     * Returns the newest version of the first key from which a compaction to a revision removes a
-     * version, or null if there is none. Takes logarithmic time.
+     * Returns the newest versions of the first keys from which a compaction to a revision removes a
+     * version, in ascending order. These are the keys of one leaf, and none if there is no garbage.
+     * Takes logarithmic time.
      */
-    public static @Nullable IndexEntry firstWithGarbage(Node node, long revision) {
-        if (node.garbageRevision > revision) return null;
+    public static List<IndexEntry> firstWithGarbage(Node node, long revision) {
+        if (!hasGarbage(node, revision)) return List.of();
         while (node instanceof Inner inner) {
             int child = 0;
             while (inner.children[child].garbageRevision > revision) child++;
             node = inner.children[child];
         }
-        return leaf(node).firstWithGarbage(revision);
+        return leaf(node).withGarbage(revision);
+    }
+
+    /** Returns whether a compaction to a revision removes any version. Takes constant time. */
+    public static boolean hasGarbage(Node root, long revision) {
+        return root.garbageRevision <= revision;
     }
 
     /** Returns the number of live keys in [from, to). A null bound means unbounded. */

@@ -118,14 +118,20 @@ final class Leaf extends Node {
         return isTombstone ? oldestRevision : successorRevision;
     }
 
-    /** Returns the first key with garbage at a revision, which must exist. */
-    IndexEntry firstWithGarbage(long compactRevision) {
+    /** Returns the newest versions of the keys with garbage at a revision, in ascending order. */
+    List<IndexEntry> withGarbage(long compactRevision) {
+        List<IndexEntry> entries = new ArrayList<>();
         byte[] data = page();
-        for (int i = 0, offset = 0; ; i++, offset = next(data, offset)) {
+        byte[] prefix = new byte[LONG_KEY_BYTES];
+        for (int i = 0, offset = 0; i < size; i++, offset = next(data, offset)) {
+            int shared = shared(data, offset);
+            System.arraycopy(
+                    data, offset + HEADER_BYTES, prefix, shared, suffixLength(data, offset));
             if (garbageRevision(data, i, offset) <= compactRevision) {
-                return entry(data, i, offset, key(i));
+                entries.add(entry(data, i, offset, key(data, i, offset, prefix)));
             }
         }
+        return entries;
     }
 
     private byte[] page() {
@@ -446,15 +452,58 @@ final class Leaf extends Node {
      * and without the key if no version is left.
      */
     Leaf removeBefore(Slot slot, byte[] key, long mainRevision, int subRevision) {
-        int start = versions(slot.data, slot.offset);
-        int end = next(slot.data, slot.offset);
-        int newEnd = VersionCodec.firstBefore(slot.data, start, end, mainRevision, subRevision);
-        if (newEnd == start) return remove(slot, key);
-        byte[] data = splice(slot.data, newEnd, end, 0);
-        setVersionsLength(data, slot.offset, newEnd - start);
-        History history = overflow.history(slot.index).withoutBefore(mainRevision, subRevision);
-        return copy(data, overflow.withHistory(slot.index, history), size, liveKeys, revision)
-                .withRemainingGarbage();
+        var cut = new Cut(slot, mainRevision, subRevision);
+        boolean removesAll = cut.keptEnd == versions(slot.data, slot.offset);
+        return removesAll ? remove(slot, key) : trim(List.of(cut));
+    }
+
+    /** The position before which the versions of a key are removed. */
+    static final class Cut {
+        private final Slot slot;
+        private final long mainRevision;
+        private final int subRevision;
+
+        /** The offsets after the key's versions in the page: those that stay, and all. */
+        private final int keptEnd;
+
+        private final int end;
+
+        Cut(Slot slot, long mainRevision, int subRevision) {
+            this.slot = slot;
+            this.mainRevision = mainRevision;
+            this.subRevision = subRevision;
+            int start = versions(slot.data, slot.offset);
+            end = next(slot.data, slot.offset);
+            keptEnd = VersionCodec.firstBefore(slot.data, start, end, mainRevision, subRevision);
+        }
+    }
+
+    /**
+     * Returns a copy without the older versions of several keys. Copies the page only once.
+     *
+     * @param cuts in ascending order of their slots. Each key must keep a version
+     */
+    Leaf trim(List<Cut> cuts) {
+        byte[] old = page();
+        int removedBytes = 0;
+        for (Cut cut : cuts) removedBytes += cut.end - cut.keptEnd;
+        byte[] data = new byte[old.length - removedBytes];
+        Overflow newOverflow = overflow;
+        int copiedEnd = 0;
+        int shift = 0;
+        for (Cut cut : cuts) {
+            Slot slot = cut.slot;
+            int keptEnd = cut.keptEnd;
+            System.arraycopy(old, copiedEnd, data, copiedEnd - shift, keptEnd - copiedEnd);
+            setVersionsLength(data, slot.offset - shift, keptEnd - versions(old, slot.offset));
+            copiedEnd = cut.end;
+            shift += copiedEnd - keptEnd;
+            History history =
+                    overflow.history(slot.index).withoutBefore(cut.mainRevision, cut.subRevision);
+            newOverflow = newOverflow.withHistory(slot.index, history);
+        }
+        System.arraycopy(old, copiedEnd, data, copiedEnd - shift, old.length - copiedEnd);
+        return copy(data, newOverflow, size, liveKeys, revision).withRemainingGarbage();
     }
 
     private Leaf remove(Slot slot, byte[] key) {

@@ -139,7 +139,7 @@ public final class Compactor {
             retainedTombstoneBytes = measuredTombstoneBytes;
         }
         interrupted = scheduledRevision > finishedRevision;
-        if (interrupted || KeyIndex.firstWithGarbage(index.root(), finishedRevision) != null) {
+        if (interrupted || KeyIndex.hasGarbage(index.root(), finishedRevision)) {
             start();
         }
     }
@@ -325,7 +325,7 @@ public final class Compactor {
             budget.charge(item.heapBytes());
             delete(item.revisionKey(), item.tombstone(), view, batch);
         }
-        return KeyIndex.firstWithGarbage(index.root(), targetRevision) == null;
+        return !KeyIndex.hasGarbage(index.root(), targetRevision);
     }
 
     private void delete(

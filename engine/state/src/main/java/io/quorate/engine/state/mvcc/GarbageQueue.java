@@ -9,7 +9,11 @@ import io.quorate.engine.state.schema.RevisionKey;
 
 import org.jspecify.annotations.Nullable;
 
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.PriorityQueue;
+import java.util.Queue;
 
 /**
  * Takes garbage from the key index in key order, and hands it out in revision order, which is the
@@ -24,6 +28,12 @@ final class GarbageQueue {
 
     /** The bytes that were added since the queue was last empty. */
     private long filledBytes;
+
+    /** The newest versions of the keys of one leaf whose garbage has yet to be taken. */
+    private final Queue<IndexEntry> pendingKeys = new ArrayDeque<>();
+
+    /** The versions whose predecessors have been taken, but are still in the index. */
+    private final List<IndexEntry> oldestKept = new ArrayList<>();
 
     /** The newest version, at the compact revision, of the key whose garbage is being taken. */
     private @Nullable IndexEntry current;
@@ -70,7 +80,10 @@ final class GarbageQueue {
         if (items.isEmpty()) filledBytes = 0;
         while (filledBytes < CAPACITY_BYTES) {
             if (current == null) {
-                IndexEntry newest = KeyIndex.firstWithGarbage(index.root(), compactRevision);
+                if (pendingKeys.isEmpty()) {
+                    pendingKeys.addAll(KeyIndex.firstWithGarbage(index.root(), compactRevision));
+                }
+                IndexEntry newest = pendingKeys.poll();
                 if (newest == null) break;
                 current = requireNonNull(newest.newestAt(compactRevision));
                 next = current.older();
@@ -82,9 +95,16 @@ final class GarbageQueue {
                 next = next.older();
                 if (next != null) continue;
             }
-            if (current.tombstone() && current.mainRevision < compactRevision) add(current);
-            int firstKeptSubRevision = current.subRevision() + (current.tombstone() ? 1 : 0);
-            index.removeBefore(current.key, current.mainRevision, firstKeptSubRevision);
+            if (current.tombstone()) {
+                if (current.mainRevision < compactRevision) add(current);
+                index.removeBefore(current.key, current.mainRevision, current.subRevision() + 1);
+            } else {
+                oldestKept.add(current);
+            }
+            if (pendingKeys.isEmpty()) {
+                index.trim(oldestKept);
+                oldestKept.clear();
+            }
             current = null;
         }
         return true;

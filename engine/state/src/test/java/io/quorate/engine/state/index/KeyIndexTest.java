@@ -134,13 +134,18 @@ class KeyIndexTest {
         List<Long> revisions = garbageRevisions.values().stream().sorted().toList();
         for (int rank = 0; rank < revisions.size(); rank += 1 + random.nextInt(1 + rank)) {
             for (long revision : List.of(revisions.get(rank) - 1, revisions.get(rank))) {
-                Version expected =
+                List<Version> expected =
                         garbageRevisions.entrySet().stream()
                                 .filter(entry -> entry.getValue() <= revision)
                                 .map(entry -> model.get(entry.getKey()).getFirst())
-                                .findFirst()
-                                .orElse(null);
-                assertEquals(expected, Version.of(KeyIndex.firstWithGarbage(root, revision)));
+                                .toList();
+                List<Version> found =
+                        KeyIndex.firstWithGarbage(root, revision).stream()
+                                .map(Version::of)
+                                .toList();
+                assertEquals(!expected.isEmpty(), KeyIndex.hasGarbage(root, revision));
+                assertEquals(expected.isEmpty(), found.isEmpty());
+                assertEquals(expected.subList(0, found.size()), found);
             }
         }
     }
@@ -216,8 +221,24 @@ class KeyIndexTest {
         model.put(entry.key, Stream.concat(Stream.of(Version.of(entry)), older.stream()).toList());
     }
 
+    /** Removes the oldest version from some of the keys that follow a key, in several leaves. */
+    private void trimRandomKeys(byte[] first, Random random) {
+        List<IndexEntry> oldestKept = new ArrayList<>();
+        for (byte[] key : model.tailMap(first).keySet().stream().limit(100).toList()) {
+            if (random.nextBoolean()) continue;
+            List<Version> versions = model.get(key);
+            int kept = Math.max(1, versions.size() - 1);
+            model.put(key, List.copyOf(versions.subList(0, kept)));
+            IndexEntry version = KeyIndex.get(index.root(), key);
+            for (int i = 1; i < kept; i++) version = version.older();
+            oldestKept.add(version);
+        }
+        index.trim(oldestKept);
+    }
+
     private void removeRandomVersions(Random random) {
         byte[] key = existingKey(random);
+        if (random.nextInt(100) == 0) trimRandomKeys(key, random);
         List<Version> versions = model.getOrDefault(key, List.of());
         if (versions.isEmpty() || (versions.size() < 20 && random.nextInt(4) > 0)) {
             model.remove(key);
