@@ -70,16 +70,10 @@ public final class ByteTree<V> {
     }
 
     private static <V> @Nullable V find(@Nullable Node<V> node, byte[] key) {
-        while (node != null) {
-            switch (node) {
-                case Branch<V> branch -> node = branch.child(branch.childIndexFor(key));
-                case Leaf<V> leaf -> {
-                    int index = leaf.search(key);
-                    return index < 0 ? null : leaf.value(index);
-                }
-            }
-        }
-        return null;
+        if (node == null) return null;
+        while (!node.isLeaf) node = node.child(node.childIndexFor(key));
+        int index = node.search(key);
+        return index < 0 ? null : node.value(index);
     }
 
     /** A mutable builder that derives new trees from an existing one. Not thread-safe. */
@@ -87,10 +81,9 @@ public final class ByteTree<V> {
         private Object owner = new Object();
         private @Nullable Node<V> root;
         private long size;
-        // Outputs of the recursive put and remove: the replaced value, and the right sibling that a
-        // split created.
+
+        /** The value that the recursive remove has found. */
         private @Nullable V previousValue;
-        private @Nullable Node<V> splitSibling;
 
         private Editor(ByteTree<V> from) {
             root = from.root;
@@ -105,15 +98,24 @@ public final class ByteTree<V> {
          * Sets the value of {@code key} and returns the previous value, or null if there was none.
          */
         public @Nullable V put(byte[] key, V value) {
-            previousValue = null;
-            if (root == null) root = new Leaf<>(owner);
-            root = put(root, key, value);
-            if (splitSibling != null) {
-                root = new Branch<>(owner, root, splitSibling);
-                splitSibling = null;
+            Node<V> top = root == null ? new Node<>(owner, true) : root.mutableFor(owner);
+            root = top;
+            Node<V> node = top;
+            while (!node.isLeaf) node = mutableChildFor(node, key);
+            int index = node.search(key);
+            if (index >= 0) {
+                V oldValue = node.value(index);
+                node.slots[index] = value;
+                return oldValue;
             }
-            if (previousValue == null) size++;
-            return previousValue;
+            size++;
+            if (node.size < NODE_CAPACITY) {
+                node.insert(-index - 1, key, value);
+                return null;
+            }
+            Node<V> sibling = insertWithSplit(top, key, value);
+            if (sibling != null) root = Node.branch(owner, top, sibling);
+            return null;
         }
 
         /** Removes {@code key} and returns its value, or null if it was absent. */
@@ -122,7 +124,7 @@ public final class ByteTree<V> {
             if (root == null) return null;
             root = remove(root, key);
             if (previousValue != null) size--;
-            while (root instanceof Branch<V> branch && branch.size == 1) root = branch.child(0);
+            while (!root.isLeaf && root.size == 1) root = root.child(0);
             if (root.size == 0) root = null;
             return previousValue;
         }
@@ -133,78 +135,60 @@ public final class ByteTree<V> {
             return root == null ? empty() : new ByteTree<>(root, size);
         }
 
-        private Node<V> put(Node<V> node, byte[] key, V value) {
-            return switch (node) {
-                case Leaf<V> leaf -> putIntoLeaf(leaf, key, value);
-                case Branch<V> branch -> putIntoBranch(branch, key, value);
-            };
-        }
-
-        private Node<V> putIntoLeaf(Leaf<V> leaf, byte[] key, V value) {
-            int index = leaf.search(key);
-            Leaf<V> copy = leaf.mutableFor(owner);
-            if (index >= 0) {
-                previousValue = copy.value(index);
-                copy.slots[index] = value;
-                return copy;
-            }
-            insert(copy, -index - 1, key, value);
-            return copy;
-        }
-
-        private Node<V> putIntoBranch(Branch<V> branch, byte[] key, V value) {
+        /** Returns the child that a key is put into. This editor owns the branch and the child. */
+        private Node<V> mutableChildFor(Node<V> branch, byte[] key) {
             int index = branch.childIndexFor(key);
-            Node<V> child = put(branch.child(index), key, value);
-            Branch<V> copy = branch.mutableFor(owner);
-            copy.slots[index] = child;
+            Node<V> child = branch.child(index).mutableFor(owner);
+            branch.slots[index] = child;
             // A new minimum key must lower the separator of the first child. Otherwise a split of
             // that child could insert a smaller separator after it.
-            if (index == 0 && Arrays.compareUnsigned(key, copy.keys[0]) < 0) copy.keys[0] = key;
-            if (splitSibling != null) {
-                Node<V> sibling = splitSibling;
-                splitSibling = null;
-                insert(copy, index + 1, sibling.keys[0], sibling);
-            }
-            return copy;
+            if (index == 0 && Arrays.compareUnsigned(key, branch.keys[0]) < 0) branch.keys[0] = key;
+            return child;
         }
 
         /**
-         * Inserts into a node that this editor owns. A full node is split, which sets {@link
-         * #splitSibling}.
+         * Inserts a new key below a node. This editor must own the path to the key's leaf.
+         *
+         * @return the node's new right sibling, or null if the node was not split
          */
-        private void insert(Node<V> node, int index, byte[] key, Object slot) {
+        private @Nullable Node<V> insertWithSplit(Node<V> node, byte[] key, V value) {
+            if (node.isLeaf) return insert(node, -node.search(key) - 1, key, value);
+            int index = node.childIndexFor(key);
+            Node<V> newChild = insertWithSplit(node.child(index), key, value);
+            return newChild == null ? null : insert(node, index + 1, newChild.keys[0], newChild);
+        }
+
+        /** Inserts into a node that this editor owns. Returns the new sibling if it was full. */
+        private @Nullable Node<V> insert(Node<V> node, int index, byte[] key, Object slot) {
             if (node.size < NODE_CAPACITY) {
                 node.insert(index, key, slot);
-                return;
+                return null;
             }
             int splitIndex = index == NODE_CAPACITY ? NODE_CAPACITY : NODE_CAPACITY / 2;
             Node<V> sibling = node.splitOff(splitIndex, owner);
             if (index <= splitIndex && node.size < NODE_CAPACITY) node.insert(index, key, slot);
             else sibling.insert(index - splitIndex, key, slot);
-            splitSibling = sibling;
+            return sibling;
         }
 
         private Node<V> remove(Node<V> node, byte[] key) {
-            return switch (node) {
-                case Leaf<V> leaf -> removeFromLeaf(leaf, key);
-                case Branch<V> branch -> removeFromBranch(branch, key);
-            };
+            return node.isLeaf ? removeFromLeaf(node, key) : removeFromBranch(node, key);
         }
 
-        private Node<V> removeFromLeaf(Leaf<V> leaf, byte[] key) {
+        private Node<V> removeFromLeaf(Node<V> leaf, byte[] key) {
             int index = leaf.search(key);
             if (index < 0) return leaf;
             previousValue = leaf.value(index);
-            Leaf<V> copy = leaf.mutableFor(owner);
+            Node<V> copy = leaf.mutableFor(owner);
             copy.delete(index);
             return copy;
         }
 
-        private Node<V> removeFromBranch(Branch<V> branch, byte[] key) {
+        private Node<V> removeFromBranch(Node<V> branch, byte[] key) {
             int index = branch.childIndexFor(key);
             Node<V> child = remove(branch.child(index), key);
             if (previousValue == null) return branch;
-            Branch<V> copy = branch.mutableFor(owner);
+            Node<V> copy = branch.mutableFor(owner);
             copy.slots[index] = child;
             if (child.size == 0) copy.delete(index);
             else if (child.size < MERGE_THRESHOLD && copy.size > 1) {
@@ -217,7 +201,7 @@ public final class ByteTree<V> {
          * Merges the child at {@code leftIndex} with its right sibling if the result has room to
          * grow.
          */
-        private void mergeSiblings(Branch<V> parent, int leftIndex) {
+        private void mergeSiblings(Node<V> parent, int leftIndex) {
             Node<V> leftChild = parent.child(leftIndex);
             Node<V> rightChild = parent.child(leftIndex + 1);
             if (leftChild.size + rightChild.size > NODE_CAPACITY * 3 / 4) return;
@@ -264,12 +248,8 @@ public final class ByteTree<V> {
                     depth--;
                     continue;
                 }
-                switch (node) {
-                    case Branch<V> branch -> descend(branch.child(index));
-                    case Leaf<V> leaf -> {
-                        return moveTo(leaf, index);
-                    }
-                }
+                if (node.isLeaf) return moveTo(node, index);
+                descend(node.child(index));
             }
             key = null;
             value = null;
@@ -288,7 +268,7 @@ public final class ByteTree<V> {
             return value;
         }
 
-        private boolean moveTo(Leaf<V> leaf, int index) {
+        private boolean moveTo(Node<V> leaf, int index) {
             byte[] candidate = leaf.keys[index];
             if (isPastEnd(candidate)) {
                 depth = -1;
@@ -327,10 +307,10 @@ public final class ByteTree<V> {
                 return;
             }
             Node<V> node = root;
-            while (node instanceof Branch<V> branch) {
-                int index = branch.childIndexFor(start);
-                push(branch, descending ? index - 1 : index + 1);
-                node = branch.child(index);
+            while (!node.isLeaf) {
+                int index = node.childIndexFor(start);
+                push(node, descending ? index - 1 : index + 1);
+                node = node.child(index);
             }
             int index = node.search(start);
             int lowerBoundIndex = index < 0 ? -index - 1 : index;
@@ -342,24 +322,57 @@ public final class ByteTree<V> {
      * A tree node. A leaf holds keys and values. A branch holds children and one separator key for
      * each, which is at most the child's smallest key and greater than all keys of the previous
      * child.
+     *
+     * <p>Slots are copied in loops. With {@link System#arraycopy}, the escape analysis of JDK 25's
+     * C2 compiler takes seconds for each method into which a put is inlined.
      */
-    private abstract static sealed class Node<V> {
+    private static final class Node<V> {
         final byte[][] keys = new byte[NODE_CAPACITY][];
         final Object[] slots = new Object[NODE_CAPACITY];
         int size;
         // Token of the editor that may mutate this node; only compared by identity.
         final Object owner;
 
-        Node(Object owner) {
+        final boolean isLeaf;
+
+        Node(Object owner, boolean isLeaf) {
             this.owner = owner;
+            this.isLeaf = isLeaf;
         }
 
-        abstract Node<V> newEmpty(Object newOwner);
+        static <V> Node<V> branch(Object owner, Node<V> left, Node<V> right) {
+            Node<V> branch = new Node<>(owner, false);
+            branch.insert(0, left.keys[0], left);
+            branch.insert(1, right.keys[0], right);
+            return branch;
+        }
 
-        abstract Node<V> mutableFor(Object editorToken);
+        /** Returns this node if the editor owns it, and otherwise a copy that it owns. */
+        Node<V> mutableFor(Object editorToken) {
+            if (owner == editorToken) return this;
+            Node<V> copy = new Node<>(editorToken, isLeaf);
+            copy.append(this, 0);
+            return copy;
+        }
+
+        @SuppressWarnings("unchecked")
+        V value(int index) {
+            return (V) slots[index];
+        }
+
+        @SuppressWarnings("unchecked")
+        Node<V> child(int index) {
+            return (Node<V>) slots[index];
+        }
+
+        /** Returns the index of the child of a branch that covers a key. */
+        int childIndexFor(byte[] key) {
+            int index = search(key);
+            return index >= 0 ? index : Math.max(0, -index - 2);
+        }
 
         /** Returns the index of {@code key}, or {@code -(insertion point) - 1} if it is absent. */
-        final int search(byte[] key) {
+        int search(byte[] key) {
             int low = 0;
             int high = size - 1;
             while (low <= high) {
@@ -372,27 +385,29 @@ public final class ByteTree<V> {
             return -low - 1;
         }
 
-        final void insert(int index, byte[] key, Object slot) {
-            System.arraycopy(keys, index, keys, index + 1, size - index);
-            System.arraycopy(slots, index, slots, index + 1, size - index);
+        void insert(int index, byte[] key, Object slot) {
+            for (int i = size; i > index; i--) {
+                keys[i] = keys[i - 1];
+                slots[i] = slots[i - 1];
+            }
             keys[index] = key;
             slots[index] = slot;
             size++;
         }
 
-        final void delete(int index) {
+        void delete(int index) {
             size--;
-            System.arraycopy(keys, index + 1, keys, index, size - index);
-            System.arraycopy(slots, index + 1, slots, index, size - index);
+            for (int i = index; i < size; i++) {
+                keys[i] = keys[i + 1];
+                slots[i] = slots[i + 1];
+            }
             keys[size] = null;
             slots[size] = null;
         }
 
-        final Node<V> splitOff(int splitIndex, Object newOwner) {
-            Node<V> sibling = newEmpty(newOwner);
-            sibling.size = size - splitIndex;
-            System.arraycopy(keys, splitIndex, sibling.keys, 0, sibling.size);
-            System.arraycopy(slots, splitIndex, sibling.slots, 0, sibling.size);
+        Node<V> splitOff(int splitIndex, Object newOwner) {
+            Node<V> sibling = new Node<>(newOwner, isLeaf);
+            sibling.append(this, splitIndex);
             Arrays.fill(keys, splitIndex, size, null);
             Arrays.fill(slots, splitIndex, size, null);
             size = splitIndex;
@@ -403,77 +418,18 @@ public final class ByteTree<V> {
          * Appends the entries of the right sibling. In a branch, the parent's separator becomes the
          * key of the first appended child.
          */
-        final void addAll(Node<V> rightSibling, byte[] separator) {
-            System.arraycopy(rightSibling.keys, 0, keys, size, rightSibling.size);
-            System.arraycopy(rightSibling.slots, 0, slots, size, rightSibling.size);
-            if (rightSibling instanceof Branch<V>) keys[size] = separator;
-            size += rightSibling.size;
+        void addAll(Node<V> rightSibling, byte[] separator) {
+            int first = size;
+            append(rightSibling, 0);
+            if (!isLeaf) keys[first] = separator;
         }
 
-        final void copyInto(Node<V> copy) {
-            System.arraycopy(keys, 0, copy.keys, 0, size);
-            System.arraycopy(slots, 0, copy.slots, 0, size);
-            copy.size = size;
-        }
-    }
-
-    private static final class Leaf<V> extends Node<V> {
-        Leaf(Object owner) {
-            super(owner);
-        }
-
-        @SuppressWarnings("unchecked")
-        V value(int index) {
-            return (V) slots[index];
-        }
-
-        @Override
-        Leaf<V> newEmpty(Object newOwner) {
-            return new Leaf<>(newOwner);
-        }
-
-        @Override
-        Leaf<V> mutableFor(Object editorToken) {
-            if (owner == editorToken) return this;
-            Leaf<V> copy = newEmpty(editorToken);
-            copyInto(copy);
-            return copy;
-        }
-    }
-
-    private static final class Branch<V> extends Node<V> {
-        Branch(Object owner) {
-            super(owner);
-        }
-
-        Branch(Object owner, Node<V> left, Node<V> right) {
-            super(owner);
-            insert(0, left.keys[0], left);
-            insert(1, right.keys[0], right);
-        }
-
-        @SuppressWarnings("unchecked")
-        Node<V> child(int index) {
-            return (Node<V>) slots[index];
-        }
-
-        /** Returns the index of the only child that can contain {@code key}. */
-        int childIndexFor(byte[] key) {
-            int index = search(key);
-            return index >= 0 ? index : Math.max(0, -index - 2);
-        }
-
-        @Override
-        Branch<V> newEmpty(Object newOwner) {
-            return new Branch<>(newOwner);
-        }
-
-        @Override
-        Branch<V> mutableFor(Object editorToken) {
-            if (owner == editorToken) return this;
-            Branch<V> copy = newEmpty(editorToken);
-            copyInto(copy);
-            return copy;
+        /** Appends the slots of another node, from an index onward. */
+        private void append(Node<V> source, int fromIndex) {
+            for (int i = fromIndex; i < source.size; i++, size++) {
+                keys[size] = source.keys[i];
+                slots[size] = source.slots[i];
+            }
         }
     }
 }

@@ -1,5 +1,7 @@
 package io.quorate.engine.node.codec;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * What a member tells its peers about itself, with each append, heartbeat and response to one (ADR
  * 47). etcd sends nothing, which means {@link #DEFAULT}.
@@ -28,6 +30,17 @@ public record MemberRole(
     long encode() {
         int flags = (replica ? 0x80 : 0) | (servesRequests ? 0x100 : 0) | (outOfSpace ? 0x200 : 0);
         return priority | flags | ((long) stateMib << 10) | ((long) quorumMib << 32);
+    }
+
+    /** Runs for each message. A record's generated method is slow until C2 has compiled it. */
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof MemberRole role && encode() == role.encode();
+    }
+
+    @Override
+    public int hashCode() {
+        return Long.hashCode(encode());
     }
 
     /** Ignores the bits that later releases may define. */

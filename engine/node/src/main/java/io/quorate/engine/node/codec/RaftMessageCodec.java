@@ -276,9 +276,9 @@ public final class RaftMessageCodec {
         Snapshot snapshot = null;
         List<Entry> entries = new ArrayList<>();
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+            long number = isNumber(tag) ? in.readUInt64() : 0;
             switch (tag) {
                 case TYPE -> {
-                    long number = in.readUInt64();
                     long restrictedOrdinal = number - RESTRICTED_TYPE_OFFSET;
                     restricted = restrictedOrdinal >= 0 && restrictedOrdinal < MESSAGE_TYPES.length;
                     type =
@@ -287,30 +287,32 @@ public final class RaftMessageCodec {
                                     restricted ? restrictedOrdinal : number,
                                     "message");
                 }
-                case TO -> to = in.readUInt64();
-                case FROM -> from = in.readUInt64();
-                case TERM -> term = in.readUInt64();
-                case LOG_TERM -> logTerm = in.readUInt64();
-                case INDEX -> index = in.readUInt64();
+                case TO -> to = number;
+                case FROM -> from = number;
+                case TERM -> term = number;
+                case LOG_TERM -> logTerm = number;
+                case INDEX -> index = number;
                 case ENTRY -> {
                     if (entries.size() == MAX_ENTRIES) {
                         throw new IllegalArgumentException("message has too many entries");
                     }
                     entries.add(readEntry(in));
                 }
-                case COMMIT -> commit = in.readUInt64();
+                case COMMIT -> commit = number;
                 case SNAPSHOT -> snapshot = SnapshotMetadataCodec.read(in);
-                case REJECT -> reject = in.readBool();
-                case REJECT_HINT -> rejectHint = in.readUInt64();
+                case REJECT -> reject = number != 0;
+                case REJECT_HINT -> rejectHint = number;
                 case CONTEXT -> context = in.readByteArray();
-                case VOTE -> vote = in.readUInt64();
+                case VOTE -> vote = number;
 
-                case REQUESTED_VERSION -> requestedVersion = in.readUInt32();
+                case REQUESTED_VERSION -> requestedVersion = (int) number;
                 case IDENTITY -> identity = in.readBytes();
                 case CONNECTED_VOTERS -> connectedVoters = in.readBytes();
-                case ROLE -> role = MemberRole.decode(in.readUInt64());
-                case TIMELINE -> timeline = in.readUInt64();
-                default -> in.skipField(tag);
+                case ROLE -> role = MemberRole.decode(number);
+                case TIMELINE -> timeline = number;
+                default -> {
+                    if (!isNumber(tag)) in.skipField(tag);
+                }
             }
         }
         if (type == null) throw new IllegalArgumentException("message has no type");
@@ -332,6 +334,14 @@ public final class RaftMessageCodec {
                         List.of());
         var wire = new RaftMessage(message, restricted, requestedVersion, connectedVoters, role);
         return new Envelope(fromWire(wire, identity, timeline), identity, timeline);
+    }
+
+    /**
+     * Tests whether a field is a number. The decoders read all numbers in one place, because the
+     * JIT compiler inlines protobuf's long varint parser at each call.
+     */
+    private static boolean isNumber(int tag) {
+        return WireFormat.getTagWireType(tag) == VARINT;
     }
 
     /** Reverses {@link #toWire}. Other local messages stay Raft messages, and fail validation. */
@@ -382,10 +392,11 @@ public final class RaftMessageCodec {
         long index = 0;
         byte[] data = EMPTY;
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+            long number = isNumber(tag) ? in.readUInt64() : 0;
             switch (tag) {
-                case ENTRY_TYPE -> type = byOrdinal(ENTRY_TYPES, in.readUInt64(), "entry");
-                case ENTRY_TERM -> term = in.readUInt64();
-                case ENTRY_INDEX -> index = in.readUInt64();
+                case ENTRY_TYPE -> type = byOrdinal(ENTRY_TYPES, number, "entry");
+                case ENTRY_TERM -> term = number;
+                case ENTRY_INDEX -> index = number;
                 case ENTRY_DATA -> data = in.readByteArray();
                 // Reject unknown fields: dropping one would make the local log differ from the
                 // leader's.

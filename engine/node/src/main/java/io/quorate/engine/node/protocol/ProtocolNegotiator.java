@@ -59,8 +59,7 @@ public final class ProtocolNegotiator {
     }
 
     void onPeerRequest(long peerId, int version) {
-        var request = new PeerRequest(version, ticks);
-        if (!request.equals(peerRequests.get(peerId))) peerRequests.put(peerId, request);
+        peerRequests.put(peerId, new PeerRequest(version, ticks));
     }
 
     /** Returns whether a peer is known to run etcd, which requests no version. */
