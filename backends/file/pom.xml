@@ -14,6 +14,8 @@
 
   <properties>
     <publish.skip>false</publish.skip>
+    <!-- MemoryFootprintTest counts allocated bytes. -->
+    <test.jvm.args>--add-modules jdk.management --add-reads io.quorate.backend.file=java.management,jdk.management</test.jvm.args>
   </properties>
 
   <dependencies>
@@ -56,4 +58,26 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-testCompile</id>
+            <configuration>
+              <compilerArgs combine.children="append">
+                <arg>--add-modules</arg>
+                <arg>jdk.management</arg>
+                <arg>--add-reads</arg>
+                <arg>io.quorate.backend.file=java.management,jdk.management</arg>
+              </compilerArgs>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>

@@ -37,8 +37,13 @@ final class BlockReader implements DataBlock.OverflowReader {
 
     /** Returns a verified data block or overflow block, including its checksum. */
     byte[] readBlock(long offset, int length) {
+        return readBlock(offset, length, EMPTY);
+    }
+
+    /** Like {@link #readBlock(long, int)}, but fills the start of a buffer if the block fits. */
+    byte[] readBlock(long offset, int length, byte[] buffer) {
         checkReference(offset, length);
-        byte[] block = new byte[length];
+        byte[] block = length <= buffer.length ? buffer : new byte[length];
         fill(block, 0, length, offset);
         verify(block, 0, length, offset);
         return block;

@@ -70,13 +70,15 @@ final class DataBlock {
         byte[] read(long offset, int length, int start, int valueLength);
     }
 
-    /** Wraps bytes that have passed {@link #hasValidChecksum} and {@link #isWellFormed}. */
-    DataBlock(byte[] bytes) {
+    /**
+     * Wraps the start of an array, which has passed {@link #hasValidChecksum} and {@link
+     * #isWellFormed}.
+     */
+    DataBlock(byte[] bytes, int length) {
         this.bytes = bytes;
-        overflowCount = getInt32(bytes, bytes.length - TRAILER_BYTES);
-        entryCount = getInt32(bytes, bytes.length - TRAILER_BYTES + 4);
-        overflowHandlesOffset =
-                bytes.length - TRAILER_BYTES - OVERFLOW_HANDLE_BYTES * overflowCount;
+        overflowCount = getInt32(bytes, length - TRAILER_BYTES);
+        entryCount = getInt32(bytes, length - TRAILER_BYTES + 4);
+        overflowHandlesOffset = length - TRAILER_BYTES - OVERFLOW_HANDLE_BYTES * overflowCount;
         entryOffsetsOffset = overflowHandlesOffset - 4 * entryCount;
     }
 
@@ -100,7 +102,7 @@ final class DataBlock {
         return crc(bytes, 0, length, tableId, offset);
     }
 
-    private static int crc(byte[] bytes, int start, int length, long tableId, long offset) {
+    static int crc(byte[] bytes, int start, int length, long tableId, long offset) {
         CRC32C crc = new CRC32C();
         byte[] location = new byte[16];
         for (int i = 0; i < 8; i++) {
@@ -131,14 +133,14 @@ final class DataBlock {
      * Returns whether all counts, offsets and lengths are within the bounds of the block and its
      * overflow blocks.
      */
-    static boolean isWellFormed(byte[] bytes) {
-        if (bytes.length < TRAILER_BYTES) return false;
-        DataBlock block = new DataBlock(bytes);
+    static boolean isWellFormed(byte[] bytes, int length) {
+        if (length < TRAILER_BYTES) return false;
+        DataBlock block = new DataBlock(bytes, length);
         long indexBytes =
                 (long) OVERFLOW_HANDLE_BYTES * block.overflowCount + 4L * block.entryCount;
         if (block.overflowCount < 0
                 || block.entryCount < 1
-                || indexBytes > bytes.length - TRAILER_BYTES) {
+                || indexBytes > length - TRAILER_BYTES) {
             return false;
         }
         for (int entryIndex = 0; entryIndex < block.entryCount; entryIndex++) {

@@ -155,7 +155,8 @@ final class FileSnapshotInstaller implements SnapshotInstaller {
     }
 
     /** Submits a chunk to the I/O thread. */
-    private void submitChunk(ByteBuffer chunk, long offset) {
+    private void submitChunk(ByteBuffer bytes, long offset) {
+        ByteBuffer chunk = ByteBuffer.allocate(bytes.remaining()).put(bytes).flip();
         chunkPermits.acquireUninterruptibly();
         SsTableFiles.PendingTable targetTable = Objects.requireNonNull(pendingTable);
         ioThread.execute(() -> {

@@ -137,7 +137,7 @@ final class SsTable {
         if (Arrays.compareUnsigned(key, keyspaceIndex.lastKey) > 0) return null;
         int blockIndex = findBlockIndex(keyspaceIndex, key);
         if (blockIndex < 0) return null;
-        DataBlock block = readBlock(keyspaceIndex, blockIndex, true);
+        DataBlock block = readCachedBlock(keyspaceIndex, blockIndex);
         int entryIndex = block.search(key);
         return entryIndex < 0 ? null : new Entry(block, entryIndex, reader);
     }
@@ -190,12 +190,13 @@ final class SsTable {
     void verify() throws IOException {
         readIndex();
         long seenCount = 0;
+        var buffer = new BlockBuffer();
         for (int keyspace = 0; keyspace < keyspaceIndexes.length; keyspace++) {
             KeyspaceIndex keyspaceIndex = keyspaceIndexes[keyspace];
             if (keyspaceIndex == null) continue;
             byte[] previousKey = null;
             for (int i = 0; i < keyspaceIndex.firstKeys.length; i++) {
-                DataBlock block = readBlock(keyspaceIndex, i, false);
+                DataBlock block = buffer.read(keyspaceIndex, i);
                 for (int overflowIndex = 0;
                         overflowIndex < block.overflowCount();
                         overflowIndex++) {
@@ -310,17 +311,37 @@ final class SsTable {
         return key;
     }
 
-    private DataBlock readBlock(KeyspaceIndex keyspaceIndex, int blockIndex, boolean fillCache) {
+    private DataBlock readCachedBlock(KeyspaceIndex keyspaceIndex, int blockIndex) {
         long offset = keyspaceIndex.offsets[blockIndex];
         int length = keyspaceIndex.lengths[blockIndex];
-        byte[] cached = fillCache ? cache.get(id, offset) : null;
-        if (cached != null && cached.length == length) return new DataBlock(cached);
+        byte[] cached = cache.get(id, offset);
+        if (cached != null && cached.length == length) return new DataBlock(cached, length);
         byte[] blockBytes = reader.readBlock(offset, length);
-        if (!DataBlock.isWellFormed(blockBytes)) {
+        DataBlock block = parseBlock(blockBytes, offset, length);
+        cache.put(id, offset, blockBytes);
+        return block;
+    }
+
+    private DataBlock parseBlock(byte[] blockBytes, long offset, int length) {
+        if (!DataBlock.isWellFormed(blockBytes, length)) {
             throw corruptionError(path, "has a malformed block at offset " + offset);
         }
-        if (fillCache) cache.put(id, offset, blockBytes);
-        return new DataBlock(blockBytes);
+        return new DataBlock(blockBytes, length);
+    }
+
+    /**
+     * Reads blocks without the cache. Each block overwrites the previous one, so that a merge does
+     * not fill the young generation. Not thread-safe.
+     */
+    private final class BlockBuffer {
+        private byte[] buffer = {};
+
+        DataBlock read(KeyspaceIndex keyspaceIndex, int blockIndex) {
+            long offset = keyspaceIndex.offsets[blockIndex];
+            int length = keyspaceIndex.lengths[blockIndex];
+            buffer = reader.readBlock(offset, length, buffer);
+            return parseBlock(buffer, offset, length);
+        }
     }
 
     static StorageException.CorruptionException corruptionError(Path path, String problem) {
@@ -333,7 +354,10 @@ final class SsTable {
         private final KeyspaceIndex keyspaceIndex;
         private final byte @Nullable [] endKey;
         private final boolean descending;
-        private final boolean fillCache;
+
+        /** Null if the iterator uses the cache. */
+        private final @Nullable BlockBuffer buffer;
+
         private int blockIndex;
         private @Nullable DataBlock block;
         private int entryIndex;
@@ -348,20 +372,26 @@ final class SsTable {
                 boolean fillCache) {
             this.keyspaceIndex = keyspaceIndex;
             this.descending = descending;
-            this.fillCache = fillCache;
+            this.buffer = fillCache ? null : new BlockBuffer();
             endKey = descending ? from : toExclusive;
             seek(descending ? toExclusive : from);
+        }
+
+        private DataBlock readBlock() {
+            return buffer == null
+                    ? readCachedBlock(keyspaceIndex, blockIndex)
+                    : buffer.read(keyspaceIndex, blockIndex);
         }
 
         private void seek(byte @Nullable [] start) {
             if (start == null) {
                 blockIndex = descending ? keyspaceIndex.firstKeys.length - 1 : 0;
-                block = readBlock(keyspaceIndex, blockIndex, fillCache);
+                block = readBlock();
                 entryIndex = descending ? block.entryCount() : -1;
                 return;
             }
             blockIndex = Math.max(0, findBlockIndex(keyspaceIndex, start));
-            block = readBlock(keyspaceIndex, blockIndex, fillCache);
+            block = readBlock();
             int searchResult = block.search(start);
             int lowerBound = searchResult < 0 ? -searchResult - 1 : searchResult;
             entryIndex = descending ? lowerBound : lowerBound - 1;
@@ -374,7 +404,7 @@ final class SsTable {
             if (entryIndex < 0 || entryIndex >= block.entryCount()) {
                 blockIndex += descending ? -1 : 1;
                 if (blockIndex < 0 || blockIndex >= keyspaceIndex.firstKeys.length) return finish();
-                block = readBlock(keyspaceIndex, blockIndex, fillCache);
+                block = readBlock();
                 entryIndex = descending ? block.entryCount() - 1 : 0;
             }
             key = block.key(entryIndex);

@@ -61,7 +61,7 @@ final class SsTableCompaction {
 
     /**
      * Selects adjacent SSTables to compact, newest first, or none if no compaction is needed.
-     * Selects all of them if more than half of their total size is garbage.
+     * Selects all of them if they are more than 1.6 times as large as their live entries.
      *
      * @param hasSpaceFor tests whether there is disk space for an output of the given size, so that
      *     no compaction starts that cannot finish
@@ -78,9 +78,9 @@ final class SsTableCompaction {
         return pickNewest(tables, maxTables, hasSpaceFor);
     }
 
-    /** Returns whether rewriting the live entries of SSTables frees more bytes than it writes. */
+    /** Returns whether SSTables have enough garbage to justify rewriting their live entries. */
     static boolean hasExcessGarbage(long tableBytes, long liveBytes) {
-        return tableBytes - liveBytes > Math.max(MIN_GARBAGE_BYTES, liveBytes);
+        return tableBytes - liveBytes > Math.max(MIN_GARBAGE_BYTES, liveBytes * 3 / 5);
     }
 
     /** Selects the newest SSTables to compact, or none if their number is within the limit. */

@@ -32,7 +32,7 @@ final class SsTableWriter {
     /** The block size stops doubling here, because a point lookup reads a whole block. */
     private static final int MAX_DOUBLED_BLOCK_BYTES = 256 << 10;
 
-    /** Receives the bytes of the file in order. */
+    /** Receives the bytes of the file in order. The buffer is reused after each call. */
     interface Sink {
         void write(ByteBuffer bytes, long offset) throws IOException;
     }
@@ -47,7 +47,7 @@ final class SsTableWriter {
 
     private final Sink sink;
     private final List<KeyspaceIndex> index = new ArrayList<>();
-    private ByteBuffer chunk = ByteBuffer.allocate(CHUNK_BYTES);
+    private final ByteBuffer chunk = ByteBuffer.allocate(CHUNK_BYTES);
     private long chunkOffset;
     // The data block being filled.
     private byte[] block;
@@ -61,7 +61,7 @@ final class SsTableWriter {
     private byte[] overflow;
     private int overflowLength;
     // Finished data blocks that have not been written yet.
-    private final List<byte[]> pendingBlocks = new ArrayList<>();
+    private byte[] pendingBlocks = new byte[0];
     private int pendingBlockBytes;
     private long entryCount;
     private long tombstoneCount;
@@ -251,7 +251,8 @@ final class SsTableWriter {
         currentIndex.firstKeys.add(firstKey);
         currentIndex.lengths.add(blockLength);
         currentIndex.lastKey = lastKey;
-        pendingBlocks.add(Arrays.copyOf(block, blockLength));
+        pendingBlocks = ensureCapacity(pendingBlocks, pendingBlockBytes, blockLength);
+        System.arraycopy(block, 0, pendingBlocks, pendingBlockBytes, blockLength);
         pendingBlockBytes += blockLength;
         if (pendingBlockBytes >= MAX_PENDING_BLOCK_BYTES) writePendingBlocks();
         overflowHandles.clear();
@@ -266,15 +267,16 @@ final class SsTableWriter {
     }
 
     private void writePendingBlocks() throws IOException {
-        for (byte[] dataBlock : pendingBlocks) {
-            long offset = position();
-            int crcOffset = dataBlock.length - 4;
-            DataBlock.putInt32(
-                    dataBlock, crcOffset, DataBlock.crc(dataBlock, crcOffset, id, offset));
-            index.getLast().offsets.add(offset);
-            write(dataBlock, dataBlock.length);
+        for (int start = 0; start < pendingBlockBytes; ) {
+            KeyspaceIndex currentIndex = index.getLast();
+            int length = currentIndex.lengths.get(currentIndex.offsets.size());
+            long offset = position() + start;
+            int crc = DataBlock.crc(pendingBlocks, start, length - 4, id, offset);
+            DataBlock.putInt32(pendingBlocks, start + length - 4, crc);
+            currentIndex.offsets.add(offset);
+            start += length;
         }
-        pendingBlocks.clear();
+        write(pendingBlocks, pendingBlockBytes);
         pendingBlockBytes = 0;
     }
 
@@ -305,11 +307,12 @@ final class SsTableWriter {
 
     private void flushChunk() throws IOException {
         if (chunk.position() == 0) return;
-        ByteBuffer filledChunk = chunk.flip();
-        int length = filledChunk.remaining();
-        // The sink may retain the buffer.
-        chunk = ByteBuffer.allocate(CHUNK_BYTES);
-        sink.write(filledChunk, chunkOffset);
+        int length = chunk.position();
+        try {
+            sink.write(chunk.flip(), chunkOffset);
+        } finally {
+            chunk.clear();
+        }
         chunkOffset += length;
     }
 

@@ -3,13 +3,18 @@ package io.quorate.backend.file.lsm;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.sun.management.ThreadMXBean;
+
 import io.quorate.spi.storage.tck.SimulatedDisk;
 import io.quorate.spi.storage.tck.TestStorageEnv;
 
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.List;
 
 /** Tests that the memtable and the block cache follow the data, not the memory budget. */
 class MemoryFootprintTest {
@@ -52,6 +57,29 @@ class MemoryFootprintTest {
         assertEquals(keptBytes, files.cachedBytes());
         files.discard(kept);
         assertEquals(0, files.cachedBytes());
+    }
+
+    /** Each further copy of the data would cause as many young collections again. */
+    @Test
+    void mergeAllocatesOneCopyOfItsInput() throws IOException {
+        var files =
+                new SsTableFiles(
+                        env.io(), env.directory(), LsmSettings.of(env.settings(), 4096 * MIB), 1);
+        SsTable table =
+                files.write(writer -> {
+                    for (int i = 0; i < 40_000; i++) {
+                        writer.add(0, ByteBuffer.allocate(4).putInt(i).array(), new byte[400]);
+                    }
+                });
+        var output = new SsTableWriter(2, 16 << 10, Long.MAX_VALUE, (_, _) -> {});
+        var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+
+        long before = threads.getCurrentThreadAllocatedBytes();
+        SsTableCompaction.merge(
+                List.of(SsTableCompaction.Layer.of(table)), true, output, () -> false);
+        long allocated = threads.getCurrentThreadAllocatedBytes() - before;
+
+        assertTrue(allocated < 1.5 * table.bytes(), allocated + " for " + table.bytes());
     }
 
     private static SsTable writeAndRead(SsTableFiles files) throws IOException {

@@ -56,10 +56,10 @@ final class SsTableCompactionTest {
     }
 
     @Test
-    void reclaimingSpaceFreesMoreThanItWrites() {
+    void spaceIsReclaimedAboveTheDocumentedLimit() {
         long liveBytes = 100L << 20;
-        assertFalse(SsTableCompaction.hasExcessGarbage(2 * liveBytes, liveBytes));
-        assertTrue(SsTableCompaction.hasExcessGarbage(2 * liveBytes + 1, liveBytes));
+        assertFalse(SsTableCompaction.hasExcessGarbage(160L << 20, liveBytes));
+        assertTrue(SsTableCompaction.hasExcessGarbage((160L << 20) + 1, liveBytes));
     }
 
     /**
