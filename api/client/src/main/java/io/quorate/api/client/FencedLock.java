@@ -140,7 +140,7 @@ public final class FencedLock implements AutoCloseable {
         var done = new CompletableFuture<Void>();
         Runnable stopWaiting = session.whenEnded(reason -> done.complete(null));
         var unused =
-                entry.leave()
+                entry.release()
                         .whenComplete((header, failure) -> {
                             if (failure == null) session.observe(entry.key(), header);
                             done.complete(null);

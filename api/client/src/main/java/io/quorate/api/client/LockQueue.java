@@ -21,6 +21,8 @@ import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.TxnResponse;
 import io.quorate.api.proto.WatchCreateRequest;
+import io.quorate.api.proto.WatchGrpc;
+import io.quorate.api.proto.WatchRequest;
 import io.quorate.api.proto.mvcc.Event;
 import io.quorate.api.proto.mvcc.KeyValue;
 
@@ -32,6 +34,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadFactory;
 import java.util.regex.Pattern;
@@ -186,11 +189,23 @@ final class LockQueue {
                                 type == Event.EventType.PUT
                                         ? WatchCreateRequest.FilterType.NODELETE
                                         : WatchCreateRequest.FilterType.NOPUT);
+        // A deletion has no value, so its event is small.
+        if (type == Event.EventType.DELETE && tryAwaitDirectly(request)) return;
         try (var watch = new Watch(client, request.build(), RetryPolicy.PERSISTENT)) {
             watch.next();
         } catch (CompactedException | HistoryChangedException e) {
             // The events are lost, but the caller reads the keys again.
         }
+    }
+
+    /** Returns false if no event has arrived. A {@link Watch} then handles the failure. */
+    private boolean tryAwaitDirectly(WatchCreateRequest.Builder request) {
+        return rpc.tryAwaitDirectly(
+                        WatchGrpc.getWatchMethod(),
+                        WatchRequest.newBuilder().setCreateRequest(request).build(),
+                        response -> response.getEventsCount() > 0 || response.getCanceled())
+                .filter(response -> !response.getCanceled())
+                .isPresent();
     }
 
     /** One place in a queue, from the write of its key until that key is gone. */
@@ -439,11 +454,20 @@ final class LockQueue {
 
         /** Deletes the key, with retries for as long as the client is open. Idempotent. */
         CompletableFuture<ResponseHeader> leave() {
+            return leave(rpc.executor());
+        }
+
+        /** Like {@link #leave()}, for a holder that waits. A socket could block it for too long. */
+        CompletableFuture<ResponseHeader> release() {
+            return leave(rpc.isInProcess() && written.isDone() ? Runnable::run : rpc.executor());
+        }
+
+        private CompletableFuture<ResponseHeader> leave(Executor sender) {
             if (left.complete(null)) {
                 turn.cancel(false);
                 write.abandon();
                 var unused =
-                        written.thenComposeAsync(ignored -> deleteKey(), rpc.executor())
+                        written.thenComposeAsync(ignored -> deleteKey(), sender)
                                 .whenComplete(this::onDeleted);
             }
             return deleted;

@@ -1,5 +1,6 @@
 package io.quorate.engine.server;
 
+import static io.quorate.engine.node.settings.PolicySettings.AUDIT_LOG;
 import static io.quorate.engine.node.settings.SecuritySettings.ROOT_PASSWORD_FILE;
 import static io.quorate.engine.server.JavaClientIT.assertFails;
 import static io.quorate.engine.server.JavaClientIT.serializable;
@@ -24,11 +25,16 @@ import io.quorate.api.client.Watch;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.internal.Clients;
 import io.quorate.api.client.rpc.RpcClient;
+import io.quorate.api.proto.AuthGrpc;
+import io.quorate.api.proto.AuthUserAddRequest;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.WatchCreateRequest;
+import io.quorate.api.proto.WatchGrpc;
+import io.quorate.api.proto.WatchRequest;
+import io.quorate.api.proto.WatchResponse;
 import io.quorate.api.proto.lock.LockGrpc;
 import io.quorate.api.proto.lock.LockRequest;
 import io.quorate.engine.server.config.ServerConfig;
@@ -51,6 +57,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicReference;
@@ -223,6 +230,91 @@ final class InProcessClientIT {
         return local.tryCall(method, request, new Metadata(), true, 1 << 20, _ -> {})
                 .map(outcome -> outcome.join().isOk())
                 .orElse(false);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "tenant/"})
+    void lockWaitsWithoutAStreamAndLeavesNoWatcher(String namespace) throws Exception {
+        start("memory");
+        var rpc =
+                new RpcClient(
+                        ClientConfig.builder().namespace(namespace).build(), server.channel());
+        Client client = Clients.over(rpc);
+        resources.add(client);
+        var holder = client.lock("lock");
+        var interrupted = new FutureTask<>(() -> client.lock("lock"));
+        Thread interruptedThread = Thread.ofPlatform().start(interrupted);
+        var waiter = new FutureTask<>(() -> client.lock("lock"));
+        Thread.ofPlatform().start(waiter);
+        // Each waiter watches its predecessor, and all three watch their own keys.
+        Wait.until(() -> server.node().watches().watcherCount() == 5);
+        // The only stream renews the lease.
+        assertTrue(RpcClient.await(rpc.connect(null)).activeCallCount() <= 1);
+
+        interruptedThread.interrupt();
+        assertThrows(ExecutionException.class, interrupted::get);
+        assertFalse(waiter.isDone());
+        holder.close();
+        waiter.get().close();
+        Wait.until(() -> server.node().watches().watcherCount() == 0);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"client", "member", "failure"})
+    void lockWaitEndsWithItsClientOrItsMember(String end) throws Exception {
+        Client holder = start(withShortTimeouts(config("memory")));
+        holder.locks().lock(LOCK, grant(holder));
+        Client client = connect(ClientConfig.builder().build());
+        var waiter = new FutureTask<>(() -> client.lock("lock"));
+        Thread.ofPlatform().start(waiter);
+        Wait.until(() -> server.node().watches().watcherCount() > 0);
+
+        switch (end) {
+            case "client" -> client.close();
+            case "member" -> server.close();
+            default -> server.node().fail(new IllegalStateException("an injected failure"));
+        }
+        assertThrows(ExecutionException.class, waiter::get);
+    }
+
+    @Test
+    void directWatchIsAuthorizedAndAuditedLikeAStream() throws Exception {
+        Path password = Files.writeString(directory.resolve("root"), "secret");
+        Path audit = directory.resolve("audit.log");
+        start(config("memory").with(ROOT_PASSWORD_FILE, password).with(AUDIT_LOG, audit));
+        Client root = connect(ClientConfig.builder().credentials("root", "secret").build());
+        root.call(
+                AuthGrpc.getUserAddMethod(),
+                AuthUserAddRequest.newBuilder().setName("guest").setPassword("secret").build());
+        root.kv().put("private", "v");
+        var rpc =
+                new RpcClient(
+                        ClientConfig.builder().credentials("guest", "secret").build(),
+                        server.channel());
+        Client guest = Clients.over(rpc);
+        resources.add(guest);
+        var create =
+                WatchCreateRequest.newBuilder()
+                        .setKey(Keys.of("private"))
+                        .setStartRevision(1)
+                        .build();
+
+        assertFails("permission denied", () -> guest.watch(create));
+        WatchResponse response =
+                rpc.tryAwaitDirectly(
+                                WatchGrpc.getWatchMethod(),
+                                WatchRequest.newBuilder().setCreateRequest(create).build(),
+                                _ -> true)
+                        .orElseThrow();
+
+        assertTrue(response.getCancelReason().endsWith("permission denied"), response::toString);
+        server.close();
+        List<String> records = Files.readAllLines(audit);
+        String denied = ".*guest.*Watch.*private.*PERMISSION_DENIED.*";
+        assertEquals(
+                2,
+                records.stream().filter(line -> line.matches(denied)).count(),
+                records::toString);
     }
 
     @Test

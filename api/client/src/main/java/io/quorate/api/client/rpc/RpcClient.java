@@ -17,6 +17,7 @@ import io.quorate.api.http.grpc.client.GrpcClientConnection;
 import io.quorate.api.http.grpc.client.GrpcClientSettings;
 import io.quorate.api.http.grpc.server.InProcessChannel;
 import io.quorate.api.http.grpc.server.InProcessServer;
+import io.quorate.api.http.grpc.server.LocalCall;
 
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +40,7 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * Sends RPCs to the members of a cluster: it selects a connection, logs in, and decides which
@@ -227,6 +229,51 @@ public final class RpcClient implements AutoCloseable {
             CallOptions options) {
         return new RetryingUnaryCall<>(
                 this, inNamespace(method), request, policy, metadata, options);
+    }
+
+    /**
+     * Sends one request on a stream to the member in this process, without a connection, and blocks
+     * until a response arrives that the caller waits for. Makes a single attempt, which needs a
+     * leader. The responses must be small, because they have no flow control.
+     *
+     * @param isAwaited runs on a thread of the member, so it must not block
+     * @return empty if the attempt has failed, or if the caller has to open a stream instead
+     * @throws StatusRuntimeException CANCELLED after an interrupt
+     */
+    public <ReqT, RespT> Optional<RespT> tryAwaitDirectly(
+            MethodDescriptor<ReqT, RespT> method, ReqT request, Predicate<RespT> isAwaited) {
+        InProcessServer server = inProcessServer().orElse(null);
+        if (server == null) return Optional.empty();
+        Metadata headers;
+        try {
+            headers = await(headers(await(connect(null)), true, null));
+        } catch (StatusRuntimeException e) {
+            return Optional.empty();
+        }
+        MethodDescriptor<ReqT, RespT> translated = inNamespace(method);
+        var awaited = new CompletableFuture<Optional<RespT>>();
+        LocalCall.Responses responses =
+                serialized -> {
+                    RespT response = translated.parseResponse(serialized);
+                    if (isAwaited.test(response)) awaited.complete(Optional.of(response));
+                };
+        CompletableFuture<Status> outcome =
+                server.tryCall(
+                                translated,
+                                request,
+                                headers,
+                                false,
+                                config.maxSendBytes(),
+                                responses)
+                        .orElse(null);
+        if (outcome == null) return Optional.empty();
+        supervise(outcome, null);
+        var unused = outcome.thenRun(() -> awaited.complete(Optional.empty()));
+        try {
+            return await(awaited);
+        } finally {
+            outcome.complete(Status.CANCELLED);
+        }
     }
 
     /** Returns a method that applies the namespace of the configuration to its messages. */
@@ -431,6 +478,11 @@ public final class RpcClient implements AutoCloseable {
                     if (timeout != null) timeout.cancel(false);
                 });
         if (timer.isShutdown()) outcome.complete(Statuses.CLIENT_CLOSED);
+    }
+
+    /** Returns whether this client belongs to a member in this process. */
+    public boolean isInProcess() {
+        return channel != null;
     }
 
     /** Returns whether this client's member in this process has stopped or was removed. */

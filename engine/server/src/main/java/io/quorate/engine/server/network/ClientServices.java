@@ -31,6 +31,7 @@ import io.quorate.api.http.server.filter.OriginPolicy;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.WatchGrpc;
 import io.quorate.engine.node.NodeApi;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.service.discovery.DiscoveryHttpService;
@@ -65,7 +66,8 @@ public final class ClientServices {
                     KVGrpc.getRangeMethod().getFullMethodName(),
                     KVGrpc.getPutMethod().getFullMethodName(),
                     KVGrpc.getDeleteRangeMethod().getFullMethodName(),
-                    KVGrpc.getTxnMethod().getFullMethodName());
+                    KVGrpc.getTxnMethod().getFullMethodName(),
+                    WatchGrpc.getWatchMethod().getFullMethodName());
 
     private final ServerConfig config;
     private final NodeApi node;
@@ -114,7 +116,8 @@ public final class ClientServices {
 
     /**
      * Returns how a call of the application reaches its handler. The reads and writes of keys need
-     * no connection, because the request timeout ends them.
+     * no connection, because the request timeout ends them. Neither does a watch, which ends when
+     * it is cancelled.
      *
      * <p>The application can interrupt its own thread, so only a serializable read of one key runs
      * there. It never runs the Raft loop, and the storage SPI requires reads to survive interrupts.

@@ -34,9 +34,9 @@ import java.util.function.Function;
  * Serves clients in the same process. Thread-safe.
  *
  * <p>A client {@linkplain #connect connects} with HTTP/2 through memory, so parsing, limits, flow
- * control and shutdown are those of a socket. A unary call with a small request needs none of that,
- * and can {@linkplain #tryCall reach its handler directly}. The handler, with its authorization,
- * limits and auditing, is the same on every route.
+ * control and shutdown are those of a socket. A call with one small request needs none of that, and
+ * can {@linkplain #tryCall reach its handler directly}. The handler, with its authorization, limits
+ * and auditing, is the same on every route.
  */
 public final class InProcessServer {
     /** The largest direct request. Larger ones may have to wait for memory. */
@@ -63,11 +63,11 @@ public final class InProcessServer {
     /** The outcomes of the direct calls that have not ended. */
     private final Set<CompletableFuture<Status>> running = ConcurrentHashMap.newKeySet();
 
-    /** How a unary call reaches its handler. */
+    /** How a call with one request reaches its handler. */
     public enum Route {
         /** Through a connection, like any other call. */
         CONNECTION,
-        /** Directly, on a new thread. The handler must end soon even if its call is cancelled. */
+        /** Directly, on a new thread. Once its call is cancelled, the handler must end soon. */
         SERVER_THREAD,
         /** Directly, on the thread of a caller that waits. The handler must tolerate interrupts. */
         CALLER_THREAD
@@ -133,12 +133,13 @@ public final class InProcessServer {
     }
 
     /**
-     * Starts a unary call without a connection, if it qualifies. The handler gets a parsed copy of
-     * the request, and a gRPC context that is independent of the caller's.
+     * Starts a call with one request without a connection, if it qualifies. The handler gets a
+     * parsed copy of the request, and a gRPC context that is independent of the caller's.
      *
      * @param callerWaits whether the call may run on this thread
      * @param maxSendBytes the client's limit on the size of the request
-     * @param response reads the serialized response, and fails the call by throwing
+     * @param response reads each serialized response, and fails the call by throwing. There is no
+     *     flow control
      * @return the final status, or empty if the call has not started and needs a connection. The
      *     future never fails, and its stages must not block. Completing it cancels the call
      */
@@ -186,9 +187,14 @@ public final class InProcessServer {
             return null;
         }
         ServerMemory memory = server.settings().memory();
-        long charge =
-                StreamOpener.UNARY_CALL_BYTES + memory.classifier().parsedBytes(method, bytes);
-        if (!memory.tryCharge(charge, ServerMemory.Priority.NORMAL)) return null;
+        // The copy of the request is not charged, because it is no larger than the caller's object.
+        long charge = StreamOpener.UNARY_CALL_BYTES;
+        // A stream can stay open indefinitely, and needs less memory on a connection.
+        ServerMemory.Priority priority =
+                method.getType() == MethodDescriptor.MethodType.UNARY
+                        ? ServerMemory.Priority.NORMAL
+                        : ServerMemory.Priority.OPPORTUNISTIC;
+        if (!memory.tryCharge(charge, priority)) return null;
         var outcome = new CompletableFuture<Status>();
         active.acquireUninterruptibly();
         running.add(outcome);
