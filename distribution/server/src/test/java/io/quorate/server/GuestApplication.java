@@ -135,11 +135,13 @@ public final class GuestApplication implements Callable<Void> {
     private final class Member implements AutoCloseable {
         private final String clientUrl;
         private final String metricsUrl;
+        private final String peerUrl;
         private final CompletableFuture<ClassLoader> listenerLoader = new CompletableFuture<>();
         private final QuorateServer server;
 
         Member(int ordinal) throws IOException {
             clientUrl = url(SIZE + ordinal);
+            peerUrl = url(ordinal);
             metricsUrl = url(2 * SIZE + ordinal);
             server =
                     builder(ordinal, SIZE)
@@ -162,6 +164,7 @@ public final class GuestApplication implements Callable<Void> {
                     send(url + path, null);
                 }
             }
+            send(peerUrl + "/version", null);
             String json = send(clientUrl + "/v3/kv/range", "{\"key\": \"a2V5\"}").body();
             assertTrue(json.contains("dmFsdWU="), json);
             assertSame(contextLoader, listenerLoader.join());

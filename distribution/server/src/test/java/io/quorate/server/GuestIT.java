@@ -1,6 +1,7 @@
 package io.quorate.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import org.junit.jupiter.api.Tag;
@@ -79,6 +80,18 @@ class GuestIT {
     void memberIsIsolatedFromTheApplicationsXodus(String libraries) throws Exception {
         String first = Path.of("target", libraries) + File.separator + "*";
         run(first + File.pathSeparator + CLASS_PATH, XodusApplication.class);
+    }
+
+    /** These libraries would add a third to the CPU time of a start. */
+    @Test
+    void memberWithoutAClientPortLoadsNeitherHelidonsServerNorProtobufsDescriptors()
+            throws Exception {
+        run(CLASS_PATH, FirstWrite.class, "-Dguest.backend=file", "-verbose:class");
+
+        String log = Files.readString(directory.resolve("log"));
+        assertTrue(log.contains("io.quorate.engine.node.Node "));
+        assertFalse(log.contains("io.helidon.service.registry.ServiceRegistryManager "));
+        assertFalse(log.contains("com.google.protobuf.DescriptorProtos "));
     }
 
     private void run(String classPath, Class<?> main, String... properties)

@@ -21,6 +21,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -44,9 +45,16 @@ public final class GrpcGateway implements HttpHandler {
     private static final Status DEADLINE_EXCEEDED =
             Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
 
-    /** Keyed by the path after {@code /v3}. */
-    private final Map<String, GatewayMethod<?, ?>> methodsByPath = new HashMap<>();
+    private final Map<String, ServerMethodDefinition<?, ?>> methodsByName = new HashMap<>();
 
+    /**
+     * The methods that have been requested, keyed by the path after {@code /v3}. Creating one loads
+     * protobuf's descriptors, which a member without JSON clients does not need at its start.
+     */
+    private final Map<String, GatewayMethod<?, ?>> methodsByPath = new ConcurrentHashMap<>();
+
+    private final int maxRequestBytes;
+    private final MemoryPool requests;
     private final Predicate<HttpRequest> hasIgnoredCommonName;
     private final Executor executor;
     private final ScheduledExecutorService timer = createTimer();
@@ -70,22 +78,23 @@ public final class GrpcGateway implements HttpHandler {
         this.hasIgnoredCommonName = hasIgnoredCommonName;
         ThreadFactory threadFactory = MemberScope.virtualThread().name("json-", 0).factory();
         this.executor = task -> threadFactory.newThread(task).start();
-        Map<String, ServerMethodDefinition<?, ?>> methodsByName = new HashMap<>();
+        this.maxRequestBytes = maxRequestBytes;
+        this.requests = requests;
         for (ServerServiceDefinition service : services) {
             for (ServerMethodDefinition<?, ?> method : service.getMethods()) {
                 methodsByName.put(method.getMethodDescriptor().getFullMethodName(), method);
             }
         }
-        GatewayRoutes.METHODS_BY_PATH.forEach((path, generatedDescriptor) -> {
-            ServerMethodDefinition<?, ?> method =
-                    methodsByName.get(generatedDescriptor.getFullMethodName());
-            if (method != null) {
-                methodsByPath.put(
-                        path,
-                        new GatewayMethod<>(
-                                method, generatedDescriptor, maxRequestBytes, requests));
-            }
-        });
+    }
+
+    /** Returns null for an unknown path. */
+    private @Nullable GatewayMethod<?, ?> createMethod(String path) {
+        MethodDescriptor<?, ?> generated = GatewayRoutes.METHODS_BY_PATH.get(path);
+        if (generated == null) return null;
+        ServerMethodDefinition<?, ?> method = methodsByName.get(generated.getFullMethodName());
+        return method == null
+                ? null
+                : new GatewayMethod<>(method, generated, maxRequestBytes, requests);
     }
 
     /**
@@ -133,7 +142,9 @@ public final class GrpcGateway implements HttpHandler {
             return HttpRequestListener.discardingBody(
                     () -> GatewayResponses.redirect(cleanPath, request, responseWriter));
         }
-        GatewayMethod<?, ?> gatewayMethod = methodsByPath.get(path.substring(ROOT_PATH.length()));
+        GatewayMethod<?, ?> gatewayMethod =
+                methodsByPath.computeIfAbsent(
+                        path.substring(ROOT_PATH.length()), this::createMethod);
         return WebSocketHandshake.isUpgradeRequest(request)
                 ? openWebSocket(gatewayMethod, request, responseWriter)
                 : startCall(gatewayMethod, request, responseWriter);

@@ -8,6 +8,8 @@ import io.quorate.api.http.server.StreamHttpServer;
 import io.quorate.engine.service.http.HttpRoutes;
 import io.quorate.spi.transport.HttpFallback;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -16,17 +18,26 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 
 /**
  * Serves the peer HTTP endpoints. The transport owns the peer listeners and verifies certificates;
  * it hands over each accepted connection that speaks HTTP. These endpoints are not reachable on any
- * other listener.
+ * other listener. Thread-safe.
+ *
+ * <p>The first connection creates the HTTP server, because loading Helidon takes a tenth of a
+ * member's start. With static membership, no peer may ever need it.
  */
 public final class PeerHttpServer implements HttpFallback, AutoCloseable {
     private static final long START_TIMEOUT_SECONDS = 30;
 
-    private final CompletableFuture<StreamHttpServer> server = new CompletableFuture<>();
+    private final CompletableFuture<Consumer<HttpRouting.Builder>> endpoints =
+            new CompletableFuture<>();
     private final ServerMemory memory;
+
+    // Guarded by this.
+    private @Nullable StreamHttpServer server;
+    private boolean closed;
 
     public PeerHttpServer(MemoryBudget budget) {
         // Requests of peers may use the reserve.
@@ -47,20 +58,31 @@ public final class PeerHttpServer implements HttpFallback, AutoCloseable {
      * @param membershipEndpoint present with automatic membership
      */
     public void start(HttpRoutes routes, Optional<HttpService> membershipEndpoint) {
-        HttpRouting.Builder routing = HttpRouting.builder();
-        membershipEndpoint.ifPresent(routing::register);
-        routes.addPeerRoutes(routing);
-        server.complete(new StreamHttpServer(routing, memory));
+        endpoints.complete(routing -> {
+            membershipEndpoint.ifPresent(routing::register);
+            routes.addPeerRoutes(routing);
+        });
     }
 
     @Override
     public void serve(InputStream in, OutputStream out) throws IOException {
-        awaitStart().serve(in, out);
+        server(awaitStart()).serve(in, out);
     }
 
-    private StreamHttpServer awaitStart() throws IOException {
+    private synchronized StreamHttpServer server(Consumer<HttpRouting.Builder> addEndpoints)
+            throws IOException {
+        if (closed) throw shuttingDown();
+        if (server == null) {
+            HttpRouting.Builder routing = HttpRouting.builder();
+            addEndpoints.accept(routing);
+            server = new StreamHttpServer(routing, memory);
+        }
+        return server;
+    }
+
+    private Consumer<HttpRouting.Builder> awaitStart() throws IOException {
         try {
-            return server.get(START_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            return endpoints.get(START_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException e) {
             throw new IOException("peer HTTP endpoints are not ready", e);
         } catch (InterruptedException e) {
@@ -70,8 +92,13 @@ public final class PeerHttpServer implements HttpFallback, AutoCloseable {
     }
 
     @Override
-    public void close() {
-        server.completeExceptionally(new IOException("server is shutting down"));
-        if (!server.isCompletedExceptionally()) server.join().close();
+    public synchronized void close() {
+        closed = true;
+        endpoints.completeExceptionally(shuttingDown());
+        if (server != null) server.close();
+    }
+
+    private static IOException shuttingDown() {
+        return new IOException("server is shutting down");
     }
 }
