@@ -41,8 +41,12 @@ class BackpressureTest {
     private final SimulatedLog log = new SimulatedLog();
 
     private TestMember startMember() {
-        return new TestMember(TestMember.CONFIG.with(memory), log, new SimulatedStore())
-                .awaitReady();
+        var member =
+                new TestMember(TestMember.CONFIG.with(memory), log, new SimulatedStore())
+                        .awaitReady();
+        // The member's own proposals, such as its cluster version, can still be pending.
+        Wait.until(() -> member.node.maintenance().pendingProposalCount() == 0);
+        return member;
     }
 
     private static List<CompletableFuture<Result>> putMany(TestMember member, int count) {
