@@ -37,6 +37,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadFactory;
+import java.util.function.LongConsumer;
 import java.util.regex.Pattern;
 
 /**
@@ -191,14 +192,44 @@ final class LockQueue {
                                         : WatchCreateRequest.FilterType.NOPUT);
         // A deletion has no value, so its event is small.
         if (type == Event.EventType.DELETE && tryAwaitDirectly(request)) return;
-        try (var watch = new Watch(client, request.build(), RetryPolicy.PERSISTENT)) {
+        // A member that has no memory for more watches still serves reads. Without them, the first
+        // waiter could wait forever for the memory that the watches of later waiters hold.
+        LongConsumer readWhileUnwatched =
+                watchedRevision -> {
+                    if (watchedRevision == 0 && hasHadEvent(key, type, revision)) {
+                        throw new MissedEventException();
+                    }
+                };
+        try (var watch =
+                new Watch(
+                        client,
+                        request.build(),
+                        RetryPolicy.PERSISTENT,
+                        new History(),
+                        readWhileUnwatched)) {
             watch.next();
-        } catch (CompactedException | HistoryChangedException e) {
+        } catch (CompactedException | HistoryChangedException | MissedEventException e) {
             // The events are lost, but the caller reads the keys again.
         }
     }
 
-    /** Returns false if no event has arrived. A {@link Watch} then handles the failure. */
+    /** Reads a key, and returns whether its state shows an event after the revision. */
+    private boolean hasHadEvent(ByteString key, Event.EventType type, long revision) {
+        TxnResponse read = persistently(TxnRequest.newBuilder().addSuccess(get(key))).execute();
+        List<KeyValue> found = read.getResponses(0).getResponseRange().getKvsList();
+        if (found.isEmpty()) return type == Event.EventType.DELETE;
+        return found.getFirst().getCreateRevision() > revision;
+    }
+
+    /** Ends a watch whose event a read has found. */
+    private static final class MissedEventException extends RuntimeException {
+        private static final long serialVersionUID = 1;
+    }
+
+    /**
+     * Waits for an event of a member in this process, without a stream. Returns false if there is
+     * no such member, or if the wait has failed. The caller then falls back to a {@link Watch}.
+     */
     private boolean tryAwaitDirectly(WatchCreateRequest.Builder request) {
         return rpc.tryAwaitDirectly(
                         WatchGrpc.getWatchMethod(),
@@ -457,7 +488,10 @@ final class LockQueue {
             return leave(rpc.executor());
         }
 
-        /** Like {@link #leave()}, for a holder that waits. A socket could block it for too long. */
+        /**
+         * Like {@link #leave()}, but an in-process client sends the deletion from this thread. A
+         * remote client does not, because a write to a socket can block past the session's end.
+         */
         CompletableFuture<ResponseHeader> release() {
             return leave(rpc.isInProcess() && written.isDone() ? Runnable::run : rpc.executor());
         }

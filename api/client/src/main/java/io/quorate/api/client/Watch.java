@@ -79,7 +79,8 @@ public final class Watch implements AutoCloseable {
      * Opens a watch that continues an earlier read.
      *
      * @param connectionListener receives the member's revision each time that the watch is created,
-     *     and 0 each time that it is disconnected
+     *     and 0 each time that it is disconnected or cannot be created. It may end the watch by
+     *     throwing
      */
     Watch(
             Client client,
@@ -198,6 +199,7 @@ public final class Watch implements AutoCloseable {
                 return opened;
             } catch (StatusRuntimeException e) {
                 opener.backOff(e, policy);
+                connectionListener.accept(0);
             }
         }
     }

@@ -38,6 +38,7 @@ import io.quorate.api.proto.lock.LockGrpc;
 import io.quorate.api.proto.lock.LockRequest;
 import io.quorate.api.proto.mvcc.Event;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -57,6 +58,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
@@ -283,6 +285,25 @@ final class JavaClientIT {
             assertFails("too many requests", () -> client.kv().range(serializable("k")));
             pool.release(2 * pool.capacityBytes());
             assertEquals(revision, client.kv().range(serializable("k")).getHeader().getRevision());
+        }
+    }
+
+    @Test
+    void waiterGetsTheLockWhileTheMemberRefusesWatches() throws Exception {
+        try (EtcdServer server = start();
+                Client client = connect(server)) {
+            var holder = client.lock("lock");
+            var connections = server.node().api().memory().connections();
+            long bytes = connections.capacityBytes();
+            connections.forceAcquire(bytes);
+            var waiter = new FutureTask<>(() -> client.lock("lock"));
+            Thread.ofPlatform().start(waiter);
+            Wait.until(() -> client.kv().prefix("lock/").size() == 2);
+
+            holder.close();
+
+            waiter.get().close();
+            connections.release(bytes);
         }
     }
 
