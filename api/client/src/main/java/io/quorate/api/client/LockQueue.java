@@ -37,6 +37,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadFactory;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import java.util.regex.Pattern;
 
@@ -182,6 +183,16 @@ final class LockQueue {
 
     /** Blocks until a key may have had an event of the given type after the revision. */
     void awaitEvent(ByteString key, Event.EventType type, long revision) {
+        awaitEvent(key, type, revision, () -> false);
+    }
+
+    /**
+     * Like {@link #awaitEvent(ByteString, Event.EventType, long)}, with a second way to find out.
+     *
+     * @param hasHappened called each time that the watch has failed; true ends the wait
+     */
+    private void awaitEvent(
+            ByteString key, Event.EventType type, long revision, BooleanSupplier hasHappened) {
         var request =
                 WatchCreateRequest.newBuilder()
                         .setKey(key)
@@ -192,11 +203,9 @@ final class LockQueue {
                                         : WatchCreateRequest.FilterType.NOPUT);
         // A deletion has no value, so its event is small.
         if (type == Event.EventType.DELETE && tryAwaitDirectly(request)) return;
-        // A member that has no memory for more watches still serves reads. Without them, the first
-        // waiter could wait forever for the memory that the watches of later waiters hold.
-        LongConsumer readWhileUnwatched =
+        LongConsumer checkWhileUnwatched =
                 watchedRevision -> {
-                    if (watchedRevision == 0 && hasHadEvent(key, type, revision)) {
+                    if (watchedRevision == 0 && hasHappened.getAsBoolean()) {
                         throw new MissedEventException();
                     }
                 };
@@ -206,19 +215,11 @@ final class LockQueue {
                         request.build(),
                         RetryPolicy.PERSISTENT,
                         new History(),
-                        readWhileUnwatched)) {
+                        checkWhileUnwatched)) {
             watch.next();
         } catch (CompactedException | HistoryChangedException | MissedEventException e) {
             // The events are lost, but the caller reads the keys again.
         }
-    }
-
-    /** Reads a key, and returns whether its state shows an event after the revision. */
-    private boolean hasHadEvent(ByteString key, Event.EventType type, long revision) {
-        TxnResponse read = persistently(TxnRequest.newBuilder().addSuccess(get(key))).execute();
-        List<KeyValue> found = read.getResponses(0).getResponseRange().getKvsList();
-        if (found.isEmpty()) return type == Event.EventType.DELETE;
-        return found.getFirst().getCreateRevision() > revision;
     }
 
     /** Ends a watch whose event a read has found. */
@@ -396,7 +397,7 @@ final class LockQueue {
                                 .findFirst();
                 if (predecessor.isPresent()) {
                     placed.complete(null);
-                    awaitEvent(predecessor.get().getKey(), Event.EventType.DELETE, revision);
+                    awaitDeletion(predecessor.get(), revision);
                 } else if (!older.isEmpty()) {
                     unchecked = older.getLast().getCreateRevision() - 1;
                 }
@@ -410,6 +411,37 @@ final class LockQueue {
                     return;
                 }
             }
+        }
+
+        /**
+         * Waits for the predecessor. A member that has no memory for more watches still serves
+         * reads, so a waiter reads while its watch fails. Otherwise the first waiter could wait
+         * forever for the memory that later waiters hold. Only the client's oldest entry in a queue
+         * reads, because thousands of polling waiters would add to the overload.
+         */
+        private void awaitDeletion(KeyValue predecessor, long revision) {
+            awaitEvent(
+                    predecessor.getKey(),
+                    Event.EventType.DELETE,
+                    revision,
+                    () ->
+                            entriesByKey.values().stream().noneMatch(this::follows)
+                                    && !exists(predecessor));
+        }
+
+        /** Returns whether another entry is known to be ahead of this one in its queue. */
+        private boolean follows(Entry other) {
+            return other.createRevision != 0
+                    && other.createRevision < createRevision
+                    && other.prefix.equals(prefix)
+                    && !other.hasLeft()
+                    && !other.lost.isDone();
+        }
+
+        private boolean exists(KeyValue kv) {
+            return persistently(ifCreatedAt(kv.getKey(), kv.getCreateRevision()))
+                    .execute()
+                    .getSucceeded();
         }
 
         private void monitorKey() {
