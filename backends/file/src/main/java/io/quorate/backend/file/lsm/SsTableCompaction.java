@@ -75,7 +75,31 @@ final class SsTableCompaction {
                 && hasSpaceFor.test(liveBytes)) {
             return tables;
         }
+        long[] tableSizes = tables.stream().mapToLong(SsTable::bytes).toArray();
+        int first = tables.size() - countSmallOldestTables(tableSizes, maxTables);
+        if (first < tables.size()
+                && hasSpaceFor.test(Arrays.stream(tableSizes, first, tables.size()).sum())) {
+            return tables.subList(first, tables.size());
+        }
         return pickNewest(tables, maxTables, hasSpaceFor);
+    }
+
+    /**
+     * Returns how many of the oldest SSTables to compact, or 0 if their number is within the limit.
+     * Selects at least two, which together are no larger than the largest table.
+     *
+     * <p>Memtables grow with the store, so its first tables are its smallest. Merging them is much
+     * cheaper than the size-tiered policy, which would select all tables.
+     */
+    static int countSmallOldestTables(long[] bytesNewestFirst, int maxTables) {
+        if (bytesNewestFirst.length <= maxTables) return 0;
+        long remainingBytes = Arrays.stream(bytesNewestFirst).max().orElseThrow();
+        int count = 0;
+        for (int i = bytesNewestFirst.length - 1; i >= 0; i--, count++) {
+            remainingBytes -= bytesNewestFirst[i];
+            if (remainingBytes < 0) break;
+        }
+        return count >= 2 ? count : 0;
     }
 
     /** Returns whether SSTables have enough garbage to justify rewriting their live entries. */

@@ -38,7 +38,16 @@ final class SsTableCompactionTest {
                         new long[] {1, 2, 3, 40, 500, 600, 700}, MAX_TABLES));
     }
 
-    /** With the default settings, a store that only grows writes its first 500 MiB once. */
+    @Test
+    void selectsTheSmallFirstTablesOfAGrowingStore() {
+        long[] growing = {40, 40, 32, 16, 8, 4, 4};
+        assertEquals(4, SsTableCompaction.countSmallOldestTables(growing, MAX_TABLES));
+        assertEquals(0, SsTableCompaction.countSmallOldestTables(growing, growing.length));
+        long[] merged = {40, 40, 40, 40, 40, 32, 32};
+        assertEquals(0, SsTableCompaction.countSmallOldestTables(merged, MAX_TABLES));
+    }
+
+    /** Without checkpoints, which also flush, a growing store writes its first 500 MiB once. */
     @Test
     void growingStoreIsNotRewrittenWhileItIsSmall() {
         var defaults =
