@@ -6,6 +6,8 @@ import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
 import io.quorate.api.client.Client;
 import io.quorate.api.client.Keys;
 import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.client.internal.Clients;
+import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.engine.server.EtcdServer;
 import io.quorate.engine.server.config.ServerConfig;

@@ -25,6 +25,7 @@ public final class Main {
 Usage: run SCENARIO --server NAME=FILE [--server NAME=FILE] [options]
        run soak [options of the soak test]
        run replicas [options of the replicas benchmark]
+       run coordination [ROUNDS [JVM_OPTION...]]
        run in-process QUORATE_HOME
        run jmh [JMH options]
 

@@ -28,7 +28,7 @@ public record ProcessStats(long pid) {
     }
 
     /** Returns the resident memory that is not backed by a file, in bytes. */
-    long anonymousBytes() throws IOException {
+    public long anonymousBytes() throws IOException {
         return statusBytes("RssAnon:");
     }
 
