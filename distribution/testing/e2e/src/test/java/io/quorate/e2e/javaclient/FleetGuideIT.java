@@ -71,7 +71,8 @@ final class FleetGuideIT {
         assertTrue(result.stdout().endsWith("done\n"), result::toString);
     }
 
-    private static String find(String guide, String regex) throws IOException {
+    /** Returns the first group of the first match in a guide. */
+    static String find(String guide, String regex) throws IOException {
         String text = Files.readString(GUIDES.resolve(guide));
         return Pattern.compile(regex).matcher(text).results().findFirst().orElseThrow().group(1);
     }
