@@ -19,16 +19,46 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Runs the README's four uses in their order. {@code .ci/run} runs its other commands. */
+/** Runs the README's Java program and its four uses. {@code .ci/run} runs its other commands. */
 @Tag("ci")
 final class ReadmeUsesIT {
     private static final Path SOURCES = Path.of(System.getProperty("quorate.base", ""));
     private static final Pattern SHELL_BLOCK = Pattern.compile("(?ms)^```sh\\n(.*?)\\n```$");
+    private static final Pattern JAVA_BLOCK = Pattern.compile("(?ms)^```java\\n(.*?)\\n```$");
 
     @RegisterExtension final Members members = Members.perTest();
 
     private final Path directory = members.newDirectory("readme");
     private final Member member = members.createIn(directory, "default", Binaries.quorate());
+
+    @Test
+    void javaProgramWritesItsReport() throws IOException {
+        String readme = Files.readString(SOURCES.resolve("README.md"));
+        String section = readme.substring(readme.indexOf("## Hold a lock in Java"));
+        Files.writeString(directory.resolve("Report.java"), firstBlock(JAVA_BLOCK, section));
+        Files.createSymbolicLink(
+                directory.resolve("distribution"), SOURCES.resolve("distribution"));
+        member.start();
+
+        String command = firstBlock(SHELL_BLOCK, section).replace("localhost:2379", "$2");
+        ReleaseArtifacts.sh(
+                directory,
+                "PATH=$1/bin:$PATH; " + command,
+                System.getProperty("java.home"),
+                member.endpoint());
+
+        assertEquals(
+                "reports/latest\n42 pages\n",
+                ReleaseArtifacts.sh(
+                        directory,
+                        "$1/bin/etcdctl --command-timeout=60s --endpoints=$2 get --prefix ''",
+                        Binaries.home().toAbsolutePath(),
+                        member.endpoint()));
+    }
+
+    private static String firstBlock(Pattern block, String text) {
+        return block.matcher(text).results().findFirst().orElseThrow().group(1);
+    }
 
     @Test
     void oneMemberKeepsItsDataThroughAllUses() throws IOException {

@@ -15,13 +15,27 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/** Runs the steps with which docs/extending/embedding.md records an AOT cache. */
+/** Runs the first program of docs/extending/embedding.md, and its steps for an AOT cache. */
 @Tag("ci")
-final class AotGuideIT {
+final class EmbeddingGuideIT {
     private static final String GUIDE = "embedding.md";
     private static final Path JDK_BIN = Path.of(System.getProperty("java.home"), "bin");
 
     @TempDir Path directory;
+
+    @Test
+    void firstProgramTakesALockAndExits() throws IOException {
+        String program = FleetGuideIT.find(GUIDE, "(?s)```java\\n([^`]*class Application[^`]*)```");
+        // Another test may be using the default peer port.
+        String freePort = ".set(\"listen-peer-urls\", \"http://127.0.0.1:0\")";
+        Files.writeString(
+                directory.resolve("Application.java"),
+                program.replace(".start()", freePort + ".start()"));
+
+        String output = run("java -cp \"$QUORATE_LIB/*\" Application.java");
+
+        assertTrue(output.contains("wrote the report"), output);
+    }
 
     @Test
     void memberIsLoadedFromTheRecordedCache() throws IOException {
