@@ -10,57 +10,17 @@
   </parent>
   <artifactId>quorate-distribution-benchmarks</artifactId>
   <name>Quorate distribution/testing/benchmarks</name>
-  <description>Load generator that benchmarks server processes and compares them with etcd, and JMH microbenchmarks.</description>
-
-  <properties>
-    <!-- Warnings in the code that JMH generates. -->
-    <lint.off>,-this-escape,-rawtypes,-unchecked,-static,-cast</lint.off>
-  </properties>
+  <description>The application with which the benchmark tool compares an embedded member and ZooKeeper.</description>
 
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-common</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-proto</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-net</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.hdrhistogram</groupId>
-      <artifactId>HdrHistogram</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.openjdk.jmh</groupId>
-      <artifactId>jmh-core</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-engine-state</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-engine-node</artifactId>
+      <artifactId>quorate-server</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-backends-file</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-backends-memory</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-spi-toolkit</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-server</artifactId>
+      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
@@ -101,17 +61,12 @@
       <version>1.1.10.7</version>
       <scope>runtime</scope>
     </dependency>
-    <dependency>
-      <groupId>org.junit.jupiter</groupId>
-      <artifactId>junit-jupiter</artifactId>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
 
   <build>
     <plugins>
       <plugin>
-        <!-- Copies the dependencies that `run` puts on the class path. -->
+        <!-- Copies the dependencies that `run coordination` puts on the class path. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
@@ -127,19 +82,6 @@
             </configuration>
           </execution>
         </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <configuration>
-          <annotationProcessorPaths>
-            <path>
-              <groupId>org.openjdk.jmh</groupId>
-              <artifactId>jmh-generator-annprocess</artifactId>
-              <version>${jmh.version}</version>
-            </path>
-          </annotationProcessorPaths>
-        </configuration>
       </plugin>
     </plugins>
   </build>

@@ -10,28 +10,23 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
 /**
- * One application JVM. It prints {@link #READY} after its first write. Then it runs each {@link
- * Load} that it reads from its standard input, and prints the number of operations.
+ * One application JVM of the {@code coordination} benchmark. It prints {@code ready} after its
+ * first write. Then it reads the name of a {@link Load} from each line of its standard input, runs
+ * that load, and prints the number of operations.
  */
 public final class Instance {
     static final int COUNT = 3;
-    static final String READY = "ready";
-    static final String QUORATE = "Quorate";
-    static final String ZOOKEEPER = "ZooKeeper";
-    static final Duration LOAD_DURATION = Duration.ofSeconds(8);
 
     /** What the threads of each instance do. */
     enum Load {
-        OWN_LOCK("uncontended lock", 1),
-        SHARED_LOCK("contended lock", 4),
-        PUT("put, 1 thread", 1),
-        CONCURRENT_PUTS("put, 16 threads", 16);
+        OWN_LOCK(1),
+        SHARED_LOCK(4),
+        PUT(1),
+        CONCURRENT_PUTS(16);
 
-        final String label;
         final int threads;
 
-        Load(String label, int threads) {
-            this.label = label;
+        Load(int threads) {
             this.threads = threads;
         }
     }
@@ -39,26 +34,29 @@ public final class Instance {
     private Instance() {}
 
     /**
-     * Takes the system, the instance's index, its data directory, and the ports of all instances.
+     * Takes the system ({@code quorate} or {@code zookeeper}), the instance's index, its data
+     * directory, the ports of all instances, and the duration of a load in milliseconds.
      */
     public static void main(String[] arguments) throws Exception {
         int index = Integer.parseInt(arguments[1]);
         Path directory = Path.of(arguments[2]);
         int[] ports = Arrays.stream(arguments[3].split(",")).mapToInt(Integer::parseInt).toArray();
+        Duration loadDuration = Duration.ofMillis(Long.parseLong(arguments[4]));
         Coordinator coordinator =
-                arguments[0].equals(QUORATE)
+                arguments[0].equals("quorate")
                         ? new EmbeddedQuorate(index, directory, ports)
                         : new EmbeddedZooKeeper(index, directory, ports);
         coordinator.put("ready-" + index).run();
-        IO.println(READY);
+        IO.println("ready");
         for (String line = IO.readln(); line != null; line = IO.readln()) {
-            IO.println(run(Load.valueOf(line), coordinator, index));
+            IO.println(run(Load.valueOf(line), loadDuration, coordinator, index));
         }
         System.exit(0);
     }
 
-    private static long run(Load load, Coordinator coordinator, int index) throws Exception {
-        long end = System.nanoTime() + LOAD_DURATION.toNanos();
+    private static long run(Load load, Duration duration, Coordinator coordinator, int index)
+            throws Exception {
+        long end = System.nanoTime() + duration.toNanos();
         List<Callable<Long>> callers = new ArrayList<>();
         for (int thread = 0; thread < load.threads; thread++) {
             Coordinator.Operation operation =

@@ -1,4 +1,4 @@
-/** Compares an embedded member with an embedded ZooKeeper server and Curator. */
+/** An application that embeds either a member, or a ZooKeeper server with Curator. */
 @NullMarked
 package io.quorate.benchmarks.coordination;
 

@@ -59,10 +59,7 @@ final class PackageRulesIT {
                     module + " is not compiled; add it to the dependencies of the e2e module");
             directories.add(classes);
         }
-        mainClasses =
-                new ClassFileImporter()
-                        .withImportOption(file -> !file.contains("/jmh_generated/"))
-                        .importPaths(directories);
+        mainClasses = new ClassFileImporter().importPaths(directories);
     }
 
     @Test

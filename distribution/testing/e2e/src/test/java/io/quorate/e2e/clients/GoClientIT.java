@@ -25,19 +25,19 @@ final class GoClientIT {
 
     @Test
     void productionWorkloadCompletesOverMutualTls(@TempDir Path directory) throws Exception {
-        String output = run("production --keys 1200 --warm-up 1", directory);
+        String output = run("production --keys 1200", directory);
 
-        assertTrue(output.contains("compaction, 1,200 objects"), output);
+        assertTrue(output.contains("compaction, ms"), output);
     }
 
     @ParameterizedTest
     @CsvSource({
         "light, renewal through a follower",
-        "latency, 'renewal through a follower, 20 ms RTT'"
+        "latency --rtt 20ms --fsync-delay 0s, 'renewal through a follower, 20 ms RTT'"
     })
     void lowRateBenchmarkReportsBothAges(String scenario, String row, @TempDir Path directory)
             throws Exception {
-        String output = run(scenario + " --duration 1 --warm-up-requests 120", directory);
+        String output = run(scenario + " --duration 1s --warm-up-requests 120", directory);
 
         assertTrue(output.contains(row + ", fresh"), output);
         assertTrue(output.contains(row + ", warm"), output);

@@ -461,9 +461,18 @@ public final class Member {
 
     /** Returns the resident set size in bytes. */
     public long residentBytes() {
+        return statusBytes("VmRSS:");
+    }
+
+    /** Returns the highest resident set size of the current process in bytes. */
+    public long peakResidentBytes() {
+        return statusBytes("VmHWM:");
+    }
+
+    private long statusBytes(String field) {
         try {
             return Files.readAllLines(Path.of("/proc", Long.toString(pid()), "status")).stream()
-                    .filter(line -> line.startsWith("VmRSS:"))
+                    .filter(line -> line.startsWith(field))
                     .map(line -> line.replaceAll("[^0-9]", ""))
                     .mapToLong(kib -> Long.parseLong(kib) * 1024)
                     .findFirst()

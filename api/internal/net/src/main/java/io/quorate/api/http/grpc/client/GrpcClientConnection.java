@@ -127,8 +127,7 @@ public final class GrpcClientConnection extends Channel {
      * @param tls whether the sink is encrypted, which determines {@code :scheme}
      * @param executor runs listener callbacks, unless a call has its own executor, and writes on
      *     behalf of the reader thread; normally one virtual thread per task. With a direct executor
-     *     the reader thread writes itself, and blocks while the server does not read; this is
-     *     intended for load generators
+     *     the reader thread writes itself, and blocks while the server does not read
      * @param scheduler runs short deadline and keepalive tasks; the caller remains responsible for
      *     shutting it down
      * @param ticker the clock that the timer uses

@@ -1,0 +1,67 @@
+package publish
+
+import (
+	"errors"
+	"flag"
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"benchmarks/internal/compare"
+	"benchmarks/internal/coordination"
+	"benchmarks/internal/report"
+)
+
+// sourceTree is the root of the repository.
+const sourceTree = "../../../../../../../.."
+
+var update = flag.Bool("update", false, "render the documentation again from the saved results")
+
+func TestPublishedPagesShowTheSavedResults(t *testing.T) {
+	for _, c := range []Comparison{Etcd, ZooKeeper} {
+		t.Run(c.rival, func(t *testing.T) {
+			results, err := c.savedResults(sourceTree)
+			if c.rival == ZooKeeper.rival && errors.Is(err, fs.ErrNotExist) {
+				t.Skip("the published table is older than the saved results; run coordination --publish")
+			}
+			if err == nil && *update {
+				err = c.Publish(sourceTree, results)
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+			files, err := c.render(sourceTree)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for name, content := range files {
+				if read(sourceTree, name) != content {
+					t.Errorf("%s does not show %s; run go test ./internal/publish -update", name, c.resultsFile)
+				}
+			}
+		})
+	}
+}
+
+func TestPublishedPagesHaveTheMarkersOfBothComparisons(t *testing.T) {
+	for _, c := range []Comparison{Etcd, ZooKeeper} {
+		for _, page := range []string{performancePage, readmePage} {
+			if _, err := c.replaceSection(filepath.Join(sourceTree, page), ""); err != nil {
+				t.Error(err)
+			}
+		}
+	}
+}
+
+func TestEveryReadmeRowIsMeasured(t *testing.T) {
+	expectMeasured := func(c Comparison, keys []report.Key) {
+		for _, row := range c.readmeRows {
+			if !slices.ContainsFunc(keys, row.selects) {
+				t.Errorf("the comparison with %s does not measure %+v", c.rival, row)
+			}
+		}
+	}
+	expectMeasured(Etcd, compare.Keys())
+	expectMeasured(ZooKeeper, coordination.Keys())
+}

@@ -1,5 +1,0 @@
-/** Parsed and validated command-line options. */
-@NullMarked
-package io.quorate.benchmarks.config;
-
-import org.jspecify.annotations.NullMarked;
