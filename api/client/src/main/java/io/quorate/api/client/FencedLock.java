@@ -24,6 +24,10 @@ public final class FencedLock implements AutoCloseable {
     private final LockQueue.Entry entry;
     private final Runnable leaveSession;
     private final AtomicBoolean closed = new AtomicBoolean();
+
+    /** Completes if the lock is lost before it is closed. */
+    private final CompletableFuture<Void> loss = new CompletableFuture<>();
+
     private volatile boolean lent;
 
     FencedLock(
@@ -37,6 +41,11 @@ public final class FencedLock implements AutoCloseable {
         this.session = session;
         this.entry = entry;
         this.leaveSession = leaveSession;
+        var unused =
+                entry.lost()
+                        .thenRun(() -> {
+                            if (!closed.get()) loss.complete(null);
+                        });
     }
 
     /** Returns the name of the lock or the election. */
@@ -69,14 +78,13 @@ public final class FencedLock implements AutoCloseable {
     /**
      * Runs an action once the lock is lost, on a dedicated thread. A release is not a loss.
      *
+     * <p>If the lock was lost before {@link #close}, the action runs even if that call follows at
+     * once. The call does not wait for the action, so the action can run after it has returned.
+     *
      * @param action typically interrupts the work that the lock protects
      */
     public void onLoss(Runnable action) {
-        var unused =
-                entry.lost()
-                        .thenRun(() -> {
-                            if (!closed.get()) client.callListener(action);
-                        });
+        var unused = loss.thenRun(() -> client.callListener(action));
     }
 
     /**
@@ -136,6 +144,8 @@ public final class FencedLock implements AutoCloseable {
     void release() {
         if (!closed.compareAndSet(false, true)) return;
         boolean wasLost = isLost();
+        // After a pause, this thread can see the loss before the session has reported it.
+        if (wasLost) loss.complete(null);
         leaveSession.run();
         var done = new CompletableFuture<Void>();
         Runnable stopWaiting = session.whenEnded(reason -> done.complete(null));

@@ -196,6 +196,24 @@ public abstract class CoordinationContract extends ContractBase {
         }
     }
 
+    /** As after a pause, the holder sees the loss before any thread of the client does. */
+    @Test
+    void lossIsReportedToAHolderThatReleasesAtOnce() throws Exception {
+        TcpProxy proxy = newProxy();
+        FencedLock lock = connect(proxy, config().sessionTtl(Duration.ofSeconds(4))).lock(name);
+        CountDownLatch lost = lossOf(lock);
+        startOutage(proxy);
+
+        assertThrows(
+                LockLostException.class,
+                () -> {
+                    while (lock.isHeld()) Thread.onSpinWait();
+                    lock.close();
+                });
+
+        lost.await();
+    }
+
     @Test
     void releaseDuringAnOutageCompletesAfterIt() throws Exception {
         TcpProxy proxy = newProxy();
