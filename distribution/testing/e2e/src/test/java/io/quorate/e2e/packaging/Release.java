@@ -18,9 +18,11 @@ record Release(Path directory, String version) {
     private static final Path SOURCES = Path.of(System.getProperty("quorate.base", ""));
     private static final String STAGED = System.getProperty("quorate.release", "");
 
-    /** Matches the version that the documentation names: the one under development. */
+    /** Matches the version that the documentation names: the next release, or its snapshot. */
     private static final Pattern DOCUMENTED_VERSION =
-            Pattern.compile(Pattern.quote(ReleaseArtifacts.VERSION.replace("-SNAPSHOT", "")));
+            Pattern.compile(
+                    Pattern.quote(ReleaseArtifacts.VERSION.replace("-SNAPSHOT", ""))
+                            + "(-SNAPSHOT)?");
 
     private static final String STAND_IN_SCRIPT =
             """
