@@ -1,9 +1,7 @@
 package publish
 
 import (
-	"errors"
 	"flag"
-	"io/fs"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -22,9 +20,6 @@ func TestPublishedPagesShowTheSavedResults(t *testing.T) {
 	for _, c := range []Comparison{Etcd, ZooKeeper} {
 		t.Run(c.rival, func(t *testing.T) {
 			results, err := c.savedResults(sourceTree)
-			if c.rival == ZooKeeper.rival && errors.Is(err, fs.ErrNotExist) {
-				t.Skip("the published table is older than the saved results; run coordination --publish")
-			}
 			if err == nil && *update {
 				err = c.Publish(sourceTree, results)
 			}
