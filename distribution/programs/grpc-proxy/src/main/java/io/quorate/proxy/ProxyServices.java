@@ -1,10 +1,13 @@
 package io.quorate.proxy;
 
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
+import io.grpc.Status;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.ClusterGrpc;
 import io.quorate.api.proto.KVGrpc;
@@ -39,6 +42,10 @@ final class ProxyServices {
                     LockGrpc.getServiceDescriptor(),
                     ElectionGrpc.getServiceDescriptor(),
                     HealthGrpc.getServiceDescriptor());
+
+    private static final Status SNAPSHOT_DENIED =
+            Status.PERMISSION_DENIED.withDescription(
+                    "a snapshot has the keys outside this proxy's --namespace; save it from a member");
 
     private final Upstream upstream;
     private final Namespace namespace;
@@ -89,6 +96,14 @@ final class ProxyServices {
     }
 
     private ServerMethodDefinition<?, ?> passThrough(MethodDescriptor<?, ?> method) {
+        if (namespace.hidesKeys() && method.equals(MaintenanceGrpc.getSnapshotMethod())) {
+            return ServerMethodDefinition.create(
+                    RawMarshaller.forMethod(method),
+                    (call, headers) -> {
+                        call.close(SNAPSHOT_DENIED, new Metadata());
+                        return new ServerCall.Listener<>() {};
+                    });
+        }
         ServerCallHandler<byte[], byte[]> handler =
                 method.getType() == MethodDescriptor.MethodType.UNARY
                         ? new UnaryHandler(upstreamCall(method), upstream.responseMemory())

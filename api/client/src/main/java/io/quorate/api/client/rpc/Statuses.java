@@ -56,6 +56,9 @@ public final class Statuses {
                     "context deadline exceeded",
                     "etcdserver: request canceled");
 
+    /** Begins the error for a write that was applied, but whose response cannot be sent. */
+    private static final String APPLIED_PREFIX = "etcdserver: request was applied";
+
     private Statuses() {}
 
     /** Returns the description of a status, or an empty string. */
@@ -70,6 +73,7 @@ public final class Statuses {
      */
     public static boolean hadNoEffect(Status status) {
         String text = text(status);
+        if (text.startsWith(APPLIED_PREFIX)) return false;
         return REJECTIONS.contains(status.getCode())
                 || NotProcessedException.isCauseOf(status)
                 || text.equals(NO_LEADER)

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 
 /** Runs a user-supplied command with inherited standard output and error, and without input. */
 public final class ChildProcess {
@@ -40,6 +41,24 @@ public final class ChildProcess {
     public static int run(List<String> command, Map<String, String> variables)
             throws ExecException {
         return waitFor(start(command, variables));
+    }
+
+    /**
+     * Like {@link #run(List, Map)}, but terminates the command and its descendants when a future
+     * completes.
+     */
+    public static int runUntil(
+            List<String> command, Map<String, String> variables, CompletableFuture<?> end)
+            throws ExecException {
+        Process process = start(command, variables);
+        var _ =
+                end.whenComplete((result, failure) -> {
+                    // Listed first, because they get another parent when the command exits.
+                    List<ProcessHandle> descendants = process.descendants().toList();
+                    process.destroy();
+                    descendants.forEach(ProcessHandle::destroy);
+                });
+        return waitFor(process);
     }
 
     /** Like {@link #run}, but a signal that shuts this JVM down also terminates the command. */

@@ -6,6 +6,7 @@ import com.google.protobuf.Message;
 
 import io.grpc.MethodDescriptor;
 import io.quorate.api.client.rpc.KeyPrefix;
+import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.WatchCreateRequest;
 import io.quorate.api.proto.WatchResponse;
 import io.quorate.proxy.upstream.MessageTranslation;
@@ -21,6 +22,11 @@ public final class Namespace {
      */
     public Namespace(ByteString prefix) {
         this.prefix = new KeyPrefix(prefix);
+    }
+
+    /** Returns whether some keys are outside the namespace. */
+    public boolean hidesKeys() {
+        return prefix.appliesTo(KVGrpc.getRangeMethod());
     }
 
     /** Returns the translation for the messages of a method. */

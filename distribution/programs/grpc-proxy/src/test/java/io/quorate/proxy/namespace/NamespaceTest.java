@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Client;
 import io.quorate.api.client.Keys;
@@ -100,6 +101,14 @@ final class NamespaceTest {
         assertEquals(List.of("k"), allKeys(clientB));
         clientB.kv().delete("k");
         directClient.kv().delete("a0");
+    }
+
+    @Test
+    void snapshotOfAllNamespacesIsRefused() {
+        try (var chunks = clientA.maintenance().snapshot()) {
+            Status status = assertThrows(StatusRuntimeException.class, chunks::next).getStatus();
+            assertEquals(Status.Code.PERMISSION_DENIED, status.getCode());
+        }
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.quorate.e2e.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.e2e.framework.Binaries;
@@ -155,6 +156,39 @@ final class EtcdctlLongRunningIT {
                     handOver(member, second, third);
                 }
             }
+        }
+    }
+
+    @Test
+    void commandIsTerminatedWhenItsLockIsLost() throws Exception {
+        Member member = members.start("quorate", Binaries.quorate());
+        String script = "echo $ETCD_LOCK_KEY; sleep 3600; echo finished";
+        try (EtcdctlProcess holder =
+                start(Binaries.quorateEtcdctl(), member, "lock", "m", "--", "sh", "-c", script)) {
+            String lease = holder.readLines(1).strip().substring("m/".length());
+            etcdctl(Binaries.etcdctl37(), member, "lease", "revoke", lease).output();
+
+            // The output ends only when the shell and its child have both exited.
+            assertNull(holder.out.readLine());
+        }
+    }
+
+    @Test
+    void mirrorFromARevisionKeepsThePrefix() {
+        Path etcdctl = Binaries.quorateEtcdctl();
+        Member source = members.start("source", Binaries.quorate());
+        Member target = members.start("target", Binaries.quorate());
+        etcdctl(etcdctl, source, "put", "a/1", "value");
+        try (EtcdctlProcess mirror =
+                start(
+                        etcdctl,
+                        source,
+                        "make-mirror",
+                        "--prefix=a/",
+                        "--rev=2",
+                        target.endpoint())) {
+            awaitContents(etcdctl, target, "a/1\nvalue\n");
+            mirror.interrupt();
         }
     }
 

@@ -93,7 +93,10 @@ public final class LockCommand {
         contender.release();
     }
 
-    /** Runs the command while holding the lock, and exits with its exit code. */
+    /**
+     * Runs the command while holding the lock, and exits with its exit code. The command is
+     * terminated if the lease is lost, because another client can then take the lock.
+     */
     private static void runWhileLocked(
             LockContender contender, long revision, List<String> command) {
         Map<String, String> environment =
@@ -102,13 +105,15 @@ public final class LockCommand {
                         KeyRanges.toLatin1(contender.key()),
                         "ETCD_LOCK_REV",
                         String.valueOf(revision));
+        CompletableFuture<Void> leaseLost = contender.leaseLost();
         try {
-            int exitCode = ChildProcess.run(command, environment);
+            int exitCode = ChildProcess.runUntil(command, environment, leaseLost);
+            if (leaseLost.isDone()) throw new ExitException(ExitException.ERROR, "session expired");
             if (exitCode != 0) throw new ExitException(exitCode, "exit status " + exitCode);
         } catch (ExecException e) {
             throw new ExitException(ExitException.ERROR, e.getMessage());
         } finally {
-            contender.release();
+            if (!leaseLost.isDone()) contender.release();
         }
     }
 }

@@ -51,18 +51,12 @@ public final class MakeMirrorCommand {
     private final long maxTxnOps;
     private final AtomicLong mirroredCount = new AtomicLong();
 
-    private MakeMirrorCommand(
-            EtcdctlClient source,
-            EtcdctlClient destination,
-            FlagValues flags,
-            boolean initialSync) {
+    private MakeMirrorCommand(EtcdctlClient source, EtcdctlClient destination, FlagValues flags) {
         this.source = source;
         this.destination = destination;
         this.prefix = KeyRanges.fromLatin1(flags.getString("prefix"));
         boolean keepPrefix =
-                initialSync
-                        && !flags.getBoolean("no-dest-prefix")
-                        && flags.getString("dest-prefix").isEmpty();
+                !flags.getBoolean("no-dest-prefix") && flags.getString("dest-prefix").isEmpty();
         this.destinationPrefix =
                 keepPrefix ? prefix : KeyRanges.fromLatin1(flags.getString("dest-prefix"));
         this.maxTxnOps = flags.getLong("max-txn-ops");
@@ -140,8 +134,7 @@ public final class MakeMirrorCommand {
                 EtcdctlClient destinationClient = context.connectWithoutTimeout(destination)) {
             long afterRevision = Math.max(0, flags.getLong("rev") - 1);
             MakeMirrorCommand mirror =
-                    new MakeMirrorCommand(
-                            sourceClient, destinationClient, flags, afterRevision == 0);
+                    new MakeMirrorCommand(sourceClient, destinationClient, flags);
             mirror.startProgressReports(invocation.terminal());
             mirror.run(afterRevision);
         }
