@@ -1,6 +1,7 @@
 package io.quorate.api.client;
 
 import io.quorate.api.common.DurableFiles;
+import io.quorate.api.common.Platform;
 import io.quorate.api.proto.AlarmRequest;
 import io.quorate.api.proto.AlarmResponse;
 import io.quorate.api.proto.DefragmentRequest;
@@ -21,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.util.Set;
 
 /**
  * Client for the Maintenance service. Most methods apply only to the member that receives the
@@ -74,6 +76,9 @@ public final class MaintenanceClient {
     /**
      * Streams a snapshot of the member's store in chunks. The last 32 bytes are the SHA-256 of all
      * preceding bytes. The stream is not resumed after a failure.
+     *
+     * <p>The snapshot has every write that was acknowledged before the call, so the call needs a
+     * quorum. A member that runs etcd only checks that it knows a leader.
      */
     public ResponseStream<SnapshotResponse> snapshot() {
         return client.stream(
@@ -83,8 +88,9 @@ public final class MaintenanceClient {
     }
 
     /**
-     * Saves a snapshot to a file. The file is created atomically, after the checksum has been
-     * verified and the data has been synced to disk.
+     * Saves a {@linkplain #snapshot snapshot} to a file that only its owner can read. The file is
+     * created atomically, after the checksum has been verified and the data has been synced to
+     * disk.
      *
      * @return the file size in bytes
      * @throws IOException if the file cannot be written or the checksum does not match
@@ -98,8 +104,8 @@ public final class MaintenanceClient {
             try (FileChannel out =
                             FileChannel.open(
                                     temporaryFile,
-                                    StandardOpenOption.CREATE_NEW,
-                                    StandardOpenOption.WRITE);
+                                    Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+                                    Platform.ownerOnlyFile());
                     ResponseStream<SnapshotResponse> chunks = snapshot()) {
                 size = SnapshotDownloader.copy(chunks, out);
             }

@@ -2,6 +2,7 @@ package io.quorate.proxy;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -15,6 +16,8 @@ import io.quorate.api.proto.AuthRoleAddRequest;
 import io.quorate.api.proto.AuthRoleGrantPermissionRequest;
 import io.quorate.api.proto.AuthUserAddRequest;
 import io.quorate.api.proto.AuthUserGrantRoleRequest;
+import io.quorate.api.proto.AuthUserRevokeRoleRequest;
+import io.quorate.api.proto.WatchResponse;
 import io.quorate.api.proto.auth.Permission;
 import io.quorate.engine.auth.AuthenticationPlugins;
 import io.quorate.proxy.UpstreamMember.ClientListener;
@@ -157,21 +160,23 @@ final class ProxyAuthTest {
         assertEquals(Status.Code.PERMISSION_DENIED, status.getCode());
     }
 
-    /** Users with read permission share one upstream watch; a user without it gets no events. */
+    /**
+     * The clients of one user share one upstream watch; a user without permission gets no events.
+     */
     @Test
     @Tag("GP-04")
     @Tag("GP-12")
     @Tag("GP-05")
-    void onlyAuthorizedUsersShareUpstreamWatch() {
+    void clientsOfAnAuthorizedUserShareUpstreamWatch() {
         long baseRevision = member.revision();
         try (Client alice = connect("alice", "pw");
-                Client ann = connect("ann", "pw");
+                Client second = connect("alice", "pw");
                 Client bob = connect("bob", "pw");
                 TestWatchStream aliceWatch = watchSecretPrefix(alice, baseRevision);
-                TestWatchStream annWatch = watchSecretPrefix(ann, baseRevision);
+                TestWatchStream secondWatch = watchSecretPrefix(second, baseRevision);
                 TestWatchStream bobWatch = watchSecretPrefix(bob, baseRevision)) {
             aliceWatch.expect("0 created @0");
-            annWatch.expect("0 created @0");
+            secondWatch.expect("0 created @0");
             bobWatch.expect(
                     "-1 created canceled @0: rpc error: code = PermissionDenied desc ="
                             + " etcdserver: permission denied");
@@ -179,12 +184,40 @@ final class ProxyAuthTest {
             Wait.until(() -> member.watchStreamCount() == 1);
             rootClient.kv().put("secret/b", "2");
             aliceWatch.expect("0 @1: secret/b=2 (1)");
-            annWatch.expect("0 @1: secret/b=2 (1)");
-            // The shared watch survives when the user whose token created it cancels.
+            secondWatch.expect("0 @1: secret/b=2 (1)");
+            // The shared watch survives when the client whose token created it cancels.
             aliceWatch.cancel(0);
             aliceWatch.expect("0 canceled @1");
             rootClient.kv().put("secret/b", "3");
-            annWatch.expect("0 @2: secret/b=3 (2)");
+            secondWatch.expect("0 @2: secret/b=3 (2)");
+        }
+    }
+
+    @Test
+    void watchDoesNotOutliveItsPermissionOnTheWatchOfAnotherUser() {
+        long baseRevision = member.revision();
+        try (Client alice = connect("alice", "pw");
+                Client ann = connect("ann", "pw");
+                TestWatchStream aliceWatch = watchSecretPrefix(alice, baseRevision)) {
+            aliceWatch.expect("0 created @0");
+            try (TestWatchStream annWatch = watchSecretPrefix(ann, baseRevision)) {
+                annWatch.expect("0 created @0");
+                call(
+                        rootClient,
+                        AuthGrpc.getUserRevokeRoleMethod(),
+                        AuthUserRevokeRoleRequest.newBuilder()
+                                .setName("ann")
+                                .setRole("reader")
+                                .build());
+                rootClient.kv().put("secret/d", "1");
+
+                aliceWatch.expect("0 @1: secret/d=1 (1)");
+                WatchResponse response = annWatch.next();
+                assertEquals(0, response.getEventsCount());
+                assertTrue(
+                        response.getCancelReason().endsWith("permission denied"),
+                        response::toString);
+            }
         }
     }
 

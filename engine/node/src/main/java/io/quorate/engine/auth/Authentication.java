@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.PriorityQueue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -85,6 +86,11 @@ public final class Authentication {
     private volatile long lastPurgeNanos;
     private volatile @Nullable AuthenticationPlugins plugins;
 
+    private final Set<Runnable> changeListeners = ConcurrentHashMap.newKeySet();
+
+    /** The state of which the listeners were last notified. Confined to the ticker thread. */
+    private AuthState notifiedState;
+
     /**
      * Creates the authenticator.
      *
@@ -136,11 +142,23 @@ public final class Authentication {
         this.syncPointNanos = new AtomicLong(lastPurgeNanos);
         this.authRevision = state.auth().revision();
         this.oldestKnownRevision = authRevision;
+        this.notifiedState = state.auth();
     }
 
     /** Sets the plugins of this member. Call it at most once, before clients are served. */
     public void delegateTo(AuthenticationPlugins authenticationPlugins) {
         plugins = authenticationPlugins;
+    }
+
+    /**
+     * Calls a listener within a tick after each change of users or roles, until the returned task
+     * is run.
+     *
+     * @param listener must not block
+     */
+    public Runnable onChange(Runnable listener) {
+        changeListeners.add(listener);
+        return () -> changeListeners.remove(listener);
     }
 
     /**
@@ -393,10 +411,15 @@ public final class Authentication {
     }
 
     /**
-     * Releases or times out waiting callers, and purges expired tokens. Called on the ticker
-     * thread.
+     * Releases or times out waiting callers, purges expired tokens, and notifies the listeners.
+     * Called on the ticker thread.
      */
     public void tick() {
+        AuthState current = state.auth();
+        if (!current.equals(notifiedState)) {
+            notifiedState = current;
+            changeListeners.forEach(Runnable::run);
+        }
         long now = nanoTime.getAsLong();
         if (hasWaiters) {
             fail(

@@ -9,6 +9,7 @@ import io.quorate.api.proto.MaintenanceGrpc;
 import io.quorate.api.proto.MemberListRequest;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RequestOp;
+import io.quorate.api.proto.SnapshotRequest;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.WatchGrpc;
 import io.quorate.api.proto.election.ElectionGrpc;
@@ -86,6 +87,7 @@ public final class Methods {
             case RangeRequest range -> !range.getSerializable();
             case TxnRequest txn -> !isSerializable(txn);
             case MemberListRequest list -> list.getLinearizable();
+            case SnapshotRequest snapshot -> true;
             case null, default ->
                     REPLICATED_SERVICES.contains(String.valueOf(method.getServiceName()));
         };

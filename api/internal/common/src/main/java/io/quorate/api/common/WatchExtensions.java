@@ -9,5 +9,12 @@ public final class WatchExtensions {
      */
     public static final int SESSION_BOUND_FIELD = 2000;
 
+    /**
+     * A string in the same response: the name of the stream's local user, if it has one. The stream
+     * is closed when that user loses access, so a proxy must share the watch only among the clients
+     * of that user.
+     */
+    public static final int USER_FIELD = 2001;
+
     private WatchExtensions() {}
 }

@@ -1,5 +1,7 @@
 package io.quorate.proxy.watch;
 
+import com.google.protobuf.ByteString;
+
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -26,6 +28,12 @@ final class UpstreamWatch {
     /** Whether the member ends the watch with its caller's session, so that it cannot be shared. */
     boolean sessionBound;
 
+    /** The user whose permissions the member enforces on the watch; empty if there is none. */
+    ByteString user = ByteString.EMPTY;
+
+    /** Watches can be merged only if they are equal in this. */
+    record SharingKey(CoalescingKey key, ByteString user) {}
+
     /**
      * All events before this revision have been received. Before the first creation, it is the
      * client's start revision, or 0 for "now".
@@ -35,6 +43,10 @@ final class UpstreamWatch {
     UpstreamWatch(CoalescingKey key, long nextRevision) {
         this.key = key;
         this.nextRevision = nextRevision;
+    }
+
+    SharingKey sharingKey() {
+        return new SharingKey(key, user);
     }
 
     void add(ClientWatch watcher) {

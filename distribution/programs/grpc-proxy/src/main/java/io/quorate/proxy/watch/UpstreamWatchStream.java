@@ -5,7 +5,6 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.CallOptions;
 import io.grpc.Status;
 import io.quorate.api.common.LogFields;
-import io.quorate.api.common.WatchExtensions;
 import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.WatchCancelRequest;
 import io.quorate.api.proto.WatchGrpc;
@@ -343,8 +342,6 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
         } else if (stillNeeded) {
             watch.id = envelope.getWatchId();
             watchesById.put(watch.id, watch);
-            watch.sessionBound =
-                    envelope.getUnknownFields().hasField(WatchExtensions.SESSION_BOUND_FIELD);
             coalescer.onCreated(watch, envelope);
         } else {
             requestCancel(envelope.getWatchId());

@@ -1,8 +1,12 @@
 package io.quorate.proxy.watch;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
+
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
+import io.quorate.api.common.WatchExtensions;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.metrics.Counter;
@@ -55,6 +59,7 @@ import java.util.concurrent.TimeUnit;
  *       failures of connections, members or other clients, or else it is canceled.
  *   <li>A progress notification never covers an event that has not been sent.
  *   <li>Its permissions are checked on creation and again after the upstream connection is lost.
+ *   <li>It ends when its user loses access, so it is shared only with watches of that user.
  *   <li>It ends with the session of an external user, whose watches are therefore never shared.
  *   <li>A slow client does not delay other clients.
  * </ul>
@@ -78,8 +83,8 @@ public final class WatchCoalescer implements AutoCloseable {
     /** Dedicated upstream streams of lagging clients. */
     private final Map<ClientWatchStream, UpstreamWatchStream> catchUpStreams = new HashMap<>();
 
-    /** The shared upstream watch for each range. */
-    private final Map<CoalescingKey, UpstreamWatch> sharedWatches = new HashMap<>();
+    /** The shared upstream watch for each range and user. */
+    private final Map<UpstreamWatch.SharingKey, UpstreamWatch> sharedWatches = new HashMap<>();
 
     private final Set<ClientWatchStream> clientStreams = new HashSet<>();
     private final ThreadFactory threadFactory = Thread.ofVirtual().name("watch-", 0).factory();
@@ -288,7 +293,7 @@ public final class WatchCoalescer implements AutoCloseable {
 
     private void closeIfUnused(UpstreamWatch watch) {
         if (watch.watchers.isEmpty()) {
-            sharedWatches.remove(watch.key, watch);
+            sharedWatches.remove(watch.sharingKey(), watch);
             watch.stream.close(watch);
         }
     }
@@ -313,6 +318,12 @@ public final class WatchCoalescer implements AutoCloseable {
 
     /** Called when the member has created or recreated an upstream watch. */
     void onCreated(UpstreamWatch watch, WatchResponse response) {
+        sharedWatches.remove(watch.sharingKey(), watch);
+        UnknownFieldSet extensions = response.getUnknownFields();
+        watch.sessionBound = extensions.hasField(WatchExtensions.SESSION_BOUND_FIELD);
+        watch.user =
+                ByteString.copyFrom(
+                        extensions.getField(WatchExtensions.USER_FIELD).getLengthDelimitedList());
         long nextRevision = response.getHeader().getRevision() + 1;
         long startRevision = watch.nextRevision == 0 ? nextRevision : watch.nextRevision;
         watch.nextRevision = startRevision;
@@ -337,7 +348,7 @@ public final class WatchCoalescer implements AutoCloseable {
 
     /** Called when the member has rejected the creation of an upstream watch. */
     void onCreateRejected(UpstreamWatch watch, WatchResponse response) {
-        sharedWatches.remove(watch.key, watch);
+        sharedWatches.remove(watch.sharingKey(), watch);
         for (ClientWatch watcher : List.copyOf(watch.watchers)) {
             watch.remove(watcher);
             if (watcher == watcher.stream.pendingCreate) {
@@ -421,7 +432,7 @@ public final class WatchCoalescer implements AutoCloseable {
     }
 
     private boolean hasSharedWatch(UpstreamWatch watch) {
-        UpstreamWatch sharedWatch = sharedWatches.get(watch.key);
+        UpstreamWatch sharedWatch = sharedWatches.get(watch.sharingKey());
         return sharedWatch != null && sharedWatch.established && !watch.sessionBound;
     }
 
@@ -453,16 +464,16 @@ public final class WatchCoalescer implements AutoCloseable {
      */
     private void tryCoalesce(UpstreamWatch watch) {
         if (watch.sessionBound) {
-            sharedWatches.remove(watch.key, watch);
+            sharedWatches.remove(watch.sharingKey(), watch);
             return;
         }
-        UpstreamWatch sharedWatch = sharedWatches.get(watch.key);
+        UpstreamWatch sharedWatch = sharedWatches.get(watch.sharingKey());
         if (sharedWatch == watch || !watch.established) {
             return;
         }
         if (sharedWatch == null || !sharedWatch.established) {
             if (!watch.stream.isCatchUpStream()) {
-                sharedWatches.put(watch.key, watch);
+                sharedWatches.put(watch.sharingKey(), watch);
             }
         } else if (watch.nextRevision < sharedWatch.nextRevision) {
             watch.stream.requestProgress();
@@ -484,7 +495,7 @@ public final class WatchCoalescer implements AutoCloseable {
      * watches that need no compacted revision continue on a new upstream watch.
      */
     void onCanceled(UpstreamWatch watch, WatchResponse response) {
-        sharedWatches.remove(watch.key, watch);
+        sharedWatches.remove(watch.sharingKey(), watch);
         long compactRevision = response.getCompactRevision();
         UpstreamWatch replacementWatch = new UpstreamWatch(watch.key, Long.MAX_VALUE);
         for (ClientWatch watcher : List.copyOf(watch.watchers)) {

@@ -8,6 +8,8 @@ import io.quorate.engine.state.model.KeySpan;
 import io.quorate.engine.state.model.Permission;
 import io.quorate.engine.state.model.RangeQuery;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -104,6 +106,15 @@ public final class AuthState {
         if (existingUser == null) throw EtcdError.AUTH_FAILED.exception();
         if (existingUser.noPassword()) throw EtcdError.NO_PASSWORD_USER.exception();
         return existingUser.password().clone();
+    }
+
+    /**
+     * Returns a value that differs after a local user's password has changed, or the user has been
+     * deleted. It is null if there is no such user, and must not be modified.
+     */
+    public byte @Nullable [] credentialOf(String user) {
+        User existingUser = users.get(user);
+        return existingUser == null ? null : existingUser.password();
     }
 
     /** Requires read permission on all keys of a range. */

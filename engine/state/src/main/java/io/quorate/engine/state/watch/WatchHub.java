@@ -623,6 +623,15 @@ public final class WatchHub implements AutoCloseable {
         return true;
     }
 
+    List<WatchQuery> queries(WatcherGroup group) {
+        lock.lock();
+        try {
+            return group.watchers.values().stream().map(watcher -> watcher.query).toList();
+        } finally {
+            lock.unlock();
+        }
+    }
+
     /** Ends a watcher and removes it from everything except its stream's map. */
     private void end(Watcher watcher) {
         switch (watcher.state) {

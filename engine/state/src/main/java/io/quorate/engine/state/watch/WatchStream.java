@@ -6,6 +6,8 @@ import io.quorate.spi.storage.StorageException;
 
 import org.jspecify.annotations.Nullable;
 
+import java.util.List;
+
 /**
  * A set of watches that share one ordered sequence of messages for a single consumer.
  *
@@ -61,6 +63,11 @@ public final class WatchStream implements AutoCloseable {
      */
     public boolean cancel(long watchId) {
         return hub.cancel(group, watchId);
+    }
+
+    /** Returns the queries of the watches that have not ended. */
+    public List<WatchQuery> queries() {
+        return hub.queries(group);
     }
 
     /**

@@ -8,6 +8,7 @@ import io.quorate.api.common.DurableFiles;
 import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.common.Platform;
+import io.quorate.api.common.SnapshotExtensions;
 import io.quorate.api.proto.MaintenanceGrpc;
 import io.quorate.api.proto.SnapshotRequest;
 import io.quorate.api.proto.SnapshotResponse;
@@ -74,6 +75,7 @@ public final class SnapshotCommand {
     private ByteString unhashedTail = ByteString.EMPTY;
     private long downloadedBytes;
     private String serverVersion = "";
+    private boolean mayBeStale;
 
     private SnapshotCommand(CommandContext context, String name) {
         this.context = context;
@@ -115,6 +117,12 @@ public final class SnapshotCommand {
             command.save(client);
         } catch (RpcException e) {
             throw snapshotError(e.getMessage());
+        }
+        if (command.mayBeStale) {
+            invocation
+                    .terminal()
+                    .printlnErr(
+                            "Warning: the member could not reach a quorum, so the snapshot may be stale and lack acknowledged writes. If the cluster has a quorum, save a snapshot from another member.");
         }
         invocation.terminal().println("Snapshot saved at " + name);
         if (!command.serverVersion.isEmpty()) {
@@ -224,6 +232,7 @@ public final class SnapshotCommand {
         chunk.ifPresent(firstChunk -> serverVersion = firstChunk.getVersion());
         log(newLogLine("fetching snapshot").with("endpoint", context.endpoints().getFirst()));
         for (; chunk.isPresent(); chunk = client.next(chunks)) {
+            mayBeStale |= chunk.get().getUnknownFields().hasField(SnapshotExtensions.STALE_FIELD);
             ByteString blob = chunk.get().getBlob();
             for (ByteBuffer buffer : blob.asReadOnlyByteBufferList()) {
                 while (buffer.hasRemaining()) channel.write(buffer);

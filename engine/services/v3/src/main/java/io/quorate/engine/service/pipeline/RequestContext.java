@@ -60,6 +60,7 @@ public final class RequestContext implements AutoCloseable {
 
     private volatile @Nullable Caller authorizedCaller;
     private volatile RequestLimiter.@Nullable Permit rateLimitPermit;
+    private volatile boolean requiresLeader;
     private volatile boolean hasShutdownAction;
     private volatile boolean closed;
 
@@ -82,6 +83,16 @@ public final class RequestContext implements AutoCloseable {
      */
     public boolean isCancelled() {
         return isCancelled.getAsBoolean();
+    }
+
+    /** Records that the client wants no response from a member without a leader. Does not block. */
+    public void requireLeader() {
+        requiresLeader = true;
+    }
+
+    /** Returns whether {@link #requireLeader} was called. Does not block. */
+    public boolean requiresLeader() {
+        return requiresLeader;
     }
 
     /** Returns the open spans of the request, or null if it is not sampled. Does not block. */
@@ -172,6 +183,26 @@ public final class RequestContext implements AutoCloseable {
     public Caller authenticateLinearizably() {
         if (authState().enabled()) awaitReadIndex();
         return authenticate();
+    }
+
+    /** Like {@link #authenticate}, for a stream that must end when its caller loses access. */
+    public StreamCaller authenticateStream() {
+        while (true) {
+            AuthState before = authState();
+            Caller caller = authenticate();
+            // Otherwise it is unknown which password the token belongs to.
+            if (before.equals(authState())) return new StreamCaller(pipeline.auth, before, caller);
+        }
+    }
+
+    /**
+     * Calls a listener shortly after each change of users or roles, until the returned task is run.
+     * Does not block.
+     *
+     * @param listener must not block
+     */
+    public Runnable onAuthChange(Runnable listener) {
+        return pipeline.auth.tokens().onChange(listener);
     }
 
     private Caller resolveCaller() {

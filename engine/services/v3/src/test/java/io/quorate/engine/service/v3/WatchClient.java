@@ -175,4 +175,9 @@ public final class WatchClient implements AutoCloseable {
     public void close() {
         call.cancel("test finished", null);
     }
+
+    /** Returns whether a message has arrived that was not read. */
+    public boolean hasMessage() {
+        return !responses.isEmpty();
+    }
 }

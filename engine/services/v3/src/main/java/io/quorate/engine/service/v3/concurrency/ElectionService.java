@@ -17,6 +17,7 @@ import io.quorate.api.proto.election.ResignRequest;
 import io.quorate.api.proto.election.ResignResponse;
 import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.engine.service.pipeline.ShutdownPhase;
+import io.quorate.engine.service.pipeline.StreamCaller;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.response.ResponseStreamer;
@@ -191,11 +192,17 @@ public final class ElectionService {
             RequestContext context) {
         var leaderObserver =
                 new LeaderObserver(
+                        context,
                         queues.apply(context),
                         LockQueue.keyPrefix(ZeroCopyBytes.of(request.getName())),
                         observer);
         context.onShutdown(ShutdownPhase.DRAINING, leaderObserver.wakeup::stop);
         leaderObserver.thread.start();
+    }
+
+    /** Thrown when an observer's caller may no longer read the election. */
+    private static final class AccessRevokedException extends RuntimeException {
+        private static final long serialVersionUID = 1;
     }
 
     /**
@@ -207,6 +214,7 @@ public final class ElectionService {
         /** Small values are sent even if the pool is full. */
         private static final int MAX_UNCONDITIONAL_BYTES = 1024;
 
+        private final RequestContext context;
         private final LockQueue lockQueue;
         private final byte[] prefix;
         private final ServerCallStreamObserver<LeaderResponse> observer;
@@ -214,10 +222,15 @@ public final class ElectionService {
         private final Thread thread =
                 MemberScope.virtualThread().name("observe").unstarted(Context.current().wrap(this));
 
+        /** Null until the first read has authorized the caller. */
+        private @Nullable StreamCaller caller;
+
         LeaderObserver(
+                RequestContext context,
                 LockQueue lockQueue,
                 byte[] prefix,
                 ServerCallStreamObserver<LeaderResponse> observer) {
+            this.context = context;
             this.lockQueue = lockQueue;
             this.prefix = prefix;
             this.observer = observer;
@@ -242,12 +255,15 @@ public final class ElectionService {
 
         @Override
         public void run() {
+            Runnable removeAuthListener = context.onAuthChange(wakeup::signal);
             try (wakeup) {
                 while (true) {
                     observeNextLeader();
                 }
             } catch (CancellableWait.SessionEndedException e) {
                 observer.onError(GrpcStatuses.SESSION_ENDED.asRuntimeException());
+            } catch (AccessRevokedException e) {
+                observer.onError(GrpcStatuses.ACCESS_REVOKED.asRuntimeException());
             } catch (RuntimeException failure) {
                 Status status = LockQueue.toStatus(failure);
                 if (status.getCode() != Status.Code.CANCELLED) {
@@ -255,6 +271,8 @@ public final class ElectionService {
                 }
             } catch (Error failure) {
                 observer.onError(GrpcStatuses.status(failure).asRuntimeException());
+            } finally {
+                removeAuthListener.run();
             }
         }
 
@@ -277,7 +295,9 @@ public final class ElectionService {
 
         private Leader sendCurrentLeader() {
             awaitReady();
+            StreamCaller authenticated = context.authenticateStream();
             RangeResult result = lockQueue.readHead(prefix);
+            caller = authenticated;
             lockQueue.limitToSession(wakeup);
             if (result.kvs().isEmpty()) {
                 return new Leader(new byte[0], result.revision());
@@ -336,6 +356,7 @@ public final class ElectionService {
         private WatchMessage awaitNextMessage(WatchStream stream) {
             while (true) {
                 wakeup.checkSession();
+                checkAccess();
                 WatchMessage message = stream.next();
                 if (message == null) {
                     wakeup.await();
@@ -351,9 +372,16 @@ public final class ElectionService {
             reserve(bytes);
             try {
                 awaitReady();
+                checkAccess();
                 observer.onNext(leader(revision, kv));
             } finally {
                 memory.release(bytes);
+            }
+        }
+
+        private void checkAccess() {
+            if (caller != null && !caller.mayRead(prefix, LockQueue.prefixEnd(prefix))) {
+                throw new AccessRevokedException();
             }
         }
 

@@ -21,6 +21,14 @@ public final class GrpcStatuses {
             Status.UNAVAILABLE.withDescription(
                     "etcdserver: the session has ended; authenticate again");
 
+    /**
+     * Closes a stream whose caller has lost access. On this code, etcd's clients resume the watches
+     * that are still permitted, and get the usual error for the others.
+     */
+    public static final Status ACCESS_REVOKED =
+            Status.UNAVAILABLE.withDescription(
+                    "etcdserver: the user or its permissions have changed; authenticate again");
+
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v3");
     private static final Map<EtcdError, Status> STATUSES = buildStatuses();
 

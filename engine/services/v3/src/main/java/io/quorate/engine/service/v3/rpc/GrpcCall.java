@@ -86,6 +86,7 @@ final class GrpcCall<ReqT, RespT> extends SimpleForwardingServerCall<ReqT, RespT
         EtcdError error = server.preconditions().check(isUnary, headers);
         boolean isSubscription = !isUnary && LeaderMonitor.isSubscription(rpc.method);
         boolean requiresLeader = !isUnary && Preconditions.requiresLeader(headers);
+        if (requiresLeader) context.requireLeader();
         if ((isSubscription || error == EtcdError.NO_LEADER)
                 && server.leaderMonitor().isRefusingClients()) {
             error = isUnary ? EtcdError.REFUSED : EtcdError.OUT_OF_SPACE;

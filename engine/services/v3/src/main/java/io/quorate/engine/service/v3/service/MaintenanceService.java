@@ -273,7 +273,8 @@ public final class MaintenanceService {
             SnapshotRequest request,
             ServerCallStreamObserver<SnapshotResponse> stream,
             RequestContext context) {
-        SnapshotSender.start(maintenance.storage(), stream, snapshotDuration, snapshotLimits);
+        SnapshotSender.start(
+                maintenance.storage(), kv, context, stream, snapshotDuration, snapshotLimits);
     }
 
     /** Transfers the leadership. As in etcd, the response has no header. */

@@ -43,8 +43,7 @@ final class RangeStreamSender implements Runnable {
     /**
      * Starts sending.
      *
-     * @param check runs before the stream completes, and throws if the client is no longer
-     *     authorized
+     * @param check runs before each chunk, and throws if the client is no longer authorized
      */
     void begin(RangeStream range, Runnable check) {
         chunks = range;
@@ -68,9 +67,9 @@ final class RangeStreamSender implements Runnable {
     }
 
     private void sendChunk(RangeStream range) {
+        authorizationCheck.run();
         metrics.timeChunk(() -> streamer.chunk(range.next(), isCancelled)).sendTo(observer);
         if (!range.hasNext()) {
-            authorizationCheck.run();
             chunks = null;
             observer.onCompleted();
         }

@@ -3,18 +3,25 @@ package io.quorate.engine.service.v3.service;
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
+import com.google.protobuf.UnknownFieldSet;
+
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.PlatformThreadPool;
+import io.quorate.api.common.SnapshotExtensions;
 import io.quorate.api.metrics.Histogram;
 import io.quorate.api.proto.SnapshotResponse;
 import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.formats.bbolt.BoltWriter;
 import io.quorate.engine.formats.bbolt.SnapshotExporter;
+import io.quorate.engine.node.Kv;
+import io.quorate.engine.service.pipeline.RequestContext;
+import io.quorate.engine.service.pipeline.StreamCaller;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.state.StorageReader;
+import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.spi.storage.ReadView;
 
@@ -26,6 +33,7 @@ import java.io.OutputStream;
 import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
@@ -44,6 +52,9 @@ final class SnapshotSender extends OutputStream {
     private static final int BLOB_BYTES = 32 << 10;
     private static final int MAX_CONCURRENT_SNAPSHOTS = 2;
     private static final long POLL_MILLIS = 500;
+
+    /** How long a client that does not require a leader waits for the member to catch up. */
+    private static final long CATCH_UP_SECONDS = 2;
 
     /**
      * The limits that the senders of one member share.
@@ -73,6 +84,9 @@ final class SnapshotSender extends OutputStream {
     }
 
     private final StorageReader storage;
+    private final Kv kv;
+    private final StreamCaller caller;
+    private final boolean requiresQuorum;
     private final ServerCallStreamObserver<SnapshotResponse> observer;
     private final Histogram durationHistogram;
     private final Limits limits;
@@ -83,6 +97,7 @@ final class SnapshotSender extends OutputStream {
     private volatile @Nullable Thread sendingThread;
 
     private String storageVersion = "";
+    private UnknownFieldSet extensions = UnknownFieldSet.getDefaultInstance();
     private long remainingBytes;
 
     /** Empty until this sender has a permit. */
@@ -92,10 +107,15 @@ final class SnapshotSender extends OutputStream {
 
     private SnapshotSender(
             StorageReader storage,
+            Kv kv,
+            RequestContext context,
             ServerCallStreamObserver<SnapshotResponse> observer,
             Histogram durationHistogram,
             Limits limits) {
         this.storage = storage;
+        this.kv = kv;
+        this.caller = context.authenticateStream();
+        this.requiresQuorum = context.requiresLeader();
         this.durationHistogram = durationHistogram;
         this.observer = observer;
         this.limits = limits;
@@ -108,10 +128,13 @@ final class SnapshotSender extends OutputStream {
      */
     static void start(
             StorageReader storage,
+            Kv kv,
+            RequestContext context,
             ServerCallStreamObserver<SnapshotResponse> observer,
             Histogram durationHistogram,
             Limits limits) {
-        SnapshotSender sender = new SnapshotSender(storage, observer, durationHistogram, limits);
+        SnapshotSender sender =
+                new SnapshotSender(storage, kv, context, observer, durationHistogram, limits);
         observer.setOnCancelHandler(sender::awaitEnd);
         observer.setOnReadyHandler(sender::wakeUp);
         sender.thread.start();
@@ -131,6 +154,7 @@ final class SnapshotSender extends OutputStream {
 
     private void run() {
         try {
+            catchUp();
             acquirePermit();
             try {
                 limits.threads.call(() -> {
@@ -161,6 +185,28 @@ final class SnapshotSender extends OutputStream {
         } catch (IOException | RuntimeException | Error failure) {
             observer.onError(GrpcStatuses.status(failure).asRuntimeException());
         }
+    }
+
+    /**
+     * Waits until the state has every acknowledged write. Without a quorum, a snapshot may be all
+     * that can be saved, so it is marked as stale unless the client requires a leader.
+     */
+    private void catchUp() {
+        CompletableFuture<Void> barrier = kv.readBarrier();
+        if (requiresQuorum) {
+            RequestContext.await(barrier);
+            return;
+        }
+        boolean isCurrent =
+                barrier.handle((done, thrown) -> thrown == null)
+                        .completeOnTimeout(false, CATCH_UP_SECONDS, TimeUnit.SECONDS)
+                        .join();
+        if (isCurrent) return;
+        LOG.log(WARNING, "no quorum confirmed the state; the database snapshot may be stale");
+        extensions =
+                UnknownFieldSet.newBuilder()
+                        .mergeVarintField(SnapshotExtensions.STALE_FIELD, 1)
+                        .build();
     }
 
     private void acquirePermit() throws IOException {
@@ -234,11 +280,13 @@ final class SnapshotSender extends OutputStream {
 
     private void send(byte[] bytes) throws IOException {
         awaitReady();
+        if (!caller.isRoot()) throw EtcdError.PERMISSION_DENIED.exception();
         observer.onNext(
                 SnapshotResponse.newBuilder()
                         .setRemainingBytes(remainingBytes)
                         .setBlob(ZeroCopyBytes.of(bytes))
                         .setVersion(storageVersion)
+                        .setUnknownFields(extensions)
                         .build());
     }
 

@@ -1,5 +1,8 @@
 package io.quorate.engine.service.v3.watch;
 
+import static java.util.Objects.requireNonNull;
+
+import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 
 import io.grpc.Metadata;
@@ -15,6 +18,7 @@ import io.quorate.api.proto.WatchRequest;
 import io.quorate.api.proto.WatchResponse;
 import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.engine.service.pipeline.ShutdownPhase;
+import io.quorate.engine.service.pipeline.StreamCaller;
 import io.quorate.engine.service.policy.AuditTargets;
 import io.quorate.engine.service.tracing.RequestTrace;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
@@ -49,14 +53,11 @@ import java.util.concurrent.ScheduledFuture;
  * ({@link SendBatch}).
  *
  * <p>As in etcd, a client that half-closes still receives events. The call ends when the client
- * cancels it, the connection closes, the server stops or the session of an external user ends.
+ * cancels it, the connection closes, the server stops, the caller loses access to a watched range,
+ * or the session of an external user ends.
  */
 final class WatchCall extends ServerCall.Listener<WatchRequest> {
     private static final byte[] MIN_KEY = {0};
-    private static final UnknownFieldSet SESSION_BOUND =
-            UnknownFieldSet.newBuilder()
-                    .mergeVarintField(WatchExtensions.SESSION_BOUND_FIELD, 1)
-                    .build();
 
     private final WatchService service;
     private final ServerCall<WatchRequest, StreamedResponse> call;
@@ -70,6 +71,11 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
     /** Closes the call; null until an external user has created a watch. */
     private volatile @Nullable ScheduledFuture<?> sessionTimer;
 
+    /** Null until a watch has passed the permission check. */
+    private volatile @Nullable StreamCaller streamCaller;
+
+    private final Runnable removeAuthListener;
+    private volatile boolean authChanged;
     private volatile boolean readsPaused;
     private volatile boolean progressDue;
 
@@ -98,6 +104,11 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
                         this::send,
                         failure -> requestClose(GrpcStatuses.status(failure)));
         this.stream = watches.open(sendTask::schedule);
+        this.removeAuthListener =
+                context.onAuthChange(() -> {
+                    authChanged = true;
+                    sendTask.schedule();
+                });
         service.onCallStarted();
         call.request(1);
         context.onShutdown(
@@ -135,9 +146,10 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
         // A negative revision is rejected for every caller, so it needs no permission check.
         if (query.startRevision() >= 0) {
             try {
-                byte[] key = query.key().length == 0 ? MIN_KEY : query.key();
-                Caller caller = context.authenticate();
-                context.authState().requireRead(caller, key, query.rangeEnd());
+                StreamCaller authenticated = context.authenticateStream();
+                Caller caller = authenticated.caller();
+                context.authState().requireRead(caller, keyOf(query), query.rangeEnd());
+                if (streamCaller == null) streamCaller = authenticated;
                 if (sessionTimer == null) {
                     context.remainingSession(caller).ifPresent(this::closeAfter);
                 }
@@ -155,6 +167,18 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
         }
         audit(request, Status.OK);
         stream.create(request.getWatchId(), query);
+    }
+
+    private static byte[] keyOf(WatchQuery query) {
+        return query.key().length == 0 ? MIN_KEY : query.key();
+    }
+
+    /** Closes the call, and returns false, unless the caller may still read a watch's range. */
+    private boolean checkAccess(WatchQuery query) {
+        StreamCaller current = streamCaller;
+        if (current != null && current.mayRead(keyOf(query), query.rangeEnd())) return true;
+        requestClose(GrpcStatuses.ACCESS_REVOKED);
+        return false;
     }
 
     private void audit(WatchCreateRequest request, Status status) {
@@ -247,6 +271,10 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
 
     private void sendPending() {
         try {
+            if (authChanged) {
+                authChanged = false;
+                if (!stream.queries().stream().allMatch(this::checkAccess)) return;
+            }
             if (progressDue && call.isReady() && !stream.isBacklogged()) {
                 progressDue = false;
                 requestProgressForIdleWatches();
@@ -269,6 +297,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
     private void finish() {
         finished = true;
         stream.close();
+        removeAuthListener.run();
         service.onCallFinished();
         if (progressTimer != null) {
             progressTimer.cancel(false);
@@ -285,13 +314,14 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
         long startNanos = System.nanoTime();
         switch (message) {
             case WatchMessage.Created created -> {
+                if (!checkAccess(created.query())) return;
                 if (created.query().progressNotify()) {
                     startProgressTimer();
                     idleByWatchId.put(created.watchId(), true);
                 }
                 WatchResponse.Builder fields =
                         WatchResponse.newBuilder().setWatchId(created.watchId()).setCreated(true);
-                if (sessionTimer != null) fields.setUnknownFields(SESSION_BOUND);
+                fields.setUnknownFields(callerFields());
                 sendControl(created.revision(), fields, startNanos);
             }
             case WatchMessage.Rejected(var revision, var reason) ->
@@ -328,6 +358,19 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
         }
     }
 
+    /** Tells a proxy which clients may share a watch of this stream. */
+    private UnknownFieldSet callerFields() {
+        var fields = UnknownFieldSet.newBuilder();
+        String user = requireNonNull(streamCaller).caller().user();
+        if (sessionTimer != null) {
+            fields.mergeVarintField(WatchExtensions.SESSION_BOUND_FIELD, 1);
+        } else if (!user.isEmpty()) {
+            fields.mergeLengthDelimitedField(
+                    WatchExtensions.USER_FIELD, ByteString.copyFromUtf8(user));
+        }
+        return fields.build();
+    }
+
     private void sendControl(long revision, WatchResponse.Builder fields, long startNanos) {
         fields.setHeader(service.responses.header(revision));
         sendResponse(StreamedResponse.of(revision, fields.build()));
@@ -342,6 +385,8 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
                         .build();
         long maxBytes = message.query().fragment() ? service.maxFragmentBytes : Long.MAX_VALUE;
         try (EventCursor events = message.events()) {
+            // A change of permissions is applied before any later write, so no such write is sent.
+            if (!checkAccess(message.query())) return;
             EventsField field;
             do {
                 field = new EventsField(events, head.getSerializedSize(), maxBytes, fairYield);

@@ -1,0 +1,67 @@
+package io.quorate.engine.service.pipeline;
+
+import io.quorate.engine.node.Auth;
+import io.quorate.engine.state.auth.AuthState;
+import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.EtcdException;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.Arrays;
+import java.util.function.BiConsumer;
+
+/**
+ * The caller of an established stream, whose access is checked again before each message.
+ * Thread-safe; no method blocks.
+ *
+ * <p>The checks use the current users and roles, but not the token, because etcd's clients rely on
+ * a stream outliving its token. They fail once the user has been deleted or has another password.
+ */
+public final class StreamCaller {
+    private final Auth auth;
+    private final Caller caller;
+    private final byte @Nullable [] credential;
+
+    /**
+     * Creates the caller.
+     *
+     * @param state the state in which the caller was authenticated
+     */
+    StreamCaller(Auth auth, AuthState state, Caller caller) {
+        this.auth = auth;
+        this.caller = caller;
+        this.credential = state.credentialOf(caller.user());
+    }
+
+    /** Returns the caller as it was authenticated when the stream began. */
+    public Caller caller() {
+        return caller;
+    }
+
+    /** Returns whether the caller may still read all keys of a range. */
+    public boolean mayRead(byte[] key, byte[] rangeEnd) {
+        return passes((state, current) -> state.requireRead(current, key, rangeEnd));
+    }
+
+    /** Returns whether the caller still has the role root, or needs none. */
+    public boolean isRoot() {
+        return passes(AuthState::requireRoot);
+    }
+
+    private boolean passes(BiConsumer<AuthState, Caller> check) {
+        AuthState state = auth.state();
+        if (!state.enabled()) return true;
+        if (!caller.isExternal()
+                && (credential == null
+                        || !Arrays.equals(credential, state.credentialOf(caller.user())))) {
+            return false;
+        }
+        try {
+            check.accept(
+                    state, new Caller(caller.user(), state.revision(), caller.externalRoles()));
+            return true;
+        } catch (EtcdException denied) {
+            return false;
+        }
+    }
+}
