@@ -355,9 +355,9 @@ await_backup() {
   await is_backed_up
 }
 
-# A restore raises the revision by a billion. Of the earlier writes, those in $WORK/kept must have survived.
+# A restore raises the revision to the clock in microseconds. Of the earlier writes, those in $WORK/kept must have survived.
 assert_restored() {
-  restored_above=$(($1 + 500000000))
+  restored_above=$(($1 + 1000000))
   has_new_writes() { [ "$(acknowledged_writes | tail -1 | cut -d' ' -f2)" -gt "$restored_above" ]; }
   await has_new_writes
   assert_no_write_lost 3

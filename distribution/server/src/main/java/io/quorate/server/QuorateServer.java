@@ -320,26 +320,40 @@ public final class QuorateServer implements AutoCloseable {
          *
          * <p>The result is a member of a new cluster. Its members are those of {@code
          * initial-cluster}, or the desired voters of automatic membership. Restore each of them
-         * with this method, the same snapshot and the same recovery time. Members that were
-         * restored differently get different cluster IDs, and refuse each other.
+         * from the same snapshot. Members that were restored from different data get different
+         * cluster IDs, and refuse each other.
+         *
+         * <p>The cluster starts at a revision above all that the old cluster had, so fencing tokens
+         * keep rising. Its history is compacted, and its restored leases cannot be renewed.
          *
          * @param snapshot a file from {@link io.quorate.api.client.MaintenanceClient#saveSnapshot}
          *     or {@code etcdctl snapshot save}
-         * @param recoveryTime a time after the old cluster has stopped, and within the last day.
-         *     Choose it once for all members, and choose a later one for each new recovery. In
-         *     microseconds since 1970, it becomes the revision of the new cluster. Fencing tokens
-         *     therefore keep rising, whichever snapshot is restored
-         * @throws IllegalArgumentException if a flag or the recovery time is invalid
+         * @throws IllegalArgumentException if a flag is invalid
          * @throws IllegalStateException if the data directory is not empty, the members are not
          *     known, the snapshot is missing or corrupt, or the data cannot be written. Existing
          *     data is never changed, and a failed restore can be repeated
          */
+        public void restore(Path snapshot) {
+            restoreWithTokenSuffix(snapshot, "");
+        }
+
+        /**
+         * Like {@link #restore(Path)}, but the IDs of the new cluster also depend on a time. They
+         * then differ from those of an earlier restore of the same snapshot, so automatic
+         * membership can replace a member that still has the data of that restore.
+         *
+         * @param recoveryTime identifies this recovery; the same for all members
+         */
         public void restore(Path snapshot, Instant recoveryTime) {
+            restoreWithTokenSuffix(
+                    snapshot, "-" + Objects.requireNonNull(recoveryTime, "recoveryTime"));
+        }
+
+        private void restoreWithTokenSuffix(Path snapshot, String tokenSuffix) {
             Objects.requireNonNull(snapshot, "snapshot");
-            Objects.requireNonNull(recoveryTime, "recoveryTime");
             try {
                 LibraryVersions.check();
-                EmbeddedRestore.run(loadConfig(), snapshot, recoveryTime);
+                EmbeddedRestore.run(loadConfig(), snapshot, tokenSuffix);
             } catch (ConfigException | StorageException e) {
                 throw new IllegalStateException(e.getMessage(), e);
             }

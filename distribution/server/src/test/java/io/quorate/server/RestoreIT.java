@@ -1,5 +1,6 @@
 package io.quorate.server;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -8,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.api.client.Client;
 import io.quorate.api.client.CompactedException;
 import io.quorate.api.client.FencedLock;
+import io.quorate.api.client.RequestFailedException;
 import io.quorate.api.proto.ResponseHeader;
 
 import org.junit.jupiter.api.Tag;
@@ -16,6 +18,8 @@ import org.junit.jupiter.api.Test;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
@@ -32,7 +36,7 @@ class RestoreIT extends MemberTestBase {
     void restoredClusterHasTheDataAndHigherRevisions() throws IOException {
         Path snapshot = snapshotOf("saved");
 
-        for (int index : List.of(0, 1)) clusterMember(index).restore(snapshot, now);
+        for (int index : List.of(0, 1)) clusterMember(index).restore(snapshot);
         start(clusterMember(0));
         QuorateServer server = start(clusterMember(1));
 
@@ -46,19 +50,44 @@ class RestoreIT extends MemberTestBase {
 
     @Test
     @Tag("ci")
-    void eachRecoveryHasNewClusterIdAndHigherRevision() throws IOException {
+    void eachRestoreHasAHigherRevisionWhateverTheRecoveryTime() throws IOException {
         Path older = snapshotOf("older");
         Path newer = snapshotOf("newer");
+        ResponseHeader first = restoredHeader(newer, now);
+        ResponseHeader sameTime = restoredHeader(newer, now);
+        ResponseHeader earlierTime = restoredHeader(newer, now.minus(Duration.ofDays(2)));
+        ResponseHeader otherSnapshot = restoredHeader(older, now);
 
-        ResponseHeader first = restoredHeader(newer, now.minusSeconds(1));
+        assertTrue(sameTime.getRevision() > first.getRevision());
+        assertTrue(earlierTime.getRevision() > sameTime.getRevision());
+        assertTrue(otherSnapshot.getRevision() > earlierTime.getRevision());
+        assertEquals(first.getClusterId(), sameTime.getClusterId());
+        assertNotEquals(first.getClusterId(), earlierTime.getClusterId());
+        assertNotEquals(first.getClusterId(), otherSnapshot.getClusterId());
+    }
 
-        assertEquals(first, restoredHeader(newer, now.minusSeconds(1)));
-        assertNotEquals(
-                first.getClusterId(), restoredHeader(older, now.minusSeconds(1)).getClusterId());
-        for (Path snapshot : List.of(older, newer)) {
-            ResponseHeader second = restoredHeader(snapshot, now);
-            assertNotEquals(first.getClusterId(), second.getClusterId());
-            assertEquals(first.getRevision() + 1_000_000, second.getRevision());
+    @Test
+    @Tag("ci")
+    void snapshotWithoutAQuorumFailsAndKeepsThePrivateFile() throws IOException {
+        Path file = directory.resolve("backup.db");
+        QuorateServer other = start(clusterMember(0));
+        QuorateServer server = start(clusterMember(1));
+        put(server, "saved");
+        try (Client client =
+                server.client(CLIENT.toBuilder().retryTimeout(Duration.ofMillis(1)).build())) {
+            client.maintenance().saveSnapshot(file);
+            byte[] saved = Files.readAllBytes(file);
+            other.closeWithoutLeadershipTransfer();
+
+            assertThrows(
+                    RequestFailedException.class, () -> client.maintenance().saveSnapshot(file));
+            assertArrayEquals(saved, Files.readAllBytes(file));
+        }
+        var view = Files.getFileAttributeView(file, PosixFileAttributeView.class);
+        if (view != null) {
+            assertEquals(
+                    "rw-------",
+                    PosixFilePermissions.toString(view.readAttributes().permissions()));
         }
     }
 
@@ -79,14 +108,8 @@ class RestoreIT extends MemberTestBase {
         assertRefused("--initial-cluster", member(0).set("discovery-srv", "example.com"), snapshot);
         resize(1);
         assertRefused("not among the 1 desired", automaticMember(1), snapshot);
-        for (Instant time : List.of(now.minus(Duration.ofDays(2)), now.plusSeconds(3600))) {
-            assertFails(
-                    IllegalArgumentException.class,
-                    "recovery time",
-                    () -> member(0).restore(snapshot, time));
-        }
 
-        member(0).restore(snapshot, now);
+        member(0).restore(snapshot);
         QuorateServer server = start(member(0));
         put(server, "newer");
         assertRefused("move that directory", member(0), snapshot);
@@ -94,7 +117,7 @@ class RestoreIT extends MemberTestBase {
     }
 
     private void assertRefused(String text, QuorateServer.Builder builder, Path snapshot) {
-        assertFails(IllegalStateException.class, text, () -> builder.restore(snapshot, now));
+        assertFails(IllegalStateException.class, text, () -> builder.restore(snapshot));
     }
 
     /** Returns a snapshot with a value, of a cluster that has then gone on. */

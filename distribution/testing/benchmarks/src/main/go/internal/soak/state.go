@@ -72,7 +72,7 @@ func (s *store) checkBackup(final state) {
 	backupMatches.require(err)
 
 	server := cluster.New(s.clusterConfig(), 0).Add("restored")
-	_, err = process.Run(etcdutl, "backups", "restore", s.backupURL(),
+	_, err = process.Run(etcdutl, "backups", "restore", s.backupURL(), "--bump-revision=0",
 		"--data-dir", server.DataDir(), "--name", server.Name,
 		"--initial-advertise-peer-urls", server.PeerURL, "--initial-cluster", server.Name+"="+server.PeerURL)
 	if err != nil {

@@ -56,7 +56,7 @@ public final class FencedLock implements AutoCloseable {
     /**
      * Returns a positive number that is greater than that of every earlier holder. Send it with
      * each write to another system, which must reject a token below the highest that it has seen.
-     * It is the create revision of the lock's key, so a restore from a backup can lower it.
+     * It is the create revision of the lock's key. A restore with etcd's tool can lower it.
      */
     public long fencingToken() {
         return entry.createRevision();

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /** The {@code snapshot status} and {@code snapshot restore} commands. */
 final class SnapshotCommands {
@@ -104,7 +105,7 @@ final class SnapshotCommands {
                         BUMP_REVISION,
                         FlagType.UINT,
                         "0",
-                        "How much to increase the latest revision after restore"),
+                        "How much to increase the latest revision after restore. 0 keeps the revision and the history. If unset, the revision rises above all that the cluster has had"),
                 Flag.bool(
                         MARK_COMPACTED,
                         "Mark the latest revision after restore as the point of scheduled"
@@ -165,7 +166,7 @@ final class SnapshotCommands {
         String name = stringFlag(flags, NAME);
         String dataDir = stringFlag(flags, DATA_DIR);
         return new RestoredMember(
-                revisionBump,
+                flags.isSet(BUMP_REVISION) ? OptionalLong.of(revisionBump) : OptionalLong.empty(),
                 name,
                 stringFlag(flags, PEER_URLS),
                 stringFlag(flags, INITIAL_CLUSTER),

@@ -67,6 +67,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.stream.Stream;
 
@@ -517,7 +518,7 @@ class BackupsCommandsTest {
                         "file", "file", settings, Optional.empty(), List.of(), "encryption");
         var member =
                 new RestoredMember(
-                        0,
+                        OptionalLong.of(0),
                         "default",
                         SnapshotRestore.DEFAULT_PEER_URL,
                         SnapshotRestore.DEFAULT_CLUSTER,

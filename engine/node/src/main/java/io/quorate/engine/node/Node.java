@@ -148,6 +148,7 @@ public final class Node implements AutoCloseable {
         components.publisher.tick();
         components.negotiator.tick();
         components.versionMonitor.tick();
+        components.restoreCompleter.tick();
         components.admission.tick();
         components.diskMonitor.tick(
                 components.raftState.applied().index(), components.applyLoop::retryCommit);
@@ -296,11 +297,15 @@ public final class Node implements AutoCloseable {
 
     /**
      * Returns a future that completes when this member has published its attributes and knows the
-     * cluster version. This is when etcd starts serving clients. Fails with STOPPED if the member
-     * stops first.
+     * cluster version. This is when etcd starts serving clients. A restored cluster also raises its
+     * revision first. Fails with STOPPED if the member stops first.
      */
     public CompletableFuture<Void> ready() {
-        return components.publisher.ready().thenCompose(_ -> components.negotiator.whenSettled());
+        return components
+                .publisher
+                .ready()
+                .thenCompose(_ -> components.negotiator.whenSettled())
+                .thenCompose(_ -> components.restoreCompleter.whenCompleted());
     }
 
     private String clusterVersion() {
@@ -345,6 +350,7 @@ public final class Node implements AutoCloseable {
         components.authentication.close();
         components.publisher.stop();
         components.negotiator.stop();
+        components.restoreCompleter.stop();
         components.leases.stop();
         components.peerClient.close();
     }

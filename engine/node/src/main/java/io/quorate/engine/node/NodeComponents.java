@@ -49,6 +49,7 @@ import io.quorate.engine.node.membership.LearnerPromoter;
 import io.quorate.engine.node.membership.MemberPublisher;
 import io.quorate.engine.node.membership.PeerVersionClient;
 import io.quorate.engine.node.membership.ReconfigValidator;
+import io.quorate.engine.node.membership.RestoreCompleter;
 import io.quorate.engine.node.membership.WitnessClient;
 import io.quorate.engine.node.metrics.AppendStatistics;
 import io.quorate.engine.node.metrics.MemoryMetrics;
@@ -170,6 +171,7 @@ final class NodeComponents {
     final MemberPublisher publisher;
     final ProtocolNegotiator negotiator;
     final ClusterVersionMonitor versionMonitor;
+    final RestoreCompleter restoreCompleter;
     final V2KeyExpirer v2Expirer;
     final Lessor lessor;
     final LeaseManager leases;
@@ -235,10 +237,12 @@ final class NodeComponents {
         var etcdApplySettings =
                 new EtcdApplySettings(config.minLeaseTtl(), config.get(MAX_LEARNERS));
 
-        if (config.get(FORCE_NEW_CLUSTER)
-                && !FirstStartValidator.isFirstStart(log, state.applied())) {
+        boolean forced = config.get(FORCE_NEW_CLUSTER);
+        if (forced && !FirstStartValidator.isFirstStart(log, state.applied())) {
+            ForceNewCluster.rejectLeftoverFlag(cluster.forcedStartStore(), log, state);
             forceNewCluster(etcdApplySettings);
         }
+        ForceNewCluster.recordFlag(cluster.forcedStartStore(), forced);
         var bootstrap = Bootstrap.of(config, cluster, log, state);
         writer.setEtcdSettings(etcdApplySettings);
         this.identity = bootstrap.identity();
@@ -332,11 +336,17 @@ final class NodeComponents {
         this.versionMonitor =
                 new ClusterVersionMonitor(
                         state,
-                        () -> raftState.isLeader() && state.applied().term() == raftState.term(),
+                        this::isCaughtUpLeader,
                         shutdown::isStopping,
                         command -> proposer.propose(command, raftState.term()),
                         negotiator::nextVersion,
                         versionClient::fetchLowestVersion);
+        this.restoreCompleter =
+                new RestoreCompleter(
+                        state,
+                        runtime.wallClock(),
+                        () -> isCaughtUpLeader() && negotiator.nextVersion().isEmpty(),
+                        command -> proposer.propose(command, raftState.term()));
         this.v2Expirer =
                 new V2KeyExpirer(
                         state.v2Store(),
@@ -428,11 +438,18 @@ final class NodeComponents {
                         nanoTime);
     }
 
+    private boolean isCaughtUpLeader() {
+        return raftState.isLeader() && state.applied().term() == raftState.term();
+    }
+
     /** Applies the removals before any component can contact a former peer or the witness. */
     private void forceNewCluster(EtcdApplySettings settings) {
-        ForceNewCluster.appendRemovals(log, state);
+        ForceNewCluster.appendRemovals(log, state, runtime.wallClock().instant());
         writer.setEtcdSettings(settings);
         LogReplayer.replay(log, writer, _ -> true);
+        // This member may be a copy. Without the entries that it shares with its original, neither
+        // it nor a later member can take the original's backup history for its own (ADR 39).
+        log.reset(state.applied().index(), state.applied().term());
     }
 
     /** Starts automatic compaction and the periodic corruption checks. */

@@ -3,9 +3,11 @@ package io.quorate.engine.node;
 import static io.quorate.engine.node.testing.TestMember.await;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.backend.file.FileStorageProvider;
 import io.quorate.engine.node.TestCluster.Replica;
+import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.testing.CapturedLog;
@@ -36,6 +38,8 @@ final class ForceNewClusterTest {
             cluster.awaitReady();
             Replica survivor = cluster.replicas.get("b");
             await(survivor.put("key", "value"));
+            await(survivor.node.kv().propose(new Command.LeaseGrant(7, 600)));
+            long revision = survivor.node.state().revision();
             long id = survivor.id();
             long clusterId = survivor.node.cluster().clusterId();
             List.copyOf(cluster.replicas.values()).forEach(Replica::close);
@@ -45,6 +49,9 @@ final class ForceNewClusterTest {
             await(forcedReplica.node.ready());
             assertEquals("value", forcedReplica.get("key"));
             assertEquals(id, forcedReplica.id());
+            // The other voters may have gone on without this member.
+            assertTrue(forcedReplica.node.state().revision() > revision + 1_000_000_000);
+            assertEquals(0, await(forcedReplica.node.leases().renew(7)));
             assertEquals(clusterId, forcedReplica.node.cluster().clusterId());
             assertEquals(
                     List.of(id),

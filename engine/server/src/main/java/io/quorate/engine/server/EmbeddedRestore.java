@@ -11,7 +11,6 @@ import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.engine.formats.bbolt.BoltFile;
-import io.quorate.engine.formats.bbolt.SnapshotStatus;
 import io.quorate.engine.server.automation.AutomationConfig;
 import io.quorate.engine.server.bootstrap.MembershipDiscovery;
 import io.quorate.engine.server.config.DiscoverySelection;
@@ -28,32 +27,15 @@ import io.quorate.spi.storage.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/**
- * Runs a {@link SnapshotRestore} for the member that a configuration describes.
- *
- * <p>The members are restored separately, but need the same cluster ID and the same revision. Both
- * must also differ from those of any earlier restore, which the snapshot cannot know. So the caller
- * supplies a recovery time. The revision is that time in microseconds since 1970, and therefore
- * rises from one restore to the next. The ID depends on that time and on the snapshot, so that
- * members that were restored differently refuse each other instead of diverging.
- */
+/** Runs a {@link SnapshotRestore} for the member that a configuration describes. */
 public final class EmbeddedRestore {
     private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
-
-    /** An older recovery time is probably that of an earlier restore. */
-    private static final Duration MAX_AGE = Duration.ofDays(1);
-
-    /** A later recovery time would make the revision go back at a restore before that time. */
-    private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(5);
 
     /** The members of the new cluster with their peer URLs, and which of them is restored. */
     private record Members(Map<String, List<String>> peerUrls, String localName) {
@@ -64,53 +46,33 @@ public final class EmbeddedRestore {
         }
     }
 
-    /** The SHA-256 digest and the latest revision of a snapshot. */
-    private record Source(String digest, long revision) {}
-
     private EmbeddedRestore() {}
 
     /**
      * Creates the data directory, and blocks until it is durable.
      *
-     * @throws IllegalArgumentException if the recovery time is not within the last day
+     * @param tokenSuffix is appended to the cluster token, and so changes the IDs
      * @throws ConfigException if the members are unknown, or the file or a directory is unsuitable
      * @throws StorageException if the file is corrupt, or a store cannot be written
      */
-    public static void run(ServerConfig config, Path snapshot, Instant recoveryTime) {
-        Instant now = Instant.now();
-        if (recoveryTime.isBefore(now.minus(MAX_AGE))
-                || recoveryTime.isAfter(now.plus(MAX_CLOCK_SKEW))) {
-            throw new IllegalArgumentException(
-                    "the recovery time %s is in the future, or more than a day ago; use the time at which this recovery began, such as %s, on all members"
-                            .formatted(recoveryTime, now.truncatedTo(ChronoUnit.SECONDS)));
-        }
-        long revision = ChronoUnit.MICROS.between(Instant.EPOCH, recoveryTime);
+    public static void run(ServerConfig config, Path snapshot, String tokenSuffix) {
         try (MemberScope scope = ResourceLimits.scopeOf(config)) {
-            var _ = scope.start(() -> restore(config, snapshot, revision));
+            var _ = scope.start(() -> restore(config, snapshot, tokenSuffix));
         }
     }
 
-    private static RestoredMember restore(ServerConfig config, Path snapshot, long revision) {
+    private static RestoredMember restore(ServerConfig config, Path snapshot, String tokenSuffix) {
         Members members = membersOf(config, PluginRegistry.load(config.get(PLUGINS_DIR)));
         requireNoData(config);
         try {
-            Source source = inspect(snapshot);
-            if (source.revision >= revision) {
-                throw new ConfigException(
-                        "the revision of %s, %d, is not below the recovery time in microseconds; check the clock, and use a later time"
-                                .formatted(snapshot, source.revision));
-            }
+            requireSnapshot(snapshot);
             var member =
                     new RestoredMember(
-                            revision - source.revision,
+                            OptionalLong.empty(),
                             members.localName,
                             String.join(",", members.peerUrls.get(members.localName)),
                             members.initialCluster(),
-                            config.get(INITIAL_CLUSTER_TOKEN)
-                                    + "-"
-                                    + source.digest
-                                    + "-"
-                                    + revision,
+                            config.get(INITIAL_CLUSTER_TOKEN) + tokenSuffix,
                             config.dataDir(),
                             config.get(WAL_DIR),
                             config.storage());
@@ -136,11 +98,10 @@ public final class EmbeddedRestore {
                 });
     }
 
-    private static Source inspect(Path snapshot) throws IOException {
+    private static void requireSnapshot(Path snapshot) throws IOException {
         if (Files.isDirectory(snapshot) || Files.size(snapshot) == 0) throw notASnapshot(snapshot);
         try (BoltFile file = BoltFile.open(snapshot)) {
-            byte[] digest = file.storedDigest().orElseThrow(() -> notASnapshot(snapshot));
-            return new Source(HexFormat.of().formatHex(digest), SnapshotStatus.of(file).revision());
+            if (file.storedDigest().isEmpty()) throw notASnapshot(snapshot);
         }
     }
 

@@ -366,6 +366,7 @@ final class Startup {
                             cluster.existing,
                             isDurable() ? new IdentityFile(memberDir) : IdentityStore.NONE,
                             isDurable() ? IdentityFile.timeline(memberDir) : IdentityStore.NONE,
+                            isDurable() ? IdentityFile.forcedStart(memberDir) : IdentityStore.NONE,
                             mode.isAutomatic(),
                             witness.map(store ->
                                     new CheckedWitnessClient(

@@ -2,6 +2,7 @@ package io.quorate.engine.server;
 
 import static io.quorate.engine.node.settings.BackupSettings.BACKUP_SETTING;
 import static io.quorate.engine.node.settings.BackupSettings.BACKUP_URL;
+import static io.quorate.engine.node.settings.FeatureSettings.FORCE_NEW_CLUSTER;
 import static io.quorate.engine.node.settings.FeatureSettings.SNAPSHOT_CATCHUP_ENTRIES;
 import static io.quorate.engine.node.settings.MemberSettings.SNAPSHOT_COUNT;
 
@@ -15,6 +16,7 @@ import io.quorate.engine.backup.format.BackupReader;
 import io.quorate.engine.backup.format.LogPoint;
 import io.quorate.engine.backup.format.Segment;
 import io.quorate.engine.node.apply.Checkpointer;
+import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.BackupPlugins;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.spi.backup.BackupStore;
@@ -73,14 +75,41 @@ class ContinuousBackupIT extends ClusterTestBase {
         assertEquals(lastIndex, followLog(backups).index());
     }
 
+    /** Only the history that a member writes to is subject to its retention period. */
+    @Test
+    void forcedCopyDoesNotContinueTheHistoryOfItsOriginal() throws Exception {
+        reservePeerUrl("a");
+        Path backups = Files.createDirectory(directory.resolve("store"));
+        ServerConfig backedUp = withBackup(config("a", "a", false), backups);
+        try (LiveMember original = start(backedUp).awaitReady()) {
+            put(original, "key", "original");
+            awaitBackup(original);
+        }
+        // The copy reaches the backup store only after its forced start.
+        start(config("a", "a", false).with(FORCE_NEW_CLUSTER, true)).awaitReady().close();
+        LiveMember copy = start(backedUp).awaitReady();
+        put(copy, "key", "copy");
+        awaitBackup(copy);
+
+        try (BackupStore store = openStore(backups)) {
+            assertEquals(2, new Catalog(store).histories().size());
+        }
+    }
+
+    private static BackupStore openStore(Path backups) {
+        return BackupPlugins.openStore(
+                PluginRegistry.load(Optional.empty()), "file://" + backups, Map.of());
+    }
+
     private LiveMember startWithBackup(Path backups) throws Exception {
-        return start(
-                        config("a", "a", false)
-                                .with(SNAPSHOT_COUNT, 1)
-                                .with(SNAPSHOT_CATCHUP_ENTRIES, 0)
-                                .with(BACKUP_URL, "file://" + backups)
-                                .with(BACKUP_SETTING, "file.min-free-bytes=0"))
-                .awaitReady();
+        ServerConfig config =
+                config("a", "a", false).with(SNAPSHOT_COUNT, 1).with(SNAPSHOT_CATCHUP_ENTRIES, 0);
+        return start(withBackup(config, backups)).awaitReady();
+    }
+
+    private static ServerConfig withBackup(ServerConfig config, Path backups) {
+        return config.with(BACKUP_URL, "file://" + backups)
+                .with(BACKUP_SETTING, "file.min-free-bytes=0");
     }
 
     private static void awaitBackup(LiveMember server) throws Exception {
@@ -91,9 +120,7 @@ class ContinuousBackupIT extends ClusterTestBase {
 
     /** Asserts that there is one snapshot with an unbroken log, and returns its end. */
     private static LogPoint followLog(Path backups) throws IOException {
-        try (BackupStore store =
-                BackupPlugins.openStore(
-                        PluginRegistry.load(Optional.empty()), "file://" + backups, Map.of())) {
+        try (BackupStore store = openStore(backups)) {
             var catalog = new Catalog(store);
             var reader = new BackupReader(store, Optional.empty());
             assertEquals(1, catalog.histories().size());

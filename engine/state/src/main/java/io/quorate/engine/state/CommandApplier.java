@@ -51,6 +51,7 @@ final class CommandApplier {
             case Command.DeleteRange delete -> writer.apply(delete, budget);
             case Command.Txn txn -> writer.apply(txn, budget);
             case Command.Compact compact -> compact(compact);
+            case Command.CompleteRestore(long revision) -> completeRestore(revision, position);
             case Command.LeaseGrant grant -> writer.apply(grant);
             case Command.LeaseRevoke revoke -> writer.apply(revoke);
             case Command.LeaseCheckpoint checkpoint -> writer.apply(checkpoint);
@@ -158,6 +159,22 @@ final class CommandApplier {
                 .compactor()
                 .schedule(command.request().getRevision(), previousRevision, hash, writer.batch());
         return result;
+    }
+
+    private Result completeRestore(long revision, LogPosition position) {
+        WriteTxn writer = state.components.writer();
+        MetaStore meta = state.components.meta();
+        if (revision > writer.revision() || meta.get(MetaStore.RESTORE_PENDING_KEY) != null) {
+            writer.endRenewals();
+            writer.skipTo(Math.max(revision, writer.revision() + 1));
+            compact(new Command.Compact(writer.revision(), /* physical= */ false));
+            meta.remove(MetaStore.RESTORE_PENDING_KEY, writer.batch());
+        }
+        // etcd cannot apply this entry, so a peer that lacks it must get a snapshot.
+        if (state.protocol.isEtcdCompatible()) {
+            state.setProtocol(state.protocol.withSinceIndex(position.index()));
+        }
+        return doneResult();
     }
 
     private Result.Done doneResult() {

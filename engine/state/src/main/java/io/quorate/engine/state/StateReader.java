@@ -123,6 +123,11 @@ public class StateReader {
         return state.components.meta().get(name);
     }
 
+    /** Returns whether the state was restored, and awaits a {@link Command.CompleteRestore}. */
+    public boolean isRestorePending() {
+        return meta(MetaStore.RESTORE_PENDING_KEY) != null;
+    }
+
     /**
      * Returns the index that the v2 store had when auth was last enabled while v2 accounts existed,
      * or 0 if that never happened. While auth is enabled, v2 accounts that were written at or

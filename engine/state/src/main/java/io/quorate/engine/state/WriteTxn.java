@@ -181,6 +181,24 @@ final class WriteTxn {
         return new Result.Compact(revision);
     }
 
+    /** Makes all leases non-renewable. That is idempotent, so a part may be committed early. */
+    void endRenewals() {
+        for (Lease lease : leases.all()) {
+            leases.endRenewals(lease, batch);
+            if (uncommittedHeapBytes() >= SPILL_BYTES) commitAction.run();
+        }
+    }
+
+    /**
+     * Raises the revision without a change. The same command must compact at that revision, because
+     * no record stores it.
+     */
+    void skipTo(long newRevision) {
+        if (mustRollBack) rollBackPartialRevision();
+        revision = newRevision;
+        history.reset(revision);
+    }
+
     Result.LeaseGrant apply(Command.LeaseGrant grant) {
         Lease lease = leases.grant(grant.request(), batch);
         return new Result.LeaseGrant(revision, lease.id(), lease.ttl());

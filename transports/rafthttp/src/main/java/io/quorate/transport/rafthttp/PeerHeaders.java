@@ -76,7 +76,7 @@ final class PeerHeaders {
         if (!head.header(CLUSTER_ID_HEADER).equals(clusterIdHex(context))) {
             throw new PeerRejectedException(
                     RejectionReason.CLUSTER_ID_MISMATCH,
-                    "the peer belongs to cluster %s, but member %x to cluster %s; check the peer URLs and --initial-cluster-token of both, and whether one has the data directory of another cluster"
+                    "the peer belongs to cluster %s, but member %x to cluster %s; check the peer URLs and --initial-cluster-token of both, whether one has the data directory of another cluster, and whether both were restored from the same snapshot with the same --bump-revision"
                             .formatted(
                                     head.header(CLUSTER_ID_HEADER),
                                     context.localMemberId(),

@@ -79,7 +79,6 @@ final class BackupRunbookIT {
                     .withEnv("NAME", host.member().name())
                     .withEnv("PEER_URL", host.member().peerUrl())
                     .withEnv("CLUSTER", cluster)
-                    .withEnv("TOKEN", "restored")
                     .withEnv("PREFIX", PREFIX)
                     .withEnv("CERT", certificates.certificate("member"))
                     .withEnv("KEY", certificates.key("member"));
@@ -172,6 +171,7 @@ final class BackupRunbookIT {
 
     private void restoreClusterFromBackup(long revision) {
         long clusterId = read().getHeader().getClusterId();
+        long startMicros = System.currentTimeMillis() * 1000;
         follow(hosts, RECOVERY, "Stop the members");
         assertContains("LAST REVISION", follow(first, RECOVERY, "Find the restore point"));
         first.withEnv("TARGET", "--to-revision=" + revision);
@@ -185,7 +185,7 @@ final class BackupRunbookIT {
         startAndVerify(hosts);
         RangeResponse restored = read();
         assertEquals(ORDERS, restored.getCount());
-        assertEquals(revision + 1_000_000_000, restored.getHeader().getRevision());
+        assertTrue(restored.getHeader().getRevision() >= startMicros);
         assertNotEquals(clusterId, restored.getHeader().getClusterId());
     }
 

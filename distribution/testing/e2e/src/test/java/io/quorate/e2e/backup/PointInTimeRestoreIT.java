@@ -223,7 +223,12 @@ final class PointInTimeRestoreIT {
 
     private Member restoreToQuorate(String target) {
         Member member = members.create("restored", Binaries.quorate());
-        etcdutl("restore", target, "--storage-decorator=none", "--data-dir=" + member.dataDir());
+        etcdutl(
+                "restore",
+                target,
+                "--storage-decorator=none",
+                "--bump-revision=0",
+                "--data-dir=" + member.dataDir());
         member.start();
         return member;
     }
@@ -262,7 +267,7 @@ final class PointInTimeRestoreIT {
     private void restoreCluster(long revision) {
         for (Member member : cluster.members()) {
             List<String> flags = cluster.restoreFlags(member);
-            flags.addAll(List.of(ENCRYPT, "--to-revision=" + revision));
+            flags.addAll(List.of(ENCRYPT, "--to-revision=" + revision, "--bump-revision=0"));
             etcdutl("restore", flags.toArray(String[]::new));
         }
         cluster.restart();

@@ -212,6 +212,8 @@ final class RestoredClusterIT {
         command.addAll(
                 List.of("--initial-cluster", initialCluster, "--initial-cluster-token", token));
         command.addAll(List.of("--initial-advertise-peer-urls", member.peerUrl()));
+        // The revisions are compared with those of the old cluster.
+        command.add("--bump-revision=0");
         Map<String, String> environment = Map.of("JAVA_HOME", System.getProperty("java.home"));
         Exec.run(command, environment, "").output();
     }

@@ -371,6 +371,7 @@ final class FuzzCluster implements AutoCloseable {
                 "snapshot",
                 "restore",
                 file.toString(),
+                "--bump-revision=0",
                 "--name=m1",
                 "--data-dir=" + restoredMember.dataDir(),
                 "--initial-cluster=m1=" + restoredMember.peerUrl(),

@@ -10,6 +10,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.EtcdClient;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
@@ -36,6 +37,8 @@ class SnapshotIT {
     private static final Map<String, String> ENVIRONMENT =
             Map.of("JAVA_HOME", System.getProperty("java.home"), "QUORATE_JAVA_OPTS", "-Xmx256m");
     private static final Pattern HASH = Pattern.compile("\"hash\":(\\d+)");
+
+    private static final String KEEP_REVISION = "--bump-revision=0";
 
     @RegisterExtension final Members members = Members.perTest();
 
@@ -105,7 +108,7 @@ class SnapshotIT {
         etcd.stop();
 
         Member quorate = members.create("quorate", Binaries.quorate());
-        restore(Binaries.quorateEtcdutl(), file, quorate);
+        restore(Binaries.quorateEtcdutl(), file, quorate, KEEP_REVISION);
         assertTrue(
                 etcdutl(
                                 Binaries.quorateEtcdutl(),
@@ -147,7 +150,13 @@ class SnapshotIT {
             assertEquals("Deprecated: Use `etcdutl snapshot status` instead.\n\n", status.stderr());
         }
         Member quorate = members.create("quorate", Binaries.quorate());
-        restore(Binaries.quorateEtcdctl(), file, quorate, "--endpoints=unused:1", "--cacert=none");
+        restore(
+                Binaries.quorateEtcdctl(),
+                file,
+                quorate,
+                KEEP_REVISION,
+                "--endpoints=unused:1",
+                "--cacert=none");
         quorate.start();
         assertEquals(hash, kvHash(quorate));
 
@@ -155,6 +164,33 @@ class SnapshotIT {
         List<String> args = List.of("snapshot", "status", file.toString());
         assertEquals(1, run(Binaries.quorateEtcdctl(), args).exitCode());
         assertEquals(128, run(Binaries.quorateEtcdctl(), args.subList(0, 2)).exitCode());
+    }
+
+    @Test
+    void snapshotWithoutAQuorumIsSavedWithAWarning() {
+        Cluster cluster =
+                new Cluster(members, Binaries.quorate()).withMember("a").withMember("b").start();
+        String file = members.newDirectory("files").resolve("saved.db").toString();
+        List<String> save =
+                List.of(
+                        "--endpoints",
+                        cluster.member("a").endpoint(),
+                        "--dial-timeout=60s",
+                        "snapshot",
+                        "save",
+                        file);
+        cluster.await(() -> {
+            Exec.Result current = run(Binaries.quorateEtcdctl(), save);
+            return current.exitCode() == 0 && !current.stderr().contains("stale");
+        });
+        cluster.member("b").kill();
+
+        Exec.Result stale = run(Binaries.quorateEtcdctl(), save);
+        assertEquals(0, stale.exitCode(), stale::stderr);
+        assertTrue(
+                stale.stderr().contains("Warning: the member could not reach a quorum"),
+                stale::stderr);
+        etcdutl(Binaries.etcdutl37(), "snapshot", "status", file);
     }
 
     /** The database file of a stopped etcd has no trailing checksum. */
@@ -178,7 +214,7 @@ class SnapshotIT {
                 restoreResult.stderr());
         assertFalse(Files.exists(quorate.dataDir()));
 
-        restore(Binaries.quorateEtcdutl(), file, quorate, "--skip-hash-check");
+        restore(Binaries.quorateEtcdutl(), file, quorate, "--skip-hash-check", KEEP_REVISION);
         quorate.start();
         assertEquals(hash, kvHash(quorate));
     }
@@ -359,7 +395,12 @@ class SnapshotIT {
         runAndPrintThroughput(
                 "quorate: restore",
                 etcdSnapshot,
-                () -> restore(Binaries.quorateEtcdutl(), etcdSnapshot, restoredMember));
+                () ->
+                        restore(
+                                Binaries.quorateEtcdutl(),
+                                etcdSnapshot,
+                                restoredMember,
+                                KEEP_REVISION));
         restoredMember.start();
         assertEquals(hash, kvHash(restoredMember));
         assertEquals(expectedKeyCount, keyCount(restoredMember));

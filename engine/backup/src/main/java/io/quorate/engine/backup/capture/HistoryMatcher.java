@@ -23,7 +23,7 @@ import java.util.function.LongSupplier;
 /**
  * Finds the history that this member's log continues. Not thread-safe.
  *
- * <p>The cluster ID does not decide that: a restored cluster, a copy of a disk and a disk that was
+ * <p>The cluster ID does not decide that: a repeated restore, a copy of a disk and a disk that was
  * rolled back all keep it. Instead, the fingerprints in the newest object names are compared with
  * the log. A history is <em>foreign</em>, for good, if one of them differs or if the history has
  * entries that this cluster has not committed. If several histories match, all members choose the

@@ -9,8 +9,8 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * One line of Raft log in a backup store. A cluster that is restored or bootstrapped again keeps
- * its cluster ID, but gets a new history.
+ * One line of Raft log in a backup store. A cluster that is bootstrapped again keeps its cluster
+ * ID, but gets a new history.
  *
  * @param created when the history was started
  * @param clusterId the ID of the cluster, unsigned

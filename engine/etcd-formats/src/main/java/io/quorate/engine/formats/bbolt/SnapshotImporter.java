@@ -5,6 +5,7 @@ import io.quorate.engine.state.membership.MemberJson;
 import io.quorate.engine.state.model.Member;
 import io.quorate.engine.state.schema.KeyRecords;
 import io.quorate.engine.state.schema.Keyspaces;
+import io.quorate.engine.state.schema.MetaStore;
 import io.quorate.engine.v2store.V2RecordSink;
 import io.quorate.engine.v2store.V2Store;
 import io.quorate.spi.storage.Cursor;
@@ -18,7 +19,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -31,7 +31,7 @@ import java.util.regex.Pattern;
  * about the old cluster's log is dropped. The imported state is at cluster protocol version 0.
  */
 public final class SnapshotImporter {
-    private static final byte[] SCHEDULED_COMPACTION_KEY = utf8("scheduledCompactRev");
+    static final byte[] SCHEDULED_COMPACTION_KEY = utf8("scheduledCompactRev");
     private static final Pattern VERSION = Pattern.compile("(\\d{1,9})\\.(\\d{1,9})");
     private static final int[] NEWEST_RELEASE = {3, 7};
 
@@ -44,7 +44,7 @@ public final class SnapshotImporter {
 
     private final Function<Keyspace, Cursor> source;
     private final List<Member> members;
-    private final OptionalLong bumpedRevision;
+    private final RestoredRevision revision;
     private final Optional<V2Store> v2Store;
 
     /**
@@ -52,9 +52,7 @@ public final class SnapshotImporter {
      *
      * @param file the snapshot
      * @param members the members of the new cluster
-     * @param bumpedRevision if present, the new current revision, which must exceed all revisions
-     *     in the file. It is marked as compacted, so that watchers of the old cluster learn that
-     *     they have missed events
+     * @param revision the revision at which the new cluster starts
      * @param v2Store the v2 store if the file does not contain it, or empty to use the file's
      * @throws StorageException.IncompatibleFormatException if a newer etcd wrote the file, or it
      *     has buckets that etcd does not use
@@ -62,12 +60,12 @@ public final class SnapshotImporter {
     public SnapshotImporter(
             BoltFile file,
             List<Member> members,
-            OptionalLong bumpedRevision,
+            RestoredRevision revision,
             Optional<V2Store> v2Store) {
         this(
                 keyspace -> file.cursor(utf8(keyspace.name()), null, null),
                 members,
-                bumpedRevision,
+                revision,
                 v2Store);
         requireSupportedVersion(file);
         rejectUnknownBuckets(file);
@@ -77,22 +75,22 @@ public final class SnapshotImporter {
      * Creates an importer that reads a state store instead of a snapshot of it. The caller owns the
      * view, and must keep it open while the importer is in use.
      */
-    public SnapshotImporter(ReadView view, List<Member> members, OptionalLong bumpedRevision) {
+    public SnapshotImporter(ReadView view, List<Member> members, RestoredRevision revision) {
         this(
                 keyspace -> view.cursor(keyspace, null, null, false),
                 members,
-                bumpedRevision,
+                revision,
                 Optional.empty());
     }
 
     private SnapshotImporter(
             Function<Keyspace, Cursor> source,
             List<Member> members,
-            OptionalLong bumpedRevision,
+            RestoredRevision revision,
             Optional<V2Store> v2Store) {
         this.source = source;
         this.members = List.copyOf(members);
-        this.bumpedRevision = bumpedRevision;
+        this.revision = revision;
         this.v2Store = v2Store;
     }
 
@@ -129,7 +127,8 @@ public final class SnapshotImporter {
             Optional<V2Store> v2Store,
             SnapshotInstaller installer) {
         var importer =
-                new SnapshotImporter(file, List.of(), OptionalLong.empty(), Optional.empty());
+                new SnapshotImporter(
+                        file, List.of(), new RestoredRevision.Unchanged(), Optional.empty());
         for (Keyspace keyspace : Keyspaces.ALL) {
             if (v2Store.isPresent() && isV2(keyspace)) {
                 if (keyspace.equals(Keyspaces.V2_NODES)) {
@@ -209,9 +208,8 @@ public final class SnapshotImporter {
     private void importKeys(SnapshotInstaller installer) {
         copyBucket(Keyspaces.KEY, installer);
         // etcd bumps the revision in the same way, with an empty record.
-        if (bumpedRevision.isPresent()) {
-            installer.put(
-                    Keyspaces.KEY, KeyRecords.revisionKey(bumpedRevision.getAsLong()), new byte[0]);
+        if (revision instanceof RestoredRevision.Fixed(long bumped)) {
+            installer.put(Keyspaces.KEY, KeyRecords.revisionKey(bumped), new byte[0]);
         }
     }
 
@@ -224,8 +222,10 @@ public final class SnapshotImporter {
             }
         }
         meta.put(utf8(ClusterProtocol.META_KEY), ClusterProtocol.ETCD_COMPATIBLE.encode());
-        if (bumpedRevision.isPresent()) {
-            meta.put(SCHEDULED_COMPACTION_KEY, KeyRecords.revisionKey(bumpedRevision.getAsLong()));
+        if (revision instanceof RestoredRevision.Fixed(long bumped)) {
+            meta.put(SCHEDULED_COMPACTION_KEY, KeyRecords.revisionKey(bumped));
+        } else if (revision instanceof RestoredRevision.FromClock) {
+            meta.put(utf8(MetaStore.RESTORE_PENDING_KEY), new byte[] {1});
         }
         importInto(Keyspaces.META, meta, installer);
     }

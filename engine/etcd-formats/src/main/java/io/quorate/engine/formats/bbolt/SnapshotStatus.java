@@ -12,7 +12,8 @@ import java.util.zip.CRC32C;
  * The summary of a snapshot file that {@code etcdutl snapshot status} prints.
  *
  * @param hash the CRC-32C of all bucket names, each followed by the bucket's keys and values
- * @param revision the main revision of the last key record, or 0 if there is none
+ * @param revision the main revision of the last key record, or the compact revision if that is
+ *     higher; 0 if there is neither
  * @param totalKeys the number of live keys at that revision
  * @param totalRecords the number of records in all buckets, which etcd 3.5 reports as its keys
  * @param totalBytes the size of the allocated pages
@@ -68,7 +69,7 @@ public record SnapshotStatus(
         }
         return new SnapshotStatus(
                 (int) crc.getValue(),
-                revision,
+                Math.max(revision, compactRevision(file)),
                 liveKeys.count(),
                 records,
                 file.sizeInBytes(),
@@ -79,6 +80,13 @@ public record SnapshotStatus(
         byte[] key = KeyRecords.decode(record).key();
         if (KeyRecords.isTombstone(revisionKey)) liveKeys.remove(key);
         else liveKeys.add(key);
+    }
+
+    /** A restore raises the revision without a key record. */
+    private static long compactRevision(BoltFile file) {
+        return readValue(file, Keyspaces.META.name(), SnapshotImporter.SCHEDULED_COMPACTION_KEY)
+                .map(KeyRecords::revision)
+                .orElse(0L);
     }
 
     private static String storageVersion(BoltFile file) {

@@ -50,10 +50,7 @@ final class ClusterJoiner {
     private static final int MAX_BACKOFF_ROUNDS = 512;
 
     private static final Comparator<Formation> RESTORE_ORDER =
-            Comparator.comparing(
-                    formation -> formation.restorePoint().orElseThrow(),
-                    Comparator.comparingLong(RestorePoint::index)
-                            .thenComparingLong(RestorePoint::revisionBump));
+            Comparator.comparingLong(formation -> formation.restorePoint().orElseThrow().index());
 
     private final Volume volume;
     private final Backups backups;

@@ -46,7 +46,6 @@ public record Formation(List<PendingMember> founders, Optional<RestorePoint> res
      * @param restoreId the ID of the operator's request
      * @param history the ID of the backup history
      * @param index the last log index to restore
-     * @param revisionBump the amount to add to the restored revision
      */
-    public record RestorePoint(long restoreId, String history, long index, long revisionBump) {}
+    public record RestorePoint(long restoreId, String history, long index) {}
 }

@@ -92,6 +92,9 @@ public final class CommandCodec {
     /** The field of a {@code ClusterVersionSetRequest} that sets the protocol version. */
     private static final int PROTOCOL_VERSION_FIELD = 2000;
 
+    /** The varint field of an {@code InternalRaftRequest} that completes a restore. */
+    private static final int COMPLETE_RESTORE_FIELD = 2003;
+
     private CommandCodec() {}
 
     /** A decoded command and the caller that issued it. */
@@ -126,6 +129,15 @@ public final class CommandCodec {
             case Command.DeleteRange(var delete) -> request.setDeleteRange(discard(delete));
             case Command.Txn txn -> request.setTxn(encode(txn));
             case Command.Compact(var compact) -> request.setCompaction(discard(compact));
+            case Command.CompleteRestore(long revision) ->
+                    request.setUnknownFields(
+                            UnknownFieldSet.newBuilder()
+                                    .addField(
+                                            COMPLETE_RESTORE_FIELD,
+                                            UnknownFieldSet.Field.newBuilder()
+                                                    .addVarint(revision)
+                                                    .build())
+                                    .build());
             case Command.LeaseGrant(var grant) -> request.setLeaseGrant(discard(grant));
             case Command.LeaseRevoke(var revoke) -> request.setLeaseRevoke(discard(revoke));
             case Command.LeaseCheckpoint(var checkpoint) -> request.setLeaseCheckpoint(checkpoint);
@@ -159,6 +171,9 @@ public final class CommandCodec {
                 && protocolVersion.isPresent()) {
             return withRequiredProtocol(
                     data, Math.max(ClusterProtocol.NATIVE, protocolVersion.getAsInt()));
+        }
+        if (command instanceof Command.CompleteRestore) {
+            return withRequiredProtocol(data, ClusterProtocol.NATIVE);
         }
         return ExternalUserCodec.addTo(data, command, caller);
     }
@@ -541,6 +556,9 @@ public final class CommandCodec {
         }
         AuthCommand auth = decodeAuth(request);
         if (auth != null) return auth;
+        List<Long> revisions =
+                request.getUnknownFields().getField(COMPLETE_RESTORE_FIELD).getVarintList();
+        if (!revisions.isEmpty()) return new Command.CompleteRestore(revisions.getLast());
         if (request.toBuilder().clearID().clearHeader().build().getSerializedSize() == 0) {
             throw new InvalidProtocolBufferException("the request has no operation");
         }

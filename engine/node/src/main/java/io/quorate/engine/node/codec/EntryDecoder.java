@@ -76,7 +76,8 @@ public final class EntryDecoder {
      */
     public static boolean isIncompatible(Entry entry, Command command, StateReader state) {
         return CommandCodec.requiredProtocol(entry.data()) > state.protocol().version()
-                && !(command instanceof Command.ClusterVersion);
+                && !(command instanceof Command.ClusterVersion
+                        || command instanceof Command.CompleteRestore);
     }
 
     private static CommandCodec.Request handleMalformed(

@@ -333,9 +333,11 @@ public final class Lessor implements EventLoop {
     }
 
     private CompletableFuture<Long> renew(LeaseExpiryQueue queue, LeaseTimer timer, long deadline) {
+        Lease lease = state.leases().get(timer.id()).orElse(null);
+        // The holder is told that the lease is gone. Its keys stay until it expires.
+        if (lease != null && !lease.renewable()) return CompletableFuture.completedFuture(0L);
         boolean checkpointed =
-                state.leases().get(timer.id()).map(Lease::remainingTtl).orElse(0L) > 0
-                        && !timer.isDue(nanoTime.getAsLong());
+                lease != null && lease.remainingTtl() > 0 && !timer.isDue(nanoTime.getAsLong());
         if (!checkpointed) {
             return renewNow(queue, timer, deadline);
         }

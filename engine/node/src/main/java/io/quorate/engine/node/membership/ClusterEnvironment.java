@@ -14,6 +14,7 @@ import java.util.Optional;
  * @param identityStore keeps the IDs of the members' data directories
  * @param timelineStore keeps the history that the member shares with the other of two voters (ADR
  *     50)
+ * @param forcedStartStore remembers whether the previous start had {@code --force-new-cluster}
  * @param automatic whether the membership is automatic (ADR 45). The member then takes no part in
  *     Raft until {@link io.quorate.engine.node.Cluster#participate} is called
  * @param witness breaks ties while the cluster has two voters (ADR 48)
@@ -23,6 +24,7 @@ public record ClusterEnvironment(
         Optional<ExistingCluster> clusterToJoin,
         IdentityStore identityStore,
         IdentityStore timelineStore,
+        IdentityStore forcedStartStore,
         boolean automatic,
         Optional<WitnessClient> witness) {
 
@@ -35,6 +37,7 @@ public record ClusterEnvironment(
                 transportFactory,
                 clusterToJoin,
                 identityStore,
+                IdentityStore.NONE,
                 IdentityStore.NONE,
                 false,
                 Optional.empty());

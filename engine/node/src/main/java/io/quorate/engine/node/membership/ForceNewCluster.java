@@ -2,18 +2,23 @@ package io.quorate.engine.node.membership;
 
 import static java.lang.System.Logger.Level.WARNING;
 
+import com.google.protobuf.ByteString;
+
 import io.quorate.api.common.LogFields;
+import io.quorate.engine.node.codec.CommandCodec;
 import io.quorate.engine.node.codec.MembershipChangeCodec;
 import io.quorate.engine.raft.confchange.ConfChangeCodec;
 import io.quorate.engine.raft.protocol.EntryType;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.LogIdentity;
 import io.quorate.spi.storage.RaftLog;
 
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -31,15 +36,43 @@ import java.util.TreeMap;
 public final class ForceNewCluster {
     private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
+    private static final ByteString FLAG_WAS_SET = ByteString.copyFrom(new byte[] {1});
+
     private ForceNewCluster() {}
+
+    /**
+     * Refuses to remove members because of a flag that the previous start had too. They may have
+     * acknowledged writes that this member lacks. A member that is alone may keep the flag.
+     *
+     * @param store written by {@link #recordFlag}
+     * @throws IllegalArgumentException if the flag is left over
+     */
+    public static void rejectLeftoverFlag(IdentityStore store, RaftLog log, StateReader state) {
+        if (store.read().isEmpty()) return;
+        Bootstrap.recover(log, state);
+        int members = membersAfterReplay(log, state).size();
+        if (members <= 1) return;
+        throw new IllegalArgumentException(
+                "--force-new-cluster is still set from the previous start, and would remove the other members of this cluster of %d; remove the flag. If the quorum is lost again, start this member once without the flag, stop it, and then set the flag"
+                        .formatted(members));
+    }
+
+    /** Durably records whether this start has the flag. Writes only if that has changed. */
+    public static void recordFlag(IdentityStore store, boolean isSet) {
+        ByteString value = isSet ? FLAG_WAS_SET : ByteString.EMPTY;
+        if (!value.equals(store.read())) store.write(value);
+    }
 
     /**
      * Appends the removals and waits until they are durable. Appends no entries if this member is
      * already the only voter and member.
      *
+     * <p>Another voter may have acknowledged writes that this member lacks. The revision is then
+     * raised as after a restore, by an entry that precedes the removals.
+     *
      * @throws IllegalArgumentException if the log does not end with this member in the cluster
      */
-    public static void appendRemovals(RaftLog log, StateReader state) {
+    public static void appendRemovals(RaftLog log, StateReader state, Instant now) {
         LogIdentity identity = Bootstrap.recover(log, state);
         Map<Long, Member> members = membersAfterReplay(log, state);
         Member self = members.get(identity.memberId());
@@ -76,6 +109,14 @@ public final class ForceNewCluster {
         }
         long term = Math.max(hardState.term(), log.term(lastIndex));
         List<LogEntry> entries = new ArrayList<>();
+        if (members.values().stream()
+                .anyMatch(member -> member.id() != self.id() && !member.learner())) {
+            var restore =
+                    new Command.CompleteRestore(
+                            RestoreCompleter.revisionAfter(state.revision(), now));
+            byte[] data = CommandCodec.encode(lastIndex + 1, restore, Caller.ANONYMOUS);
+            entries.add(new LogEntry(lastIndex + 1, term, EntryType.NORMAL.ordinal(), data));
+        }
         for (Command change : changes) {
             long index = lastIndex + 1 + entries.size();
             // The index serves as the request ID. It cannot collide with a proposal, whose ID

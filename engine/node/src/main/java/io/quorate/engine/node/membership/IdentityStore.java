@@ -6,7 +6,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Keeps a value that identifies a member's data with that data: the encoded {@link
- * ClusterIdentity}, or the timeline (ADR 50). Reads and writes are never concurrent.
+ * ClusterIdentity}, the timeline (ADR 50), or the record of a forced start. Reads and writes are
+ * never concurrent.
  */
 public interface IdentityStore {
     /** The store of a member whose data does not survive a restart. */

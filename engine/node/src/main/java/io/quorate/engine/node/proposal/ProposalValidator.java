@@ -112,6 +112,10 @@ public final class ProposalValidator {
                 if (info.enabled()) RequestValidator.checkVersion(info.targetVersion());
             }
             case Command.V2Write(V2Command change) -> check(change);
+            case Command.CompleteRestore(long revision) -> {
+                if (revision > Command.CompleteRestore.MAX_REVISION)
+                    throw EtcdError.FUTURE_REVISION.exception();
+            }
             case AuthCommand auth -> check(auth);
             // Any field value is safe here: applying the command accepts or rejects it.
             case Command.Compact _,

@@ -278,7 +278,7 @@ class ClusterJoinerTest {
         @Override
         public RestorePoint stage(List<PendingMember> founders, Restore request, String chosen) {
             restoreCount++;
-            return new RestorePoint(request.id(), chosen, lastIndex, 1);
+            return new RestorePoint(request.id(), chosen, lastIndex);
         }
 
         @Override

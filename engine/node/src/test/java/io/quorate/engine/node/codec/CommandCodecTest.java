@@ -169,7 +169,11 @@ class CommandCodecTest {
                                     LeaseCheckpoint.newBuilder().setID(random.nextLong()).build()));
             case 8 -> new Command.RaiseAlarm(new Alarm(random.nextLong(), random.nextInt(9)));
             case 9 -> new Command.ClearAlarm(new Alarm(random.nextLong(), random.nextInt(9)));
-            case 10 -> new Command.Downgrade(new DowngradeInfo(random.nextBoolean(), "3.6.0"));
+            case 10 ->
+                    random.nextBoolean()
+                            ? new Command.Downgrade(
+                                    new DowngradeInfo(random.nextBoolean(), "3.6.0"))
+                            : new Command.CompleteRestore(random.nextLong());
             case 11 -> randomAuthCommand();
             case 12 -> new Command.V2Write(randomV2Command());
             default -> new Command.ClusterVersion("3.7.0");

@@ -192,7 +192,7 @@ final class AutomationJson {
                     number(json.name("restorePoint").beginObject(), "restoreId", point.restoreId());
                     json.name("history").value(point.history());
                     number(json, "index", point.index());
-                    number(json, "revisionBump", point.revisionBump());
+
                     json.endObject();
                 });
         json.endObject();
@@ -206,8 +206,7 @@ final class AutomationJson {
                                 new RestorePoint(
                                         point.number("restoreId"),
                                         point.string("history"),
-                                        point.number("index"),
-                                        point.number("revisionBump"))));
+                                        point.number("index"))));
     }
 
     private static void write(JsonWriter json, PendingMember pendingMember) {

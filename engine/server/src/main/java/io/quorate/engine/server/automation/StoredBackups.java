@@ -34,6 +34,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -51,12 +52,6 @@ public final class StoredBackups implements Backups {
     private static final String REFUSAL =
             "cannot restore; correct the request, or remove restore-id: ";
     private static final Pattern RECORD_NAME = Pattern.compile("(\\d{1,19})-([0-9a-f]{1,16})");
-
-    /**
-     * Keeps revisions from going backward, as Kubernetes requires, even if the backup lacks the
-     * last writes. This is what etcd's documentation suggests: 11 days at 1,000 writes per second.
-     */
-    private static final long REVISION_MARGIN = 1_000_000_000;
 
     /** How long a failed verification is not repeated, because it downloads a whole history. */
     private static final Duration VERIFICATION_INTERVAL = Duration.ofMinutes(5);
@@ -288,11 +283,6 @@ public final class StoredBackups implements Backups {
     @Override
     public RestorePoint stage(List<PendingMember> founders, Restore request, String history)
             throws IOException {
-        List<HistoryIndex> all = withBackups(Optional.empty(), OfflineBackups::list);
-        HistoryIndex chosen = withBackups(Optional.of(history), OfflineBackups::list).getFirst();
-        // The restored revision is not known yet, but is at least the first of its history.
-        long highest = all.stream().mapToLong(index -> index.last().revision()).max().orElseThrow();
-        long bump = highest - chosen.first().revision() + REVISION_MARGIN;
         LOG.log(
                 System.Logger.Level.INFO,
                 "automatic membership: chose the state to restore",
@@ -306,26 +296,21 @@ public final class StoredBackups implements Backups {
                         "restore-revision",
                         request.revision().orElse(0)));
         return new RestorePoint(
-                request.id(), history, restore(founders, history, targetOf(request), bump), bump);
+                request.id(), history, restore(founders, history, targetOf(request)));
     }
 
     @Override
     public void stage(List<PendingMember> founders, RestorePoint point) throws IOException {
-        restore(
-                founders,
-                point.history(),
-                new RestoreTarget.Index(point.index()),
-                point.revisionBump());
+        restore(founders, point.history(), new RestoreTarget.Index(point.index()));
     }
 
     /** Restores into the staging directory, and returns the last restored log index. */
-    private long restore(
-            List<PendingMember> founders, String history, RestoreTarget target, long bump)
+    private long restore(List<PendingMember> founders, String history, RestoreTarget target)
             throws IOException {
         InitialCluster cluster = Formation.initialCluster(founders);
         var member =
                 new RestoredMember(
-                        bump,
+                        OptionalLong.empty(),
                         config.get(NAME),
                         config.settings().text(INITIAL_ADVERTISE_PEER_URLS),
                         cluster.toString(),

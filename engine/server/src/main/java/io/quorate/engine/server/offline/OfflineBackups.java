@@ -115,7 +115,7 @@ public final class OfflineBackups implements AutoCloseable {
                                 new SnapshotImporter(
                                         state.view(),
                                         writer.members(),
-                                        writer.bumpedRevision(state.summary().revision()));
+                                        writer.revision(state.summary().revision()));
                         writer.writeStores(plugins, staging.begin(), importer, List.of());
                     };
             Replay.Summary summary =

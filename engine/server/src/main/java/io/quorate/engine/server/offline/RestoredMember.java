@@ -4,12 +4,14 @@ import io.quorate.engine.server.config.ServerConfig;
 
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * The member of a new cluster that a restore creates.
  *
  * @param revisionBump the non-negative amount to add to the restored revision; if positive, all
- *     earlier revisions are marked compacted
+ *     earlier revisions are marked compacted. If empty, the cluster raises its revision to the
+ *     clock when it starts
  * @param name the member name
  * @param peerUrls the member's peer URLs, comma-separated
  * @param initialCluster all members of the new cluster, as for {@code --initial-cluster}
@@ -19,7 +21,7 @@ import java.util.Optional;
  * @param storage the plugins for the log and the state store
  */
 public record RestoredMember(
-        long revisionBump,
+        OptionalLong revisionBump,
         String name,
         String peerUrls,
         String initialCluster,

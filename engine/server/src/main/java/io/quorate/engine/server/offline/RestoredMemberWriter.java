@@ -5,6 +5,7 @@ import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.memory.MemoryBudget;
+import io.quorate.engine.formats.bbolt.RestoredRevision;
 import io.quorate.engine.formats.bbolt.SnapshotImporter;
 import io.quorate.engine.node.membership.MemberIds;
 import io.quorate.engine.raft.protocol.EntryType;
@@ -21,7 +22,6 @@ import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.LogIdentity;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.RaftLog;
-import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageProvider.Part;
 
@@ -30,7 +30,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.function.BiConsumer;
 
 /** Validates a {@link RestoredMember}, and writes its log and its state store. */
@@ -80,13 +79,14 @@ final class RestoredMemberWriter {
         return members;
     }
 
-    /** Returns the revision at which the new cluster starts, if it is not the restored one. */
-    OptionalLong bumpedRevision(long restoredRevision) {
-        if (request.revisionBump() == 0) return OptionalLong.empty();
-        long revision = restoredRevision + request.revisionBump();
+    /** Returns the revision at which the new cluster starts. */
+    RestoredRevision revision(long restoredRevision) {
+        if (request.revisionBump().isEmpty()) return new RestoredRevision.FromClock();
+        long bump = request.revisionBump().getAsLong();
+        if (bump == 0) return new RestoredRevision.Unchanged();
+        long revision = restoredRevision + bump;
         if (revision < restoredRevision) {
-            throw new ConfigException(
-                    "--bump-revision " + request.revisionBump() + " would overflow the revision");
+            throw new ConfigException("--bump-revision " + bump + " would overflow the revision");
         }
         log.accept(
                 "bumping latest revision",
@@ -94,11 +94,11 @@ final class RestoredMemberWriter {
                         "latest-revision",
                         restoredRevision,
                         "bump-amount",
-                        request.revisionBump(),
+                        bump,
                         "new-latest-revision",
                         revision));
         log.accept("marking revision compacted", LogFields.of("revision", revision));
-        return OptionalLong.of(revision);
+        return new RestoredRevision.Fixed(revision);
     }
 
     /** Throws {@link ConfigException} if the data directory or the WAL directory is in use. */
@@ -150,6 +150,7 @@ final class RestoredMemberWriter {
             DataDirectory directory,
             SnapshotImporter importer,
             List<byte[]> unappliedRequests) {
+        LogIdentity identity;
         try (Stores stores =
                         Stores.open(
                                 request.storage(),
@@ -162,7 +163,14 @@ final class RestoredMemberWriter {
                 RaftLog log = stores.log()) {
             long index = members.size();
             long lastIndex = index + unappliedRequests.size();
-            log.initialize(logIdentity());
+            try (var installer =
+                    new DigestingInstaller(
+                            state.beginInstall(new LogPosition(index, FIRST_TERM)))) {
+                importer.importInto(installer);
+                installer.commit();
+                identity = logIdentity(installer.digestWith(unappliedRequests));
+            }
+            log.initialize(identity);
             log.append(List.of(), new HardState(FIRST_TERM, 0, 0)).join();
             log.reset(index, FIRST_TERM);
             if (!unappliedRequests.isEmpty()) {
@@ -171,22 +179,17 @@ final class RestoredMemberWriter {
                                 new HardState(FIRST_TERM, 0, lastIndex))
                         .join();
             }
-            try (SnapshotInstaller installer =
-                    state.beginInstall(new LogPosition(index, FIRST_TERM))) {
-                importer.importInto(installer);
-                installer.commit();
-            }
         }
-        members.forEach(this::logAdded);
+        members.forEach(member -> logAdded(member, identity.clusterId()));
     }
 
     /** Logs the IDs, by which an operator can check that all members were restored alike. */
-    private void logAdded(Member member) {
+    private void logAdded(Member member, long clusterId) {
         log.accept(
                 "added member",
                 LogFields.of(
                         "cluster-id",
-                        Long.toHexString(logIdentity().clusterId()),
+                        Long.toHexString(clusterId),
                         "added-peer-id",
                         Long.toHexString(member.id()),
                         "added-peer-peer-urls",
@@ -202,13 +205,18 @@ final class RestoredMemberWriter {
         return entries;
     }
 
-    private LogIdentity logIdentity() {
+    /**
+     * The member IDs are etcd's. The cluster ID also depends on the data, because Raft takes all
+     * members of a cluster to start from the same state.
+     */
+    private LogIdentity logIdentity(long dataDigest) {
         Member self =
                 members.stream()
                         .filter(member -> member.name().equals(request.name()))
                         .findFirst()
                         .orElseThrow();
-        return new LogIdentity(
-                MemberIds.clusterId(members.stream().map(Member::id).toList()), self.id());
+        List<Long> ids = new ArrayList<>(List.of(dataDigest));
+        members.forEach(member -> ids.add(member.id()));
+        return new LogIdentity(MemberIds.clusterId(ids), self.id());
     }
 }

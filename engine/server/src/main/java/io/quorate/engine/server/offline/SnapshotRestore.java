@@ -246,7 +246,7 @@ public final class SnapshotRestore {
         logStep("restoring snapshot");
         SnapshotImporter importer =
                 new SnapshotImporter(
-                        file, target.members(), target.bumpedRevision(status.revision()), v2Store);
+                        file, target.members(), target.revision(status.revision()), v2Store);
         target.writeStores(plugins, staging.begin(), importer, unappliedRequests);
         staging.commit();
         logStep("restored snapshot");

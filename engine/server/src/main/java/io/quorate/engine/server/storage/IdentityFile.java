@@ -22,9 +22,9 @@ import java.util.concurrent.CompletionException;
 import java.util.zip.CRC32C;
 
 /**
- * The file {@code member/identity} (ADR 41) or {@code member/timeline} (ADR 50): a format version
- * of one byte, the value, and the CRC32C of both. It is outside the stores, so snapshots do not
- * contain it, and conversions in place keep it.
+ * The file {@code member/identity} (ADR 41), {@code member/timeline} (ADR 50) or {@code
+ * member/forced}: a format version of one byte, the value, and the CRC32C of both. It is outside
+ * the stores, so snapshots do not contain it, and conversions in place keep it.
  *
  * @param memberDir the directory that holds the file
  * @param name the name of the file
@@ -42,6 +42,11 @@ public record IdentityFile(Path memberDir, String name) implements IdentityStore
     /** Returns the store of the timeline. */
     public static IdentityFile timeline(Path memberDir) {
         return new IdentityFile(memberDir, MemberLayout.TIMELINE_FILE);
+    }
+
+    /** Returns the store that remembers a start with {@code --force-new-cluster}. */
+    public static IdentityFile forcedStart(Path memberDir) {
+        return new IdentityFile(memberDir, MemberLayout.FORCED_START_FILE);
     }
 
     @Override

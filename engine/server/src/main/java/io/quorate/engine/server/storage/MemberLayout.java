@@ -23,6 +23,7 @@ import java.util.regex.Pattern;
  * member/descriptor           Quorate: {@link MemberDescriptor}
  * member/identity             Quorate: {@link IdentityFile}
  * member/timeline             Quorate: the same, once a witness has been used
+ * member/forced               Quorate: the same, once --force-new-cluster has been used
  * member/member.lock          Quorate: {@link MemberLock}
  * member/state/               Quorate: the state store
  * member/index/               Quorate: {@link IndexCheckpoints}
@@ -70,6 +71,7 @@ public record MemberLayout(Path dataDir, Optional<Path> configuredWalDir) {
     static final String DESCRIPTOR_FILE = "descriptor";
     static final String IDENTITY_FILE = "identity";
     static final String TIMELINE_FILE = "timeline";
+    static final String FORCED_START_FILE = "forced";
     static final String STATE_DIR = "state";
     static final String SNAP_DIR = "snap";
     static final String DEFAULT_WAL_DIR = "wal";

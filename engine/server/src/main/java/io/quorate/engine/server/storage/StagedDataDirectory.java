@@ -239,7 +239,11 @@ public final class StagedDataDirectory implements AutoCloseable {
 
     /** Makes the new directory the successor of a member's directory, in the eyes of its peers. */
     public void inheritIdentity(MemberLayout source) {
-        for (String name : List.of(MemberLayout.IDENTITY_FILE, MemberLayout.TIMELINE_FILE)) {
+        for (String name :
+                List.of(
+                        MemberLayout.IDENTITY_FILE,
+                        MemberLayout.TIMELINE_FILE,
+                        MemberLayout.FORCED_START_FILE)) {
             ByteString value = new IdentityFile(source.memberDir(), name).read();
             if (!value.isEmpty()) new IdentityFile(stagingDir, name).write(value);
         }

@@ -40,7 +40,7 @@ class AutomationJsonFuzzTest {
     private static final Formation RESTORED =
             new Formation(
                     List.of(PENDING_MEMBER),
-                    Optional.of(new RestorePoint(2, "history", Long.MAX_VALUE, 4)));
+                    Optional.of(new RestorePoint(2, "history", Long.MAX_VALUE)));
     private static final ExistingCluster CLUSTER =
             new ExistingCluster(
                     -1,
@@ -113,7 +113,7 @@ class AutomationJsonFuzzTest {
                 new Origin.Founded(
                         new Formation(
                                 List.of(new PendingMember("a", "u", 16)),
-                                Optional.of(new RestorePoint(1, "h", 2, 3)))),
+                                Optional.of(new RestorePoint(1, "h", 2)))),
                 AutomationJson.readOrigin(
                         json(
                                 "{'founded':{'founders':[{'name':'a','peerUrl':'u','nonce':'10'}],'restorePoint':{'restoreId':'1','history':'h','index':'2','revisionBump':'3'}}}")));

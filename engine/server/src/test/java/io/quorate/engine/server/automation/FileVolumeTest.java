@@ -33,8 +33,7 @@ class FileVolumeTest {
     private static final Origin FOUNDED =
             new Origin.Founded(new Formation(FOUNDERS, Optional.empty()));
     private static final Origin RESTORED =
-            new Origin.Founded(
-                    new Formation(FOUNDERS, Optional.of(new RestorePoint(1, "h", 2, 3))));
+            new Origin.Founded(new Formation(FOUNDERS, Optional.of(new RestorePoint(1, "h", 2))));
     private static final Origin JOINED_AFTER_RESTORE =
             new Origin.Joined(new ExistingCluster(1, List.of()), 1);
     private static final String STAGED_FILE = "membership/staging/member/state/data";

@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /** Checks that the backup of a stopped member starts as a separate cluster. */
 @Timeout(120)
@@ -117,7 +118,7 @@ class MemberBackupTest {
                         directory.resolve(dataDirName).resolve("member/snap/db"),
                         skipHashCheck,
                         new RestoredMember(
-                                0,
+                                OptionalLong.of(0),
                                 "default",
                                 SnapshotRestore.DEFAULT_PEER_URL,
                                 SnapshotRestore.DEFAULT_CLUSTER,

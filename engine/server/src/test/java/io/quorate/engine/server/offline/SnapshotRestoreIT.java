@@ -44,6 +44,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /** Tests restoring new members from the snapshot of an in-process member. */
@@ -256,7 +257,7 @@ class SnapshotRestoreIT {
                 snapshot,
                 false,
                 new RestoredMember(
-                        revisionBump,
+                        OptionalLong.of(revisionBump),
                         "a",
                         PEER_URL,
                         "a=" + PEER_URL,

@@ -30,6 +30,7 @@ public sealed interface Command
                 Command.DeleteRange,
                 Command.Txn,
                 Command.Compact,
+                Command.CompleteRestore,
                 Command.LeaseGrant,
                 Command.LeaseRevoke,
                 Command.LeaseCheckpoint,
@@ -117,6 +118,18 @@ public sealed interface Command
                             .setPhysical(physical)
                             .build());
         }
+    }
+
+    /**
+     * Makes clients notice that the state has gone back in time (ADR 57). Raises the revision,
+     * discards the history before it, and makes all leases non-renewable.
+     *
+     * @param revision the new revision. Unless it is higher than the current one, the command has
+     *     no effect, or raises the revision by 1 if a restore is pending
+     */
+    record CompleteRestore(long revision) implements Command {
+        /** The highest revision that may be proposed. It leaves room for any number of writes. */
+        public static final long MAX_REVISION = 1L << 62;
     }
 
     /**

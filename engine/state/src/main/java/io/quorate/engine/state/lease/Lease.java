@@ -10,10 +10,17 @@ import io.quorate.engine.state.command.Command;
  * @param ttl the granted TTL in seconds
  * @param remainingTtl the seconds that remained at the last checkpoint, or 0 if there was none or
  *     the lease has been renewed since
+ * @param renewable false if the state has gone back in time since the lease was granted, which its
+ *     holder must notice (ADR 57)
  */
-public record Lease(long id, long ttl, long remainingTtl) {
+public record Lease(long id, long ttl, long remainingTtl, boolean renewable) {
     /** The largest TTL that can be granted, as in etcd. */
     public static final long MAX_TTL_SECONDS = 9_000_000_000L;
+
+    /** Creates a renewable lease. */
+    public Lease(long id, long ttl, long remainingTtl) {
+        this(id, ttl, remainingTtl, true);
+    }
 
     /**
      * Returns the TTL in seconds from which a new leader starts counting down: the checkpointed

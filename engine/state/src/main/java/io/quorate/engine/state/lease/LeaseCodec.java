@@ -1,6 +1,7 @@
 package io.quorate.engine.state.lease;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnknownFieldSet;
 
 import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.spi.storage.StorageException;
@@ -12,9 +13,13 @@ import java.util.HexFormat;
 
 /**
  * Encodes a lease as etcd stores it. The key is the ID as 8 big-endian bytes, and the value is a
- * {@code leasepb.Lease} (field numbers: ID = 1, TTL = 2, RemainingTTL = 3).
+ * {@code leasepb.Lease} (field numbers: ID = 1, TTL = 2, RemainingTTL = 3). A lease that is not
+ * renewable also has the varint field 2000, which etcd ignores.
  */
 public final class LeaseCodec {
+    private static final UnknownFieldSet NOT_RENEWABLE =
+            UnknownFieldSet.newBuilder().mergeVarintField(2000, 1).build();
+
     private LeaseCodec() {}
 
     static void put(Lease lease, WriteBatch batch) {
@@ -34,6 +39,8 @@ public final class LeaseCodec {
                 .setID(lease.id())
                 .setTTL(lease.ttl())
                 .setRemainingTTL(lease.remainingTtl())
+                .setUnknownFields(
+                        lease.renewable() ? UnknownFieldSet.getDefaultInstance() : NOT_RENEWABLE)
                 .build()
                 .toByteArray();
     }
@@ -48,10 +55,11 @@ public final class LeaseCodec {
         try {
             var lease = io.quorate.api.proto.lease.Lease.parseFrom(record);
             boolean matchesKey = lease.getID() != 0 && Arrays.equals(key, key(lease.getID()));
-            if (!matchesKey || !lease.getUnknownFields().isEmpty()) {
+            boolean renewable = lease.getUnknownFields().isEmpty();
+            if (!matchesKey || !(renewable || lease.getUnknownFields().equals(NOT_RENEWABLE))) {
                 throw malformedRecordException(key);
             }
-            return new Lease(lease.getID(), lease.getTTL(), lease.getRemainingTTL());
+            return new Lease(lease.getID(), lease.getTTL(), lease.getRemainingTTL(), renewable);
         } catch (InvalidProtocolBufferException e) {
             throw malformedRecordException(key);
         }

@@ -111,10 +111,27 @@ public final class LeaseStore {
         for (LeaseCheckpoint checkpoint : request.getCheckpointsList()) {
             Lease oldLease = leasesById.get(checkpoint.getID());
             if (oldLease == null) continue;
-            Lease lease = new Lease(oldLease.id(), oldLease.ttl(), checkpoint.getRemainingTTL());
+            Lease lease =
+                    new Lease(
+                            oldLease.id(),
+                            oldLease.ttl(),
+                            checkpoint.getRemainingTTL(),
+                            oldLease.renewable());
             LeaseCodec.put(lease, batch);
             add(lease);
         }
+    }
+
+    /** Makes a lease non-renewable. */
+    public void endRenewals(Lease oldLease, WriteBatch batch) {
+        var lease =
+                new Lease(
+                        oldLease.id(),
+                        oldLease.ttl(),
+                        oldLease.remainingTtl(),
+                        /* renewable= */ false);
+        LeaseCodec.put(lease, batch);
+        add(lease);
     }
 
     /** Removes a lease. The caller must then delete its keys as part of the same command. */

@@ -21,6 +21,9 @@ public final class MetaStore {
      */
     public static final String AUTH_ENABLED_AT_KEY = "authEnabledAt";
 
+    /** Present from a restore until the restored cluster has raised its revision (ADR 57). */
+    public static final String RESTORE_PENDING_KEY = "restorePending";
+
     private final Map<String, byte[]> values = new ConcurrentHashMap<>();
 
     public MetaStore(ReadView view) {
@@ -50,5 +53,10 @@ public final class MetaStore {
     public void put(String name, byte[] value, WriteBatch batch) {
         values.put(name, value);
         batch.put(Keyspaces.META, key(name), value);
+    }
+
+    public void remove(String name, WriteBatch batch) {
+        values.remove(name);
+        batch.delete(Keyspaces.META, key(name));
     }
 }

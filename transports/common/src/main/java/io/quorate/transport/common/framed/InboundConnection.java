@@ -248,7 +248,7 @@ final class InboundConnection implements AutoCloseable {
         if (handshake.clusterId() != env.clusterId()) {
             return rejectionOf(
                     RejectionReason.CLUSTER_ID_MISMATCH,
-                    "member %x belongs to cluster %x, but member %x to cluster %x; check the peer URLs and --initial-cluster-token of both, and whether one has the data directory of another cluster"
+                    "member %x belongs to cluster %x, but member %x to cluster %x; check the peer URLs and --initial-cluster-token of both, whether one has the data directory of another cluster, and whether both were restored from the same snapshot with the same --bump-revision"
                             .formatted(
                                     handshake.from().memberId(),
                                     handshake.clusterId(),

@@ -76,7 +76,11 @@ public final class DataDirCommand {
                         "Peer URLs of this member"),
                 Flag.of("name", FlagType.STRING, "default", "Name of this member"),
                 Flag.bool("skip-hash-check", "Accept a copy from a data directory"),
-                Flag.of("bump-revision", FlagType.UINT, "0", "Amount to add to the revision"),
+                Flag.of(
+                        "bump-revision",
+                        FlagType.UINT,
+                        "0",
+                        "Amount to add to the revision. If unset, it rises above all earlier revisions"),
                 Flag.bool("mark-compacted", "Compact at the revision that --bump-revision sets"),
                 Flag.of("initial-memory-map-size", FlagType.UINT, "0", "Has no effect"));
     }

@@ -25,6 +25,7 @@ import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.membership.ClusterEnvironment;
 import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.node.membership.FirstStartValidator;
+import io.quorate.engine.node.membership.IdentityStore;
 import io.quorate.engine.node.peer.PeerClient;
 import io.quorate.engine.node.peer.PeerHandler;
 import io.quorate.engine.node.peer.TransportFactory;
@@ -262,6 +263,7 @@ sealed class Machine permits CopyMachine, ManagedMachine {
                         isFirstStart ? checkFirstStart(log, urls) : Optional.empty(),
                         disk,
                         disk.timelineStore(),
+                        IdentityStore.NONE,
                         this instanceof ManagedMachine,
                         cluster.witness().map(witness -> witness.clientOf(starting)));
         return Node.start(config, environment, log, store, metrics, starting, runtime);

@@ -82,8 +82,7 @@ final class SimulatedBackup {
                         new RestorePoint(
                                 request.id(),
                                 history,
-                                lastIndexByHistory.getOrDefault(history, 0L),
-                                1);
+                                lastIndexByHistory.getOrDefault(history, 0L));
                 stage(founders, point);
                 // A late upload makes the next founder restore another point.
                 if (random.nextInt(5) == 0) {
