@@ -63,6 +63,14 @@ public final class HttpRequest {
         return "";
     }
 
+    /** Returns whether a header with this lower-case name is present, even if it is empty. */
+    public boolean hasHeader(String name) {
+        for (int i = 0; i < headerNamesAndValues.size(); i += 2) {
+            if (headerNamesAndValues.get(i).equals(name)) return true;
+        }
+        return false;
+    }
+
     /** Passes the name and value of each header to the action, in the order received. */
     public void forEachHeader(BiConsumer<String, String> action) {
         for (int i = 0; i < headerNamesAndValues.size(); i += 2) {

@@ -643,6 +643,14 @@ class ServiceHostIT {
     }
 
     @Test
+    void browserCannotReadUnderAForeignHostName() {
+        String response =
+                exchange(
+                        "GET /probe/run HTTP/1.1\r\nHost: other.example\r\nAccept-Language: en\r\nConnection: close\r\n\r\n");
+        assertTrue(response.contains("--host-whitelist"), response);
+    }
+
+    @Test
     void unknownSettingFailsTheStartBeforeDataIsWritten(@TempDir Path directory) {
         ServerConfig config = config(directory, 0, Map.of("colour", "red"), LONG_TIMEOUT);
         var error = assertThrows(ConfigException.class, () -> EtcdServer.start(config));

@@ -14,12 +14,14 @@ import io.quorate.api.http.HeaderFields;
 
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 
 /**
  * Adds CORS headers to responses. With {@code *}, every response has them, even if the request has
  * no {@code Origin}; with a list of origins, only responses to those origins do. OPTIONS requests
  * are handled directly, for any path. Methods other than GET and HEAD must also pass the {@link
- * OriginPolicy}.
+ * OriginPolicy}. Responses that not every origin may read are also protected from DNS rebinding.
  */
 public final class CorsFilter implements Filter {
     private static final Header ALLOW_METHODS =
@@ -70,13 +72,21 @@ public final class CorsFilter implements Filter {
         Method method = request.prologue().method();
         if (method.equals(Method.OPTIONS)) {
             response.send(new byte[0]);
-        } else if (method.equals(Method.GET)
-                || method.equals(Method.HEAD)
-                || originPolicy.allows(PlainResponses.headerLookup(request), request.isSecure())) {
-            chain.proceed();
-        } else {
+            return;
+        }
+        UnaryOperator<String> headers = PlainResponses.headerLookup(request);
+        Predicate<String> hasHeader = name -> request.headers().contains(HeaderNames.create(name));
+        boolean isRead = method.equals(Method.GET) || method.equals(Method.HEAD);
+        if (!isRead && !originPolicy.allows(headers, request.isSecure())) {
             PlainResponses.sendError(
                     request, response, Status.FORBIDDEN_403, OriginPolicy.REJECTION_MESSAGE);
+        } else if (isRead
+                && !allowAnyOrigin
+                && originPolicy.isRebindingRead(headers, hasHeader, request.isSecure())) {
+            PlainResponses.sendError(
+                    request, response, Status.FORBIDDEN_403, OriginPolicy.REBINDING_MESSAGE);
+        } else {
+            chain.proceed();
         }
     }
 

@@ -56,12 +56,19 @@ public final class FilteredHttpHandler implements HttpHandler {
             return HttpRequestListener.discardingBody(
                     () -> response.send(OPTIONS_RESPONSE, new byte[0]));
         }
-        if (!corsFilter.originPolicy().allows(request::header, encrypted)) {
-            byte[] rejectionBody =
-                    (OriginPolicy.REJECTION_MESSAGE + "\n").getBytes(StandardCharsets.UTF_8);
-            return HttpRequestListener.discardingBody(
-                    () -> response.send(FORBIDDEN, rejectionBody));
+        OriginPolicy policy = corsFilter.originPolicy();
+        if (!policy.allows(request::header, encrypted)) {
+            return forbid(response, OriginPolicy.REJECTION_MESSAGE);
+        }
+        boolean isRead = request.method().equals("GET") || request.method().equals("HEAD");
+        if (isRead && policy.isRebindingRead(request::header, request::hasHeader, encrypted)) {
+            return forbid(response, OriginPolicy.REBINDING_MESSAGE);
         }
         return delegate.open(request, response);
+    }
+
+    private static HttpRequestListener forbid(HttpResponseWriter response, String message) {
+        byte[] body = (message + "\n").getBytes(StandardCharsets.UTF_8);
+        return HttpRequestListener.discardingBody(() -> response.send(FORBIDDEN, body));
     }
 }

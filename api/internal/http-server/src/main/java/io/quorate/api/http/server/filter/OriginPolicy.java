@@ -8,6 +8,7 @@ import io.grpc.Status;
 
 import java.util.Locale;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -34,6 +35,9 @@ public final class OriginPolicy implements ServerInterceptor {
 
     static final String REJECTION_MESSAGE =
             "requests from this origin are not allowed; list it in --cors as scheme://host:port";
+
+    static final String REBINDING_MESSAGE =
+            "a browser cannot use this host name without TLS; use an IP address, or add the name to --host-whitelist";
 
     private final boolean allowAll;
     private final Set<String> allowedOrigins;
@@ -96,15 +100,34 @@ public final class OriginPolicy implements ServerInterceptor {
         String origin = headers.apply("origin");
         if (origin.isEmpty() || isListed(origin)) return true;
         String host = headers.apply("host");
-        String hostName = PORT.matcher(host).replaceFirst("").toLowerCase(Locale.ROOT);
-        if (!encrypted
-                && !LOCALHOST_OR_IP.matcher(hostName).matches()
-                && !hostNames.contains(hostName)) {
-            return false;
-        }
+        if (!encrypted && !isOwnHost(host)) return false;
         // Behind a reverse proxy only the browser knows the server's origin.
         return headers.apply("sec-fetch-site").equals("same-origin")
                 || canonical(origin).equals(canonical((encrypted ? "https://" : "http://") + host));
+    }
+
+    /**
+     * Returns whether a request may be the read of a web page after DNS rebinding. Such a request
+     * has no {@code Origin}. A page can change its other headers, or make them empty, but it cannot
+     * remove {@code Accept-Language}.
+     *
+     * @param headers returns the value for a lower-case header name, or an empty string
+     * @param hasHeader tests whether a header is present, even if it is empty
+     */
+    boolean isRebindingRead(
+            UnaryOperator<String> headers, Predicate<String> hasHeader, boolean encrypted) {
+        if (encrypted || allowAll || !headers.apply("origin").isEmpty()) return false;
+        boolean mayBeBrowser =
+                hasHeader.test("accept-language")
+                        || hasHeader.test("referer")
+                        || hasHeader.test("sec-fetch-site")
+                        || headers.apply("user-agent").startsWith("Mozilla/");
+        return mayBeBrowser && !isOwnHost(headers.apply("host"));
+    }
+
+    private boolean isOwnHost(String host) {
+        String name = PORT.matcher(host).replaceFirst("").toLowerCase(Locale.ROOT);
+        return LOCALHOST_OR_IP.matcher(name).matches() || hostNames.contains(name);
     }
 
     @Override
