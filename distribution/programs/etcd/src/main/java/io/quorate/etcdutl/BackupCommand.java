@@ -12,7 +12,7 @@ import java.util.Map;
 
 /**
  * The {@code backup} command of etcdutl 3.5 and earlier. The v2 {@code etcdctl backup} delegates to
- * it with different defaults.
+ * it.
  */
 final class BackupCommand {
     private static final String DATA_DIR = "data-dir";
@@ -54,8 +54,7 @@ final class BackupCommand {
             ConsoleLog consoleLog =
                     new ConsoleLog(invocation.terminal(), Clock.systemUTC(), "etcdutl/backup");
             if (result.v3Omitted()) {
-                consoleLog.accept(
-                        "v3 keys were not copied; use --with-v3 to include them", Map.of());
+                consoleLog.accept("v3 keys were not copied, because of --with-v3=false", Map.of());
             }
             consoleLog.accept(
                     "backup completed", Map.of("keys", result.keys(), "v2-index", result.index()));

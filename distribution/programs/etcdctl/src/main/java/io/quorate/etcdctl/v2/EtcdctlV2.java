@@ -94,10 +94,7 @@ public final class EtcdctlV2 {
                 "backup an etcd directory",
                 invocation ->
                         DataDirCommand.delegateToEtcdutl(
-                                invocation,
-                                List.of("data-dir", "backup-dir"),
-                                "backup",
-                                "--with-v3=false"),
+                                invocation, List.of("data-dir", "backup-dir"), "backup"),
                 Flag.string("data-dir", "Path to the etcd data dir"),
                 Flag.string("wal-dir", "Path to the etcd wal dir"),
                 Flag.string("backup-dir", "Path to the backup dir"),

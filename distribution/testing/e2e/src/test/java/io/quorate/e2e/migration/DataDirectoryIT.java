@@ -120,6 +120,30 @@ final class DataDirectoryIT {
         assertTrue(Files.readString(backup.resolve("member/log/STAMP")).contains("xodus"));
     }
 
+    @Test
+    void backupOfEtcdctlCopiesV3KeysByDefault() {
+        Member source = members.start("source", Binaries.quorate());
+        run(
+                Binaries.quorateEtcdctl(),
+                "--endpoints=" + source.endpoint(),
+                "--dial-timeout=60s",
+                "--command-timeout=60s",
+                "put",
+                "key",
+                "value");
+        source.stop();
+        List<String> backup =
+                List.of(
+                        Binaries.quorateEtcdctl().toString(),
+                        "backup",
+                        "--data-dir=" + source.dataDir(),
+                        "--backup-dir=" + source.directory().resolve("backup"));
+
+        String log = Exec.run(backup, Map.of("ETCDCTL_API", "2"), "").stderr();
+
+        assertTrue(log.contains("\"keys\": 1"), log);
+    }
+
     private String emptyWalDirFlag() {
         return "--wal-dir=" + members.newDirectory("unmounted");
     }

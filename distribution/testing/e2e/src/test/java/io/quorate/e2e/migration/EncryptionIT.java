@@ -9,7 +9,6 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.google.protobuf.ByteString;
 
-import io.quorate.api.common.DurableFiles;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.Cluster;
@@ -24,6 +23,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -198,6 +199,32 @@ final class EncryptionIT {
                 Files.readString(member.dataDir().resolve("member/descriptor")));
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"etcd", "file", "xodus"})
+    void conversionDeletesThePlaintextLogButNotFilesOfOthers(String origin) throws IOException {
+        Path wal = members.newDirectory("wal");
+        Member plain =
+                origin.equals("etcd")
+                        ? members.start("a", Binaries.etcd37(), "--wal-dir=" + wal)
+                        : members.start(
+                                "a",
+                                Binaries.quorate(),
+                                "--wal-dir=" + wal,
+                                "--storage-log=" + origin);
+        etcdctl(plain, "put", KEY, VALUE);
+        plain.stop();
+        Files.writeString(wal.resolve("notes.txt"), "not a file of the member");
+        Member member =
+                members.createIn(
+                        plain.directory(), "b", Binaries.quorate(), ENCRYPT, "--wal-dir=" + wal);
+
+        assertServesAndKill(configure(member));
+
+        Set<String> texts = Set.of(KEY, VALUE, "not a file of the member");
+        assertEquals(Set.of(), find(texts, wal));
+        assertEquals(Set.of("not a file of the member"), find(texts, member.dataDir()));
+    }
+
     @Test
     void offlineCommandsUseTheDecoratorFromTakeoverToRollback() throws IOException {
         Member etcd = members.start("a", Binaries.etcd37());
@@ -209,14 +236,7 @@ final class EncryptionIT {
         member.start();
         member.stop();
         Path dataDir = member.dataDir();
-        Path leftover = dataDir.resolve("member/backup-etcd-1");
-        assertTrue(
-                member.log()
-                        .lines()
-                        .anyMatch(line ->
-                                line.contains("delete them")
-                                        && line.contains(leftover.toString())));
-        DurableFiles.deleteTree(leftover);
+        assertFalse(Files.exists(dataDir.resolve("member/backup-etcd-1")));
         assertEncrypted(dataDir);
 
         String dataFlag = "--data-dir=" + dataDir;

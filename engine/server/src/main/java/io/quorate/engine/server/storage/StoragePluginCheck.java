@@ -1,7 +1,6 @@
 package io.quorate.engine.server.storage;
 
 import io.quorate.api.common.ConfigException;
-import io.quorate.api.common.LogFields;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginArtifacts;
 import io.quorate.engine.server.plugin.PluginRegistry;
@@ -10,14 +9,10 @@ import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider.Part;
 
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /** The start-up checks for storage plugins and decorators. They modify nothing. */
 public final class StoragePluginCheck {
-    private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
-
     private StoragePluginCheck() {}
 
     /**
@@ -63,26 +58,5 @@ public final class StoragePluginCheck {
         throw new ConfigException(
                 "%s was written with the plugin \"%s\", which is not installed; it is needed to read or convert the data. Install it, or set --plugins-dir%s"
                         .formatted(directory, missing, PluginArtifacts.hint("storage", missing)));
-    }
-
-    /** Warns about the files that a conversion has kept, which the decorator does not cover. */
-    public static void warnAboutOldFiles(ServerConfig config) {
-        StorageName name = StorageName.of(config.storage(), Part.LOG);
-        if (!name.isDecorated()) return;
-        MemberLayout layout = MemberLayout.of(config);
-        List<String> backups =
-                Stream.concat(
-                                Stream.of(layout.memberDir()),
-                                MemberReplacement.directories(layout).stream())
-                        .flatMap(directory ->
-                                DataDirectory.listNames(directory).stream()
-                                        .filter(MemberReplacement::isBackup)
-                                        .map(backup -> directory.resolve(backup).toString()))
-                        .toList();
-        if (backups.isEmpty()) return;
-        LOG.log(
-                System.Logger.Level.WARNING,
-                "the storage decorator does not cover the files from before a conversion; delete them",
-                LogFields.of("storage-decorator", name.decorator(), "old-files", backups));
     }
 }

@@ -39,8 +39,8 @@ import java.util.Objects;
  * Replaces the files of a stopped etcd member with a Raft log and a state store of the same
  * content. To its peers, the member has merely restarted.
  *
- * <p>A {@link MemberReplacement} makes the change atomic and keeps etcd's files. After a failure,
- * etcd can still start on the directory.
+ * <p>A {@link MemberReplacement} makes the change atomic and keeps etcd's files, which a member
+ * with a storage decorator then deletes. After a failure, etcd can still start on the directory.
  */
 public final class Takeover {
     private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
