@@ -77,6 +77,7 @@ final class EtcdctlTest {
                 "put a b --cacert=/nowhere|128|open /nowhere: no such file or directory",
                 "del|128|del command needs one argument as key and an optional argument as"
                         + " range_end",
+                "put a b c|128|put takes one key and one value; quote a value that contains spaces",
                 "txn a|128|txn command does not accept argument",
                 "txn|3|EOF",
                 "compaction|128|compaction command needs 1 argument",

@@ -15,7 +15,8 @@ public final class LineSplitter {
      * Splits a line at white space. A double-quoted argument may contain spaces and Go escape
      * sequences; a single-quoted one may contain anything but single quotes.
      *
-     * @throws ExitException with code 3 for an invalid escape sequence
+     * @throws ExitException with code 3 for an invalid escape sequence, an unterminated quote, or
+     *     text right after a closing quote
      */
     public static List<String> split(String line) {
         List<String> tokens = new ArrayList<>();
@@ -26,12 +27,17 @@ public final class LineSplitter {
                     c == '"'
                             ? endOfDoubleQuoted(line, index)
                             : c == '\'' ? endOfSingleQuoted(line, index) : -1;
-            if (end > 0) {
+            boolean isQuoted = c == '"' || c == '\'';
+            if (isQuoted && (end <= 0 || (end < line.length() && !isSpace(line.charAt(end))))) {
+                throw new ExitException(
+                        ExitException.INVALID_INPUT,
+                        "an argument that begins with a quote must end with it: " + line);
+            }
+            if (isQuoted) {
                 String token = line.substring(index, end);
                 tokens.add(c == '"' ? unquote(token) : token.substring(1, token.length() - 1));
                 index = end;
-            } else if (c == '"' || c == '\'' || isSpace(c)) {
-                // An unterminated quote is skipped like white space.
+            } else if (isSpace(c)) {
                 index++;
             } else {
                 int tokenEnd = index + 1;

@@ -61,6 +61,10 @@ final class CompareParser {
         if (spaceIndex < 0) throw malformedComparisonError();
         remaining = remaining.substring(spaceIndex);
         value = readQuoted();
+        if (!remaining.isBlank()) {
+            throw invalidInputError(
+                    "malformed comparison: " + line + " (write one comparison on each line)");
+        }
     }
 
     private ExitException malformedComparisonError() {

@@ -92,7 +92,7 @@ public final class KvRequests {
     // ---- get
 
     static RangeRequest buildRangeRequest(List<String> arguments, FlagValues flags) {
-        if (arguments.isEmpty()) {
+        if (arguments.isEmpty() || arguments.size() > 2) {
             throw ExitException.badArguments(
                     "get command needs one argument as key and an optional argument as range_end");
         }
@@ -184,6 +184,10 @@ public final class KvRequests {
         if (ignoreValue && arguments.size() > 1) {
             throw ExitException.badArguments(
                     "put command needs only 1 argument when 'ignore-value' is set");
+        }
+        if (arguments.size() > 2) {
+            throw ExitException.badArguments(
+                    "put takes one key and one value; quote a value that contains spaces");
         }
         PutRequest.Builder request =
                 PutRequest.newBuilder().setKey(KeyRanges.fromLatin1(arguments.getFirst()));

@@ -53,6 +53,9 @@ public final class TxnCommand {
             Refer to https://github.com/etcd-io/etcd/blob/main/etcdctl/README.md#txn-options.\
             """;
 
+    /** Matches the byte order mark of UTF-8 in a line that was read as Latin-1. */
+    private static final String BYTE_ORDER_MARK = "^\u00ef\u00bb\u00bf";
+
     private final Terminal terminal;
     private final boolean interactive;
 
@@ -124,6 +127,7 @@ public final class TxnCommand {
         try {
             return terminal.readLine()
                     .orElseThrow(() -> new ExitException(ExitException.INVALID_INPUT, "EOF"))
+                    .replaceFirst(BYTE_ORDER_MARK, "")
                     .strip();
         } catch (IOException e) {
             throw new ExitException(ExitException.INVALID_INPUT, String.valueOf(e.getMessage()));

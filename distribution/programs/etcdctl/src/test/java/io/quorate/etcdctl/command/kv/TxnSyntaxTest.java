@@ -2,9 +2,12 @@ package io.quorate.etcdctl.command.kv;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.proto.Compare;
+import io.quorate.api.proto.TxnRequest;
 import io.quorate.cli.terminal.ExitException;
+import io.quorate.cli.terminal.Terminal;
 import io.quorate.etcdctl.util.KeyRanges;
 import io.quorate.etcdctl.util.LineSplitter;
 
@@ -13,6 +16,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+import java.io.ByteArrayInputStream;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /** Tests the syntax of transactions and interactive input lines. */
@@ -56,6 +62,39 @@ final class TxnSyntaxTest {
         ExitException exit = assertThrows(ExitException.class, () -> CompareParser.parse(line));
         assertEquals(message, exit.getMessage());
         assertEquals(ExitException.INVALID_INPUT, exit.code());
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '~',
+            textBlock =
+                    """
+                    ;put k {"a": "b"};;;         | quote
+                    ;put k two words;;;          | quote
+                    ;put k "open;;;              | quote
+                    ;put k 'open;;;              | quote
+                    ;del "a"z;;;                 | quote
+                    ;get a b c;;;                | range_end
+                    ~val("k") = "a" "b";;;;~     | one comparison
+                    """)
+    void textThatWouldBeDroppedIsRejected(String lines, String message) {
+        String actual =
+                assertThrows(ExitException.class, () -> read(lines.replace(';', '\n')))
+                        .getMessage();
+        assertTrue(actual.contains(message), actual);
+    }
+
+    @Test
+    void byteOrderMarkAndCrlfDoNotChangeTheTransaction() {
+        String text = "mod(\"k\") > \"0\"\n\nput k '{\"a\": \"b\"}'\n\n\n";
+        assertEquals(read(text), read("\ufeff" + text.replace("\n", "\r\n")));
+    }
+
+    private static TxnRequest read(String text) {
+        OutputStream discard = OutputStream.nullOutputStream();
+        var in = new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8));
+        return new TxnCommand(new Terminal(in, discard, discard), false).readRequest();
     }
 
     @Test
