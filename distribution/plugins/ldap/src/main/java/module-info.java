@@ -5,6 +5,7 @@ import org.jspecify.annotations.NullMarked;
 module io.quorate.plugin.ldap {
     requires static transitive org.jspecify;
     requires unboundid.ldapsdk;
+    requires io.quorate.api.common;
     requires io.quorate.spi.extension;
     // For the LDAP SDK, which as an automatic module declares no dependencies.
     requires java.logging;

@@ -1,16 +1,13 @@
 package io.quorate.discovery.auto;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import io.quorate.api.common.TextFiles;
 import io.quorate.spi.discovery.DesiredMembership;
 import io.quorate.spi.discovery.DesiredMembership.Restore;
 import io.quorate.spi.discovery.DiscoveryException;
 import io.quorate.spi.plugin.Settings;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.StringReader;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
@@ -21,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Properties;
+import java.util.stream.Stream;
 
 /** The settings that may be kept in a file, so that they can change while the members run. */
 record DesiredState(int size, Optional<Restore> restore, int replicas) {
@@ -52,12 +50,21 @@ record DesiredState(int size, Optional<Restore> restore, int replicas) {
     private static Optional<Restore> readRestore(Settings settings) {
         long id = settings.getLong("restore-id", 0, 0, Long.MAX_VALUE);
         long revision = settings.getLong("restore-revision", 0, 0, Long.MAX_VALUE);
+        Optional<String> emptyKey =
+                Stream.of("restore-history", "restore-time")
+                        .filter(key -> settings.getString(key, "absent").isEmpty())
+                        .findFirst();
         Optional<String> history = nonEmpty(settings.getString("restore-history", ""));
         Optional<Instant> time =
                 nonEmpty(settings.getString("restore-time", "")).map(DesiredState::parseTime);
         if (id == 0) {
             if (revision == 0 && history.isEmpty() && time.isEmpty()) return Optional.empty();
             throw new IllegalArgumentException("a restore needs a positive restore-id");
+        }
+        // A template whose variable is unset must not select the latest state.
+        if (emptyKey.isPresent()) {
+            throw new IllegalArgumentException(
+                    emptyKey.get() + " is empty; give it a value, or remove it");
         }
         OptionalLong target = revision == 0 ? OptionalLong.empty() : OptionalLong.of(revision);
         return Optional.of(new Restore(id, history, target, time));
@@ -87,12 +94,9 @@ record DesiredState(int size, Optional<Restore> restore, int replicas) {
      * @throws DiscoveryException if it is missing or invalid
      */
     static DesiredState load(Path file) {
-        try (InputStream in = Files.newInputStream(file)) {
-            byte[] bytes = in.readNBytes(MAX_FILE_BYTES);
-            // A truncated file could lack the target of a restore.
-            if (in.read() >= 0) throw new IllegalArgumentException("it exceeds 64 KiB; shorten it");
+        try {
             var properties = new Properties();
-            properties.load(new StringReader(new String(bytes, UTF_8)));
+            properties.load(new StringReader(TextFiles.read(file, MAX_FILE_BYTES)));
             Map<String, String> values = new HashMap<>();
             properties.forEach((key, value) -> values.put((String) key, ((String) value).strip()));
             var settings = new Settings("discovery auto", values);
@@ -101,7 +105,7 @@ record DesiredState(int size, Optional<Restore> restore, int replicas) {
             return state.orElseThrow(
                     () -> new IllegalArgumentException("add a line such as \"size=3\""));
         } catch (IOException e) {
-            throw new DiscoveryException("cannot read %s (%s)".formatted(file, e), e);
+            throw new DiscoveryException("cannot read %s (%s)".formatted(file, e.getMessage()), e);
         } catch (IllegalArgumentException e) {
             throw new DiscoveryException("%s is invalid: %s".formatted(file, e.getMessage()), e);
         }

@@ -145,7 +145,7 @@ class PatternSourceTest extends MembershipSourceContract {
     @Test
     void restoreIsReadWhenTheFileChanges() throws IOException {
         MembershipSource source = open("a-0", settings());
-        Files.writeString(file(), "# comment\r\nsize = 3 \r\nrestore-id=0\nrestore-time=\n");
+        Files.writeString(file(), "\ufeff# comment\r\nsize = 3 \r\nrestore-id=0\nrestore-time=\n");
         assertEquals(Optional.empty(), source.desired().restore());
 
         Files.writeString(file(), "size=3\nrestore-id=1\nrestore-revision=42\nrestore-history=ab");
@@ -184,6 +184,8 @@ class PatternSourceTest extends MembershipSourceContract {
                 "size=3;restore-id=1;restore-time=2026-12-01T08:30:00 | is not a time such as",
                 "size=3;restore-id=1;restore-time=2026-02-30T08:30:00Z | is not a time such as",
                 "size=3;restore-id=1;restore-time=+999999999-01-01T00:00:00Z | is not a time such as",
+                "size=3;restore-id=1;restore-time= | restore-time is empty",
+                "size=3;restore-id=1;restore-history= | restore-history is empty",
                 "size=3;restore-id=1;restore-time=noon | is not a time such as",
                 "size=3;restore-id=1;restore-revision=5;restore-time=2026-01-01T00:00:00Z | not both"
             })
@@ -208,7 +210,10 @@ class PatternSourceTest extends MembershipSourceContract {
         Files.writeString(
                 file(), "size=3\nrestore-id=1\n" + "#".repeat(64 << 10) + "\nrestore-revision=5");
 
-        assertFails(DiscoveryException.class, "exceeds 64 KiB", open("a-0", settings())::desired);
+        assertFails(
+                DiscoveryException.class,
+                "larger than 65536 bytes",
+                open("a-0", settings())::desired);
     }
 
     @Test

@@ -38,7 +38,8 @@ final class KeyFile {
     KeyFile(Path path, byte[] content) {
         this.path = path;
         if (content.length > MAX_BYTES) throw invalid("is larger than 64 KiB");
-        List<String> lines = new String(content, StandardCharsets.ISO_8859_1).lines().toList();
+        List<String> lines =
+                new String(content, StandardCharsets.UTF_8).replace("\ufeff", "").lines().toList();
         for (int i = 0; i < lines.size(); i++) {
             String line = lines.get(i).strip();
             if (line.isEmpty() || line.startsWith("#")) continue;
@@ -101,7 +102,7 @@ final class KeyFile {
 
     private IllegalArgumentException invalid(String problem) {
         return new IllegalArgumentException(
-                ("the encryption key file %s %s; each line must be 32 bytes in Base64, as printed by"
+                ("the encryption key file %s %s; it must be UTF-8 text, and each line must be 32 bytes in Base64, as printed by"
                                 + " \"head -c 32 /dev/urandom | base64\"")
                         .formatted(path, problem));
     }

@@ -8,18 +8,14 @@ import static java.lang.System.Logger.Level.WARNING;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.api.common.ConfigException;
-import io.quorate.api.common.FileErrors;
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.TextFiles;
 import io.quorate.engine.auth.Passwords;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.command.AuthCommand;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -62,27 +58,19 @@ final class RootAccount {
     }
 
     private static String readPassword(Path file) {
-        try (InputStream in = Files.newInputStream(file)) {
-            // Reads one byte more than the longest password with a CRLF.
-            var bytes = ByteBuffer.wrap(in.readNBytes(Passwords.MAX_PASSWORD_BYTES + 3));
-            String text = UTF_8.newDecoder().decode(bytes).toString().replaceFirst("\r?\n\\z", "");
-            if (text.isEmpty() || text.getBytes(UTF_8).length > Passwords.MAX_PASSWORD_BYTES) {
-                throw invalidPassword(file);
-            }
-            return text;
-        } catch (CharacterCodingException e) {
-            throw invalidPassword(file);
+        String password;
+        try {
+            password = TextFiles.readSecret(file);
         } catch (IOException e) {
             throw new ConfigException(
-                    "cannot read %s %s: %s"
-                            .formatted(ROOT_PASSWORD_FILE, file, FileErrors.reason(e)),
-                    e);
+                    "cannot read " + ROOT_PASSWORD_FILE + ": " + e.getMessage(), e);
         }
-    }
-
-    private static ConfigException invalidPassword(Path file) {
-        return new ConfigException(
-                "%s %s must hold a password of 1 to %d bytes in UTF-8; create one with \"openssl rand -hex 16\""
+        if (password.lines().count() == 1
+                && password.getBytes(UTF_8).length <= Passwords.MAX_PASSWORD_BYTES) {
+            return password;
+        }
+        throw new ConfigException(
+                "%s %s must hold one line with a password of at most %d bytes; create one with \"openssl rand -hex 16\""
                         .formatted(ROOT_PASSWORD_FILE, file, Passwords.MAX_PASSWORD_BYTES));
     }
 

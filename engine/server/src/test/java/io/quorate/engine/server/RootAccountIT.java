@@ -137,12 +137,13 @@ class RootAccountIT extends ClusterTestBase {
         assertThrows(IOException.class, () -> httpGet(server.clientUrls().getFirst(), "/version"));
     }
 
-    @Test
-    void dropsOnlyOneLineTerminator() throws Exception {
-        String password = " " + "x".repeat(70) + "\n";
-        LiveMember server = start(withPassword(singleMember(), password + "\r\n")).awaitReady();
+    @ParameterizedTest
+    @ValueSource(strings = {"%s\n\n", "\u00ef\u00bb\u00bf%s\r\n", "\n%s \n"})
+    void passwordIsTheSameHoweverTheFileWasSaved(String form) throws Exception {
+        String password = "x".repeat(70) + " y";
+        ServerConfig config = withPassword(singleMember(), form.formatted(password));
 
-        assertPassword(password, server.node());
+        assertPassword(password, start(config).awaitReady().node());
     }
 
     @ParameterizedTest
@@ -152,6 +153,7 @@ class RootAccountIT extends ClusterTestBase {
                 "\n",
                 "\r\n",
                 "hunter\u00ff",
+                "# hunter\nhunter",
                 "hunter-0123456789012345678901234567890123456789012345678901234567890123456"
             })
     void rejectsInvalidPasswordBeforeCreatingData(String content) throws Exception {
@@ -159,7 +161,7 @@ class RootAccountIT extends ClusterTestBase {
 
         String message = assertThrows(StartException.class, () -> start(config)).toString();
 
-        assertTrue(message.contains("must hold a password of 1 to 72 bytes in UTF-8"), message);
+        assertTrue(message.contains(directory.resolve("password") + " "), message);
         assertFalse(message.contains("hunter"), message);
         assertFalse(Files.exists(directory.resolve("data")));
     }

@@ -36,6 +36,7 @@ record SharedModule(String name, List<String> members) {
                             "io.quorate.api.common.HostLookup",
                             "io.quorate.api.common.IpLiteral",
                             "io.quorate.api.common.MemberUrl",
+                            "io.quorate.api.common.TextFiles",
                             "io.quorate.api.common.InvalidValueException"),
                     of("org.jspecify", "org.jspecify.annotations"),
                     of(

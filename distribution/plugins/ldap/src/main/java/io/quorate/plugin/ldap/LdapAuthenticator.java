@@ -173,13 +173,17 @@ final class LdapAuthenticator implements Authenticator {
 
     private void bindForSearch(LDAPConnection connection) throws LDAPException, IOException {
         String dn = settings.bindDn();
-        String password = dn.isEmpty() ? "" : settings.bindPassword();
-        try {
-            connection.bind(dn, password);
-        } catch (LDAPException e) {
-            if (!BIND_REFUSALS.contains(e.getResultCode())) throw e;
-            throw new LDAPException(
-                    e.getResultCode(), "cannot bind as bind-dn: " + reason(e, password));
+        List<String> passwords = dn.isEmpty() ? List.of("") : settings.bindPasswords();
+        for (String password : passwords) {
+            try {
+                connection.bind(dn, password);
+                return;
+            } catch (LDAPException e) {
+                if (!BIND_REFUSALS.contains(e.getResultCode())) throw e;
+                if (!password.equals(passwords.getLast())) continue;
+                throw new LDAPException(
+                        e.getResultCode(), "cannot bind as bind-dn: " + reason(e, password));
+            }
         }
     }
 

@@ -5,6 +5,7 @@ import com.unboundid.ldap.sdk.Filter;
 import com.unboundid.ldap.sdk.LDAPException;
 import com.unboundid.ldap.sdk.LDAPURL;
 
+import io.quorate.api.common.TextFiles;
 import io.quorate.spi.authentication.RoleMapping;
 import io.quorate.spi.plugin.Settings;
 
@@ -108,19 +109,16 @@ record LdapSettings(
                         parseRoles(roles),
                         timeout);
         try {
-            if (!bindDn.isEmpty()) result.bindPassword();
+            if (!bindDn.isEmpty()) result.bindPasswords();
         } catch (IOException e) {
-            throw invalid("bind-password-file", "cannot be used: " + e);
+            throw invalid("bind-password-file", "cannot be used: " + e.getMessage());
         }
         return result;
     }
 
-    /** Reads the password of {@link #bindDn}. It is not cached, so that it can be rotated. */
-    String bindPassword() throws IOException {
-        String password =
-                Files.readString(Path.of(bindPasswordFile)).lines().findFirst().orElse("");
-        if (password.isEmpty()) throw new IOException(bindPasswordFile + " is empty");
-        return password;
+    /** Reads the passwords to try for {@link #bindDn}. They are not cached, to allow rotation. */
+    List<String> bindPasswords() throws IOException {
+        return TextFiles.readSecretCandidates(Path.of(bindPasswordFile));
     }
 
     /** Returns the filter that matches the groups of a user. */

@@ -180,8 +180,10 @@ class LdapAuthenticatorIT extends AuthenticatorContract {
         try (Authenticator authenticator =
                 open(settingsWith("bind-password-file", file.toString()))) {
             assertThrows(IOException.class, () -> authenticator.authenticate(validCredentials()));
-            Files.writeString(file, Slapd.PASSWORD);
-            assertEquals(ALICE, authenticator.authenticate(validCredentials()));
+            for (String form : new String[] {"%s", "\ufeff%s\r\n", "\n%s \n", "%s\n# comment"}) {
+                Files.writeString(file, form.formatted(Slapd.PASSWORD));
+                assertEquals(ALICE, authenticator.authenticate(validCredentials()));
+            }
         }
     }
 

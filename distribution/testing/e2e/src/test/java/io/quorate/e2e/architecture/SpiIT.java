@@ -32,9 +32,9 @@ class SpiIT {
     private static final String STORAGE_PROVIDER_CLASS = SPI_PREFIX + "storage.StorageProvider";
     private static final String TRANSPORT_COMMON = "io.quorate.transport.common";
 
-    /** The types of an internal module that transport plugins use. */
+    /** The types of an internal module that plugins use. */
     private static final List<String> COMMON_TYPES =
-            List.of("HostLookup", "InvalidValueException", "IpLiteral", "MemberUrl");
+            List.of("HostLookup", "InvalidValueException", "IpLiteral", "MemberUrl", "TextFiles");
 
     /** The public exported types, by name. */
     private final TreeMap<String, Class<?>> types = loadSpiTypes();

@@ -2,11 +2,10 @@ package io.quorate.engine.pkcs11;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.quorate.api.tls.pem.Pem;
+import io.quorate.api.common.TextFiles;
 import io.quorate.engine.pkcs11.Cryptoki.Token;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyException;
 import java.security.Signature;
@@ -75,7 +74,7 @@ final class TokenSessions {
         if (search != null) return search;
         try {
             library.initialize();
-            search = findKey(logIn(findToken(key.uri()), key.uri().pinSource()), key);
+            search = findKey(logIn(key.uri()), key);
         } catch (IOException | GeneralSecurityException | RuntimeException e) {
             search = new Failed(String.valueOf(e.getMessage()));
         }
@@ -95,30 +94,33 @@ final class TokenSessions {
     }
 
     /** Returns the token's sessions. Never repeats a rejected PIN, and never uses the last try. */
-    private SessionPool logIn(Token token, Path pinFile) throws IOException, KeyException {
-        SessionPool pool = poolBySlot.get(token.slot());
+    private SessionPool logIn(Pkcs11Uri uri) throws IOException, KeyException {
+        SessionPool pool = poolBySlot.get(findToken(uri).slot());
         if (pool != null) return pool;
-        String pin = Pem.readSecret(pinFile);
-        String wrongPin = "the token rejected the PIN; correct it in " + pinFile;
-        if (rejectedLogins.contains(token.identity() + pin)) throw new KeyException(wrongPin);
-        if (token.isLockedOrOnLastTry()) {
-            throw new KeyException(
-                    "the PIN is locked or has one try left; log in with the token's tools");
-        }
-        long session = library.openSession(token.slot());
-        try {
-            if (!library.logIn(session, pin.getBytes(UTF_8))) {
-                rejectedLogins.add(token.identity() + pin);
-                throw new KeyException(wrongPin);
+        for (String pin : TextFiles.readSecretCandidates(uri.pinSource())) {
+            // Each failed login can change the token's flags.
+            Token token = findToken(uri);
+            if (rejectedLogins.contains(token.identity() + pin)) continue;
+            if (token.isLockedOrOnLastTry()) {
+                throw new KeyException(
+                        "the PIN is locked or has one try left; log in with the token's tools");
             }
-        } catch (KeyException e) {
-            library.closeSession(session);
-            throw e;
+            long session = library.openSession(token.slot());
+            boolean accepted = false;
+            try {
+                accepted = library.logIn(session, pin.getBytes(UTF_8));
+            } finally {
+                if (!accepted) library.closeSession(session);
+            }
+            if (accepted) {
+                pool = new SessionPool(token.slot());
+                pool.release(session);
+                poolBySlot.put(token.slot(), pool);
+                return pool;
+            }
+            rejectedLogins.add(token.identity() + pin);
         }
-        pool = new SessionPool(token.slot());
-        pool.release(session);
-        poolBySlot.put(token.slot(), pool);
-        return pool;
+        throw new KeyException("the token rejected the PIN; correct it in " + uri.pinSource());
     }
 
     /** Tries each key that the URI matches, so that two can share a label during a rotation. */

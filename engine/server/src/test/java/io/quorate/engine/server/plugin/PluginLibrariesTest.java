@@ -181,7 +181,8 @@ class PluginLibrariesTest {
                         "io.quorate.api.common.HostLookup",
                         "io.quorate.api.common.IpLiteral",
                         "io.quorate.api.common.InvalidValueException",
-                        "io.quorate.api.common.MemberUrl"),
+                        "io.quorate.api.common.MemberUrl",
+                        "io.quorate.api.common.TextFiles"),
                 visible);
     }
 

@@ -1,5 +1,7 @@
 package io.quorate.api.tls.pem;
 
+import io.quorate.api.common.TextFiles;
+
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.math.BigInteger;
@@ -31,6 +33,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 import javax.crypto.BadPaddingException;
 
@@ -41,6 +44,8 @@ public final class Pem {
     private static final String BEGIN = "-----BEGIN ";
     private static final String END = "-----END ";
     private static final String DASHES = "-----";
+    private static final Pattern BOUNDARY =
+            Pattern.compile(BEGIN + "|" + END + "|(BEGIN|END) CERTIFICATE");
 
     /** The byte order mark of UTF-8, read as ISO 8859-1. */
     private static final String BOM = "\u00ef\u00bb\u00bf";
@@ -74,7 +79,7 @@ public final class Pem {
     /**
      * Reads all certificates in a file.
      *
-     * @throws IOException if the file cannot be read or contains no certificate; the message
+     * @throws IOException if the file cannot be read, is damaged or has no certificate; the message
      *     matches Go's where that is informative
      * @throws GeneralSecurityException if a certificate is malformed
      */
@@ -86,6 +91,11 @@ public final class Pem {
     /** Parses all certificates in the content of a file. */
     public static List<X509Certificate> certificates(Path fileName, byte[] file)
             throws IOException, GeneralSecurityException {
+        if (hasDamagedBlock(file)) {
+            throw new IOException(
+                    fileName
+                            + " has a PEM block that is damaged, incomplete, indented or not in ASCII; replace the block, or remove it");
+        }
         List<X509Certificate> certificates = new ArrayList<>();
         for (byte[] der : encodedCertificates(file)) {
             try {
@@ -163,14 +173,12 @@ public final class Pem {
                     fileName
                             + " is encrypted; decrypt it with openssl pkey, or set --key-passphrase-file on a member or proxy");
         }
-        String passphrase = readSecret(passphraseFile.get());
+        List<String> passphrases = TextFiles.readSecretCandidates(passphraseFile.get());
         String prefix = "cannot decrypt " + fileName + ": ";
         try {
             if (!block.label().startsWith("ENCRYPTED ")) throw new NoSuchAlgorithmException();
-            byte[] pkcs8 = new Pbes2(sequenceFields(block.der())).decrypt(passphrase);
-            // One wrong passphrase in 256 yields valid padding.
-            if (sequenceFields(pkcs8).isEmpty()) throw new BadPaddingException();
-            return decodePrivateKey(fileName, pkcs8);
+            var encrypted = new Pbes2(sequenceFields(block.der()));
+            return decodePrivateKey(fileName, decrypt(encrypted, passphrases));
         } catch (BadPaddingException e) {
             throw new IOException(prefix + "wrong passphrase in " + passphraseFile.get(), e);
         } catch (NoSuchAlgorithmException e) {
@@ -184,15 +192,18 @@ public final class Pem {
         }
     }
 
-    /**
-     * Reads a passphrase or PIN: the first line of a file, in UTF-8.
-     *
-     * @throws IOException if the file cannot be read or that line is empty
-     */
-    public static String readSecret(Path file) throws IOException {
-        String line = new String(read(file), StandardCharsets.UTF_8).lines().findFirst().orElse("");
-        if (line.isEmpty()) throw new IOException(file + " must have the secret in its first line");
-        return line;
+    private static byte[] decrypt(Pbes2 encrypted, List<String> passphrases)
+            throws GeneralSecurityException {
+        for (String passphrase : passphrases) {
+            try {
+                byte[] pkcs8 = encrypted.decrypt(passphrase);
+                // One wrong passphrase in 256 yields valid padding.
+                if (!sequenceFields(pkcs8).isEmpty()) return pkcs8;
+            } catch (BadPaddingException e) {
+                // Try the next passphrase.
+            }
+        }
+        throw new BadPaddingException();
     }
 
     /**
@@ -305,16 +316,23 @@ public final class Pem {
      * @throws IOException if a block is malformed
      */
     static List<byte[]> allBlocks(String text) throws IOException {
-        List<Block> blocks = parseBlocks(text.getBytes(StandardCharsets.ISO_8859_1));
+        byte[] content = text.getBytes(StandardCharsets.ISO_8859_1);
+        if (hasDamagedBlock(content)) throw new IOException("a PEM block is malformed");
+        return parseBlocks(content).stream().map(Block::der).toList();
+    }
+
+    /** Returns whether {@link #parseBlocks} skips a block that is not commented out. */
+    private static boolean hasDamagedBlock(byte[] content) {
         // Without the NUL bytes, the boundaries of a block in UTF-16 count too.
         long boundaries =
-                text.replace("\0", "")
+                new String(content, StandardCharsets.ISO_8859_1)
+                        .replace("\0", "")
+                        .replace(BOM, "")
                         .lines()
-                        .filter(line -> line.contains(BEGIN) || line.contains(END))
-                        .filter(line -> !line.startsWith("#"))
+                        .filter(line -> !line.stripLeading().startsWith("#"))
+                        .filter(line -> BOUNDARY.matcher(line).find())
                         .count();
-        if (boundaries != 2L * blocks.size()) throw new IOException("a PEM block is malformed");
-        return blocks.stream().map(Block::der).toList();
+        return boundaries != 2L * parseBlocks(content).size();
     }
 
     /**
@@ -326,7 +344,7 @@ public final class Pem {
         List<Block> blocks = new ArrayList<>();
         String label = null;
         List<String> body = new ArrayList<>();
-        for (String rawLine : text.substring(text.startsWith(BOM) ? BOM.length() : 0).split("\n")) {
+        for (String rawLine : text.replace(BOM, "").split("\n")) {
             String line = rawLine.stripTrailing();
             if (line.startsWith(BEGIN) && line.endsWith(DASHES)) {
                 label = line.substring(BEGIN.length(), line.length() - DASHES.length());

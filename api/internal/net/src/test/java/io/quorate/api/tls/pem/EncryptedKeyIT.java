@@ -43,9 +43,22 @@ final class EncryptedKeyIT {
         Files.writeString(passphrase.get(), "sesame");
         assertFails(key, "wrong passphrase");
         Files.writeString(passphrase.get(), "\n");
-        assertFails(key, "first line");
+        assertFails(key, "is empty");
         passphrase = Optional.empty();
         assertFails(key, "--key-passphrase-file");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"\ufeffsesame\n", "\nsesame\n\n", "sesame \n", "sesame\n# comment\n"})
+    void fileOpensKeysOfTheTypedPassphraseAndOfOpenSslsReading(String text) throws Exception {
+        Files.writeString(passphrase.get(), text);
+        for (String source :
+                text.startsWith("\n")
+                        ? new String[] {"pass:sesame"}
+                        : new String[] {"pass:sesame", "file:pass"}) {
+            byte[] key = openssl("pkcs8 -topk8 -in plain -passout " + source);
+            assertEquals("EC", Pem.privateKey("key", key, passphrase).getAlgorithm());
+        }
     }
 
     @ParameterizedTest

@@ -5,10 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.api.tls.SelfSignedCertificates;
 import io.quorate.api.tls.TestDer;
 import io.quorate.api.tls.x509.TestCertificateBuilder;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -16,6 +18,8 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.security.KeyFactory;
 import java.security.PrivateKey;
 import java.security.Signature;
@@ -115,6 +119,26 @@ final class PemTest {
         String invalidBlock = "-----BEGIN CERTIFICATE-----\nA\n-----END CERTIFICATE-----\n";
         String unterminatedBlock = "-----BEGIN CERTIFICATE-----\nAAAA\n";
         assertEquals(1, countCertificates(invalidBlock + unterminatedBlock + CERTIFICATE_PEM));
+    }
+
+    @Test
+    void damagedCertificateOfABundleIsReported(@TempDir Path directory) throws Exception {
+        Path name = Path.of("bundle.pem");
+        var files = SelfSignedCertificates.loadOrGenerate(directory, List.of("a"), 1);
+        String good = Files.readString(files.certificate());
+        for (String damaged :
+                List.of(
+                        good.replaceFirst("\nM", "\n!"),
+                        good.substring(0, good.length() / 2),
+                        good.substring(1),
+                        good.replace("-----", "\u2014"),
+                        good.indent(2))) {
+            byte[] bundle = (good + damaged).getBytes(StandardCharsets.UTF_8);
+            var failure = assertThrows(IOException.class, () -> Pem.certificates(name, bundle));
+            assertTrue(failure.getMessage().startsWith("bundle.pem "), failure.getMessage());
+        }
+        String bundle = "\ufeff" + good + "\ufeff" + good + good.replaceAll("(?m)^", "# ");
+        assertEquals(2, Pem.certificates(name, bundle.getBytes(StandardCharsets.UTF_8)).size());
     }
 
     @Test
