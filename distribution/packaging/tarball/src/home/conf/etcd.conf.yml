@@ -1,11 +1,11 @@
 # Member configuration, for `bin/etcd --config-file conf/etcd.conf.yml`. Keys are flag names without the leading dashes.
-# With a configuration file, flags and ETCD_* variables are ignored.
+# TLS options are the exception: they go in the sections at the end. The file replaces flags and ETCD_* variables.
 
 # Human-readable name of this member.
 name: default
 
-# Directory for the Raft log and the state store.
-data-dir: default.etcd
+# Directory for the Raft log and the state store. The default is --data-dir or ETCD_DATA_DIR, or else NAME.etcd.
+# data-dir: /var/lib/etcd
 
 # URLs to listen on for clients and for peers; comma-separated.
 listen-client-urls: http://localhost:2379
@@ -36,3 +36,10 @@ enable-console: false
 log-level: info
 log-format: json
 log-outputs: [default]
+
+# TLS for https URLs. peer-transport-security has the same keys.
+# client-transport-security:
+#   cert-file: /etc/etcd/server.pem
+#   key-file: /etc/etcd/server.key
+#   trusted-ca-file: /etc/etcd/ca.pem
+#   client-cert-auth: true

@@ -30,7 +30,13 @@ import java.util.Optional;
 
 /** Checks the configuration that results from each type of value. */
 class BuilderTest {
-    private final QuorateServer.Builder builder = QuorateServer.builder();
+    private final QuorateServer.Builder builder = QuorateServer.builder().set("data-dir", "data");
+
+    @Test
+    void durableMemberNeedsADataDirectory() {
+        assertRejected("set data-dir", QuorateServer.builder()::loadConfig);
+        assertRejected("set data-dir", builder.set("data-dir", "")::loadConfig);
+    }
 
     @Test
     void durationIsConvertedToTheUnitOfItsFlag() {

@@ -68,6 +68,7 @@ class PropertiesTest {
         "endpoints=a:1 member.name=a, remove one of the two groups",
         "ssl-bundle=b member.name=a, remove one of the two groups",
         "endpoint=a:1, [quorate.endpoint] were left unbound",
+        "member.name=a, set data-dir",
         "member.data-dri=a, did you mean --data-dir",
         "endpoints=a:1 password=secret, set both or neither",
         "endpoints=a:1 ssl-bundle=missing, 'missing'' cannot be found'",

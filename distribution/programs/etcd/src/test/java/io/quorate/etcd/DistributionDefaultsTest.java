@@ -100,7 +100,7 @@ class DistributionDefaultsTest {
     }
 
     @Test
-    void defaultDecoratorAppliesOnlyToNewData() throws Exception {
+    void defaultDecoratorIsNotDroppedForExistingData() throws Exception {
         writeDistributionConfig(
                 "--data-dir=" + home, "--storage-decorator=vault", "--storage-setting=vault.a=1");
         assertEquals("vault", buildConfig().storage().decorator());
@@ -109,9 +109,12 @@ class DistributionDefaultsTest {
         for (String name : new String[] {"file", "other+file"}) {
             var recorded = new MemberDescriptor(name, name, "tcp");
             recorded.write(memberDir);
-            assertEquals(recorded, MemberDescriptor.of(buildConfig()));
-            assertEquals(Map.of(), buildConfig().storage().settings());
+            assertTrue(launcher().configure(List.of(), CommandLine.parse(List.of())).isEmpty());
+            assertTrue(log.containsLine("--storage-decorator=vault to convert"), log::text);
+            assertEquals(Map.of(), buildConfig("--storage-decorator=none").storage().settings());
         }
+        new MemberDescriptor("vault+file", "vault+file", "tcp").write(memberDir);
+        assertEquals("vault", buildConfig().storage().decorator());
     }
 
     @Test

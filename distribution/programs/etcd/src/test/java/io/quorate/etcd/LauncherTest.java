@@ -9,6 +9,7 @@ import static io.quorate.engine.node.settings.FeatureSettings.WATCH_PROGRESS_NOT
 import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static io.quorate.engine.node.settings.SecuritySettings.AUTH_TOKEN;
 import static io.quorate.engine.node.settings.SecuritySettings.AUTO_TLS;
 import static io.quorate.engine.node.settings.SecuritySettings.PEER_AUTO_TLS;
@@ -219,7 +220,8 @@ class LauncherTest {
         assertEquals("variable", config.get(INITIAL_CLUSTER_TOKEN));
 
         config = buildConfig(environment, flags + " --config-file=" + file).orElseThrow();
-        assertEquals(Path.of("file.etcd"), config.dataDir());
+        assertEquals("file", config.get(NAME));
+        assertEquals(Path.of("flag"), config.dataDir());
         assertEquals("etcd-cluster", config.get(INITIAL_CLUSTER_TOKEN));
     }
 

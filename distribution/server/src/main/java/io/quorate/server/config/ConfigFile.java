@@ -14,14 +14,12 @@ import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.node.settings.Setting;
 import io.quorate.engine.node.settings.SettingCatalog;
 import io.quorate.engine.node.settings.SettingType;
-import io.quorate.spi.plugin.ClosestMatch;
 
 import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.api.YamlUnicodeReader;
 import org.snakeyaml.engine.v2.composer.Composer;
 import org.snakeyaml.engine.v2.events.CollectionEndEvent;
 import org.snakeyaml.engine.v2.events.CollectionStartEvent;
-import org.snakeyaml.engine.v2.events.DocumentEndEvent;
 import org.snakeyaml.engine.v2.events.Event;
 import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
@@ -36,6 +34,7 @@ import org.snakeyaml.engine.v2.scanner.StreamReader;
 
 import java.io.IOException;
 import java.io.Reader;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -48,11 +47,12 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 
 /**
  * Reads the configuration file, which is YAML or JSON. Keys are flag names, except that TLS,
  * discovery and socket options are nested in blocks. Durations are integer nanoseconds. Unknown
- * keys are ignored, as in etcd, but logged.
+ * keys are logged and ignored, as in etcd, unless {@link IgnoredKeys} rejects them.
  */
 public final class ConfigFile {
     /**
@@ -69,11 +69,18 @@ public final class ConfigFile {
     // By identity. Each mapping is resolved once, however many aliases refer to it.
     private final Map<Node, List<NodeTuple>> mergedEntries = new IdentityHashMap<>();
     private final Set<Node> startedMerges = Collections.newSetFromMap(new IdentityHashMap<>());
+    private final Map<NodeTuple, String> unknownEntries = new LinkedHashMap<>();
+    private final IgnoredKeys ignoredKeys;
     private Configuration values = Configuration.DEFAULT;
 
     private ConfigFile(Path path, ConfigLog log) {
         this.path = path;
         this.log = log;
+        Map<String, Setting<?>> flagByKey = new TreeMap<>(FLAG_BY_NESTED_KEY);
+        for (Setting<?> flag : SettingCatalog.ALL) {
+            if (findFlag(flag.name()).isPresent()) flagByKey.put(flag.name(), flag);
+        }
+        this.ignoredKeys = new IgnoredKeys(path, flagByKey);
     }
 
     /**
@@ -84,17 +91,23 @@ public final class ConfigFile {
      */
     public static Configuration read(Path path, ConfigLog log) {
         ConfigFile configFile = new ConfigFile(path, log);
-        Optional<Node> root = configFile.parseYaml();
-        if (root.isPresent() && !isNull(root.get())) {
-            configFile.readBlock("", configFile.requireMapping(root.get()));
+        List<Node> documents = configFile.parseYaml();
+        // As in etcd, only the first document counts.
+        if (!documents.isEmpty() && !isNull(documents.getFirst())) {
+            configFile.readBlock("", configFile.requireMapping(documents.getFirst()));
         }
+        configFile.unknownEntries.forEach(
+                (entry, key) -> configFile.ignoredKeys.checkEntry(key, entry));
+        documents.stream().skip(1).forEach(configFile.ignoredKeys::checkDocument);
         return configFile.values;
     }
 
-    private Optional<Node> parseYaml() {
+    private List<Node> parseYaml() {
         String text;
         try (Reader in = new YamlUnicodeReader(Files.newInputStream(path))) {
             text = in.readAllAsString();
+        } catch (CharacterCodingException e) {
+            throw new ConfigException(path + " is not UTF-8 text; save it as UTF-8", e);
         } catch (IOException e) {
             throw new ConfigException(FileErrors.describe("open", path, e), e);
         }
@@ -106,9 +119,10 @@ public final class ConfigFile {
                             .build();
             checkDepth(new ParserImpl(settings, new StreamReader(settings, text)));
             StreamReader reader = new StreamReader(settings, text);
-            // As in etcd, only the first document counts.
-            var documents = new Composer(settings, new ParserImpl(settings, reader));
-            return documents.hasNext() ? Optional.of(documents.next()) : Optional.empty();
+            List<Node> documents = new ArrayList<>();
+            new Composer(settings, new ParserImpl(settings, reader))
+                    .forEachRemaining(documents::add);
+            return documents;
         } catch (MarkedYamlEngineException e) {
             // The exception's message quotes the line, and its problem text may quote an alias or a
             // tag. Either could contain a password.
@@ -140,7 +154,6 @@ public final class ConfigFile {
     private void checkDepth(ParserImpl parser) {
         for (int depth = 0; parser.hasNext(); ) {
             Event event = parser.next();
-            if (event instanceof DocumentEndEvent) return;
             if (event instanceof CollectionEndEvent) depth--;
             if (event instanceof CollectionStartEvent && ++depth > MAX_DEPTH) {
                 throw new ConfigException(
@@ -168,15 +181,35 @@ public final class ConfigFile {
             warnIfDuplicate(lowerCaseKey, entry.getKeyNode());
             Node value = entry.getValueNode();
             if (isBlockKey(lowerCaseKey) && value instanceof MappingNode nestedBlock) {
+                ignoredKeys.markUsed(value);
                 readBlock(lowerCaseKey + ".", nestedBlock);
             } else if (isBlockKey(lowerCaseKey)) {
                 if (!isNull(value)) throw typeMismatch(key, value, "a block of keys");
             } else {
                 Optional<Setting<?>> flag = findFlag(lowerCaseKey);
-                if (flag.isEmpty()) warnUnknownKey(key, entry.getKeyNode());
-                if (flag.isPresent() && !isNull(value)) setFlag(flag.get(), lowerCaseKey, value);
+                if (flag.isEmpty()) {
+                    warnUnknownKey(key, entry.getKeyNode());
+                    unknownEntries.put(entry, key);
+                } else if (!isNull(value)) {
+                    readEntry(flag.get(), lowerCaseKey, value);
+                }
             }
         }
+    }
+
+    private void readEntry(Setting<?> flag, String key, Node value) {
+        String previous = values.text(flag);
+        boolean mustKeep =
+                values.hasValue(flag)
+                        && flag.type() != SettingType.SETTINGS
+                        && CriticalSettings.contains(flag)
+                        && !flag.isDefault(previous);
+        ignoredKeys.markUsed(value);
+        setFlag(flag, key, value);
+        if (!mustKeep || previous.equals(values.text(flag))) return;
+        throw new ConfigException(
+                "%s line %d: %s is set again, to another value; remove one of the two"
+                        .formatted(path, lineNumber(value), key));
     }
 
     /**
@@ -216,6 +249,7 @@ public final class ConfigFile {
                 throw invalidMerge(
                         source, "map merge requires map or sequence of maps as the value");
             }
+            ignoredKeys.markUsed(mapping);
             result.addAll(entries(mapping));
         }
         return result;
@@ -227,7 +261,7 @@ public final class ConfigFile {
                         .formatted(path, lineNumber(node), problem));
     }
 
-    private static String keyPath(String prefix, Node node) {
+    static String keyPath(String prefix, Node node) {
         return prefix + (node instanceof ScalarNode scalar ? scalar.getValue() : "?");
     }
 
@@ -387,18 +421,6 @@ public final class ConfigFile {
     }
 
     private void warnUnknownKey(String key, Node node) {
-        List<String> knownKeys = new ArrayList<>(FLAG_BY_NESTED_KEY.keySet());
-        for (Setting<?> flag : SettingCatalog.ALL) {
-            if (findFlag(flag.name()).isPresent()) knownKeys.add(flag.name());
-        }
-        String lowerCaseKey = key.toLowerCase(Locale.ROOT);
-        Optional<String> nestedKey =
-                FLAG_BY_NESTED_KEY.entrySet().stream()
-                        .filter(entry -> entry.getValue().name().equals(lowerCaseKey))
-                        .map(Map.Entry::getKey)
-                        .findFirst();
-        Optional<String> nearestKey =
-                nestedKey.or(() -> ClosestMatch.find(lowerCaseKey, knownKeys));
         log.warn(
                 "ignoring unknown key in configuration file",
                 "path",
@@ -408,7 +430,7 @@ public final class ConfigFile {
                 "key",
                 key,
                 "nearest-known-key",
-                nearestKey.orElse(""));
+                ignoredKeys.nearestKey(key).orElse(""));
     }
 
     private void warnIfDuplicate(String key, Node node) {
@@ -426,7 +448,7 @@ public final class ConfigFile {
                 lineNumber(node));
     }
 
-    private static int lineNumber(Node node) {
+    static int lineNumber(Node node) {
         return node.getStartMark().map(mark -> mark.getLine() + 1).orElse(0);
     }
 

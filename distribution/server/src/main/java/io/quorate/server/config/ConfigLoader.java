@@ -3,6 +3,7 @@ package io.quorate.server.config;
 import static io.quorate.engine.node.settings.ClusteringSettings.AUTO_COMPACTION_MODE;
 import static io.quorate.engine.node.settings.ClusteringSettings.AUTO_COMPACTION_RETENTION;
 import static io.quorate.engine.node.settings.MemberSettings.CONFIG_FILE;
+import static io.quorate.engine.node.settings.MemberSettings.DATA_DIR;
 import static io.quorate.engine.node.settings.PluginSettings.STORAGE_LOG;
 import static io.quorate.engine.node.settings.PluginSettings.STORAGE_STATE;
 import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
@@ -44,8 +45,23 @@ public record ConfigLoader(
         if (parsed.helpRequested()) {
             throw new ConfigException("--help is not a setting; see docs/reference/flags.md");
         }
-        return new ConfigLoader(Map.of(), Optional.empty(), new ApplicationLog(), true)
-                .load(arguments, parsed.withDefaults(embeddedDefaults()));
+        PluginRegistry plugins = PluginRegistry.load(Optional.empty());
+        ServerConfig config =
+                new ConfigLoader(Map.of(), Optional.empty(), new ApplicationLog(), true)
+                        .load(arguments, parsed.withDefaults(embeddedDefaults(plugins)));
+        List<String> transientBackends =
+                plugins.storagePlugins().stream()
+                        .filter(plugin -> !plugin.provider().capabilities().durable())
+                        .map(PluginRegistry.StoragePlugin::name)
+                        .toList();
+        if (config.get(DATA_DIR).isEmpty()
+                && !transientBackends.containsAll(
+                        List.of(config.get(STORAGE_LOG), config.get(STORAGE_STATE)))) {
+            throw new ConfigException(
+                    "an embedded member has no default data directory, because it would start empty in another working directory; set data-dir, for example to "
+                            + config.dataDir().toAbsolutePath());
+        }
+        return config;
     }
 
     private static Arguments parse(Configuration base, List<String> arguments) {
@@ -57,8 +73,8 @@ public record ConfigLoader(
     }
 
     /** An application has no operator who would compact its member. */
-    private static Map<Setting<?>, String> embeddedDefaults() {
-        Map<Setting<?>, String> defaults = new HashMap<>(soleProviders());
+    private static Map<Setting<?>, String> embeddedDefaults(PluginRegistry plugins) {
+        Map<Setting<?>, String> defaults = new HashMap<>(soleProviders(plugins));
         defaults.put(AUTO_COMPACTION_MODE, "bounded");
         defaults.put(AUTO_COMPACTION_RETENTION, "1h");
         return defaults;
@@ -67,8 +83,7 @@ public record ConfigLoader(
     /**
      * Makes the only durable backend and the only transport among the dependencies the defaults.
      */
-    private static Map<Setting<?>, String> soleProviders() {
-        PluginRegistry plugins = PluginRegistry.load(Optional.empty());
+    private static Map<Setting<?>, String> soleProviders(PluginRegistry plugins) {
         Map<Setting<?>, String> defaults = new HashMap<>();
         Map.of(
                         STORAGE_LOG, durableBackends(plugins, Part.LOG),
@@ -94,7 +109,7 @@ public record ConfigLoader(
 
     /**
      * Loads the configuration. As in etcd, a configuration file replaces the flags and variables,
-     * except that an application's flags override it.
+     * within the limits of {@link SettingsBesideFile}. An application's flags override the file.
      *
      * @param parsed the result of parsing the arguments
      * @throws ConfigException if it is invalid
@@ -104,7 +119,10 @@ public record ConfigLoader(
             throw new ConfigException("\"" + parsed.positional().get() + "\" is not a valid flag");
         }
         String file = parsed.values().get(CONFIG_FILE);
-        if (file.isEmpty()) file = environment.getOrDefault("ETCD_CONFIG_FILE", "");
+        if (file.isEmpty()) {
+            file = EnvironmentVariables.read(environment, CONFIG_FILE::equals).get(CONFIG_FILE);
+        }
+        EnvironmentVariables.rejectMisspelt(environment);
         if (file.isEmpty()) {
             return build(
                     EnvironmentVariables.apply(environment, parsed.values(), log),
@@ -115,6 +133,16 @@ public record ConfigLoader(
                 ConfigFile.read(Path.of(file), log)
                         .withDefaults(parsed.values().defaultOverrides());
         if (embedded) return build(parse(values, arguments).values(), true, arguments);
+        DistributionConfig distribution = DistributionDefaults.read(home);
+        Configuration variables =
+                EnvironmentVariables.read(environment, SettingsBesideFile::isRelevant);
+        values =
+                new SettingsBesideFile(parsed.values(), Setting::toString, distribution, log)
+                        .reconcile(values);
+        values =
+                new SettingsBesideFile(
+                                variables, EnvironmentVariables::variableName, distribution, log)
+                        .reconcile(values);
         try {
             return build(values, true, arguments);
         } finally {

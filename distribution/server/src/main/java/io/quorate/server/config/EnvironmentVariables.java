@@ -7,11 +7,14 @@ import io.quorate.cli.flag.FlagVariables;
 import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.node.settings.Setting;
 import io.quorate.engine.node.settings.SettingCatalog;
+import io.quorate.spi.plugin.ClosestMatch;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /** Sets flags from {@code ETCD_*} environment variables. */
 public final class EnvironmentVariables {
@@ -56,8 +59,7 @@ public final class EnvironmentVariables {
                         "variable-value",
                         redacted);
             } catch (InvalidValueException e) {
-                errors.add(
-                        "invalid value \"" + redacted + "\" for " + name + ": " + e.getMessage());
+                errors.add(describeInvalid(variable.getKey(), variable.getValue(), e));
             }
         }
         variables
@@ -75,6 +77,52 @@ public final class EnvironmentVariables {
                 });
         if (!errors.isEmpty()) throw new ConfigException(errors.getLast());
         return values;
+    }
+
+    /**
+     * Returns the values of the variables of some settings.
+     *
+     * @throws ConfigException if one is invalid
+     */
+    static Configuration read(Map<String, String> environment, Predicate<Setting<?>> filter) {
+        Configuration values = Configuration.DEFAULT;
+        for (Setting<?> flag : SettingCatalog.ALL) {
+            String text = environment.getOrDefault(variableName(flag), "");
+            if (text.isEmpty() || !filter.test(flag)) continue;
+            try {
+                values = values.with(flag, text);
+            } catch (InvalidValueException e) {
+                throw new ConfigException(describeInvalid(flag, text, e), e);
+            }
+        }
+        return values;
+    }
+
+    private static String describeInvalid(Setting<?> flag, String text, InvalidValueException e) {
+        return "invalid value \"%s\" for %s: %s"
+                .formatted(flag.redact(text), variableName(flag), e.getMessage());
+    }
+
+    /**
+     * Rejects a near miss of the variable of one of the {@link CriticalSettings}. Other unknown
+     * variables are common, because Kubernetes and start scripts use the same prefix.
+     */
+    static void rejectMisspelt(Map<String, String> environment) {
+        environment.forEach((variable, value) -> {
+            if (!variable.startsWith("ETCD_") || value.isEmpty()) return;
+            String name = variable.substring(5).toLowerCase(Locale.ROOT).replace('_', '-');
+            if (SettingCatalog.find(name).isPresent()) return;
+            ClosestMatch.find(name, SettingCatalog.ALL.stream().map(Setting::name).toList())
+                    .map(SettingCatalog::get)
+                    .filter(CriticalSettings::contains)
+                    .map(EnvironmentVariables::variableName)
+                    .filter(correct -> !environment.containsKey(correct))
+                    .ifPresent(correct -> {
+                        throw new ConfigException(
+                                "unknown variable %s; did you mean %s? Otherwise, unset it"
+                                        .formatted(variable, correct));
+                    });
+        });
     }
 
     /** Returns {@code ETCD_} followed by the name of a flag in upper snake case. */

@@ -3,6 +3,8 @@ package io.quorate.server.config;
 import static io.quorate.engine.node.settings.MemberSettings.DATA_DIR;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static io.quorate.engine.node.settings.MemberSettings.WAL_DIR;
+import static io.quorate.engine.node.settings.PluginSettings.STORAGE_DECORATOR;
+import static io.quorate.engine.server.config.ServerConfig.Storage.NO_DECORATOR;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.cli.system.DistributionConfig;
@@ -24,15 +26,16 @@ import java.util.Optional;
 public final class RecordedPlugins {
     private RecordedPlugins() {}
 
-    /** Call this after the user's configuration is applied, and before the distribution's. */
-    public static Configuration apply(DistributionConfig distribution, Configuration values) {
+    /**
+     * Call this after the user's configuration is applied, and before the distribution's.
+     *
+     * @throws ConfigException if existing data lacks the distribution's decorator, which may be
+     *     encryption, and the user has not chosen one
+     */
+    public static Configuration apply(DistributionConfig distribution, Configuration explicit) {
+        Configuration values = explicit;
         try {
-            String dataDir =
-                    value(DATA_DIR, distribution, values)
-                            .orElse(value(NAME, distribution, values).orElse("") + ".etcd");
-            MemberLayout layout =
-                    new MemberLayout(
-                            Path.of(dataDir), value(WAL_DIR, distribution, values).map(Path::of));
+            MemberLayout layout = layout(distribution, values);
             for (var recorded : MemberDescriptor.recordedFlags(layout).entrySet()) {
                 Setting<?> flag = SettingCatalog.get(recorded.getKey());
                 if (!values.isSet(flag)) values = values.with(flag, recorded.getValue());
@@ -40,7 +43,23 @@ public final class RecordedPlugins {
         } catch (ConfigException | StorageException | InvalidPathException e) {
             // The server reports an unusable directory, after any errors in the flags.
         }
-        return values;
+        Optional<String> wanted =
+                value(STORAGE_DECORATOR, distribution, explicit)
+                        .filter(name -> !name.equals(NO_DECORATOR));
+        Optional<String> actual = value(STORAGE_DECORATOR, distribution, values);
+        if (wanted.isEmpty() || wanted.equals(actual)) return values;
+        throw new ConfigException(
+                "this distribution uses the storage decorator \"%s\", but the existing data does not; set --storage-decorator=%1$s to convert the data, or --storage-decorator=%s to keep it as it is"
+                        .formatted(wanted.get(), actual.orElse(NO_DECORATOR)));
+    }
+
+    /** Returns the directories that the values select, or else the distribution's defaults. */
+    static MemberLayout layout(DistributionConfig distribution, Configuration values) {
+        String dataDir =
+                value(DATA_DIR, distribution, values)
+                        .orElse(value(NAME, distribution, values).orElse("") + ".etcd");
+        return new MemberLayout(
+                Path.of(dataDir), value(WAL_DIR, distribution, values).map(Path::of));
     }
 
     private static Optional<String> value(

@@ -135,7 +135,7 @@ public final class ServerConfigFactory {
         // These are the operator's values. The following steps set others.
         Map<String, String> changedFlags = changedFlags();
         advertiseDefaultHost();
-        if (values.get(DATA_DIR).isEmpty()) {
+        if (values.get(DATA_DIR).isEmpty() && !embedded) {
             log.warn("'data-dir' was empty; using default", "data-dir", values.get(NAME) + ".etcd");
         }
         values.validate(WAL_DIR);

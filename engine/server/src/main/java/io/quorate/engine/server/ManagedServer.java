@@ -108,6 +108,7 @@ public final class ManagedServer implements Server {
         // Reports a bad password file now, and not when the cluster has formed.
         var _ = RootAccount.read(config);
         ServerTls tls = wrapConfigErrors(() -> ServerTls.of(config));
+        StartException.runWrappingConfigErrors(() -> TlsSettingsCheck.run(config));
         this.plugins = plugins;
         this.source = source;
         this.beforeServing = beforeServing;

@@ -69,6 +69,7 @@ import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.engine.server.storage.StartupDefragmenter;
 import io.quorate.engine.server.storage.StoragePluginCheck;
 import io.quorate.engine.server.storage.Stores;
+import io.quorate.engine.server.storage.UndecoratedFiles;
 import io.quorate.engine.server.takeover.Takeover;
 import io.quorate.engine.service.http.HealthChecks;
 import io.quorate.engine.service.http.HttpRoutes;
@@ -124,6 +125,7 @@ final class Startup {
         this.memory = memory;
         this.directory = wrapConfigErrors(() -> DataDirectory.inspect(config));
         this.tls = wrapConfigErrors(() -> ServerTls.of(config));
+        StartException.runWrappingConfigErrors(() -> TlsSettingsCheck.run(config));
         if (config.get(MEMORY_MLOCK)) MemoryLock.lock();
         checkListenAddresses();
         this.plugins = wrapConfigErrors(this::loadPlugins);
@@ -326,7 +328,7 @@ final class Startup {
     private void convertDataDirectory() {
         Takeover.runIfNeeded(config, plugins, memory.storageBytes());
         BackendChange.runIfNeeded(config, plugins);
-        StoragePluginCheck.warnAboutOldFiles(config);
+        UndecoratedFiles.delete(config);
     }
 
     private Stores openStores() {

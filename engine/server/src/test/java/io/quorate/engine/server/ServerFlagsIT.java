@@ -28,6 +28,7 @@ import static io.quorate.engine.server.LiveMember.httpGet;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
@@ -47,6 +48,7 @@ import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.tls.SelfSignedCertificates;
 import io.quorate.api.tls.pem.Pem;
 import io.quorate.engine.node.membership.MemberIds;
+import io.quorate.engine.node.settings.SettingCatalog;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.testing.CapturedLog;
 import io.quorate.testing.Wait;
@@ -239,6 +241,55 @@ final class ServerFlagsIT extends ClusterTestBase {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "other.example, User-Agent: Mozilla/5.0, 403",
+        "other.example, Accept-Language: en, 403",
+        "other.example, Accept-Language:, 403",
+        "other.example, Referer: http://other.example/, 403",
+        "other.example, User-Agent: curl/8, 200",
+        "localhost, Accept-Language: en, 200",
+        "127.0.0.1, User-Agent: Mozilla/5.0, 200"
+    })
+    void browserReadsV2KeysOnlyUnderANameOfTheMember(String host, String header, int status)
+            throws Exception {
+        LiveMember server = start(singleMember().with(ENABLE_V2, true)).awaitReady();
+        assertEquals(status, statusOf(server, "/v2/keys/", host + "\r\n" + header));
+        assertEquals(200, statusOf(server, "/version", host + "\r\n" + header));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "http, client-cert-auth=true, needs an https",
+        "http, trusted-ca-file=ca.pem, needs an https",
+        "http, auto-tls=true, needs an https",
+        "http, peer-auto-tls=true, needs an https",
+        "http, peer-client-cert-auth=true, needs an https",
+        "http, client-cert-auth=true listen-metrics-urls=https://localhost:0, needs an https",
+        "https, client-cert-auth=true auto-tls=true, needs --cert-file",
+        "https, trusted-ca-file=ca.pem auto-tls=true, needs --cert-file",
+        "https, client-crl-file=crl, needs --trusted-ca-file",
+        "https, client-cert-allowed-hostname=a, needs --trusted-ca-file"
+    })
+    void tlsSettingWithoutEffectStopsTheStart(String scheme, String flags, String remedy)
+            throws Exception {
+        ServerConfig base = singleMember().with(LISTEN_CLIENT_URLS, scheme + "://127.0.0.1:0");
+        for (String flag : flags.split(" ")) {
+            base = base.with(SettingCatalog.get(flag.split("=")[0]), flag.split("=")[1]);
+        }
+        if (flags.contains("https") || scheme.equals("https") && !flags.contains("auto-tls")) {
+            var files =
+                    SelfSignedCertificates.loadOrGenerate(directory.resolve("k"), List.of("a"), 1);
+            base = base.with(CERT_FILE, files.certificate()).with(KEY_FILE, files.key());
+        }
+        ServerConfig config = base;
+
+        String message = assertThrows(StartException.class, () -> start(config)).toString();
+
+        assertTrue(message.contains("--" + flags.split("=")[0] + " would have no effect"), message);
+        assertTrue(message.contains(remedy), message);
+    }
+
     @Test
     @Tag("FL-71")
     void selfSignedCertificateHasTheConfiguredValidity() throws Exception {
@@ -266,6 +317,9 @@ final class ServerFlagsIT extends ClusterTestBase {
             LiveMember server =
                     start(
                                     singleMember()
+                                            .with(
+                                                    LISTEN_CLIENT_URLS,
+                                                    "http://127.0.0.1:0,https://localhost:0")
                                             .with(CERT_FILE, files.certificate())
                                             .with(KEY_FILE, files.key()))
                             .awaitReady();

@@ -19,4 +19,16 @@ public interface FlagSpec {
     default String redact(String text) {
         return text;
     }
+
+    /**
+     * Rejects a value from a script or an environment file with Windows line endings. Removing the
+     * character instead could move a member away from a directory whose name has it.
+     *
+     * @throws InvalidValueException if the text ends with a carriage return
+     */
+    static void rejectCarriageReturn(String text) {
+        if (!text.endsWith("\r")) return;
+        throw new InvalidValueException(
+                "it ends with a carriage return; convert the line endings of its file from CRLF to LF, and rename any directory that was created with such a name");
+    }
 }

@@ -1,5 +1,6 @@
 package io.quorate.cli.flag;
 
+import io.quorate.api.common.FlagSpec;
 import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.InvalidValueException;
 
@@ -88,6 +89,13 @@ public final class FlagValues {
 
     private static Value parseValue(Flag flag, String text, @Nullable Value previousValue)
             throws UsageException {
+        try {
+            FlagSpec.rejectCarriageReturn(text);
+        } catch (InvalidValueException e) {
+            // The value may be a password.
+            throw new UsageException(
+                    "invalid argument for --" + flag.name() + ": " + e.getMessage());
+        }
         try {
             if (flag.type() != FlagType.STRINGS) {
                 return new Value(flag, flag.type().canonicalize(text), List.of(), true);

@@ -250,7 +250,7 @@ class ConfigFileTest {
     @Test
     @Tag("CF-06")
     void unknownKeyIsIgnoredAndLoggedWithSuggestion() throws IOException {
-        Configuration values = read("nmae: a\ncert-file: x\nvendor-extension: 1\n");
+        Configuration values = read("nmae: a\ncert-file:\nvendor-extension: 1\n");
         assertTrue(values.explicitSettings().isEmpty());
         assertTrue(
                 log.containsLine(

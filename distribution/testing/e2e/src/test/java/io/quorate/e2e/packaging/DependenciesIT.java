@@ -238,6 +238,7 @@ class DependenciesIT {
                 "--storage-log=xodus",
                 "--storage-state=xodus",
                 "--auto-tls",
+                "--listen-metrics-urls=" + freeUrl().replace("http:", "https:"),
                 "--enable-v2",
                 "--enable-console",
                 "--plugins-dir=" + project.resolve("plugins"),

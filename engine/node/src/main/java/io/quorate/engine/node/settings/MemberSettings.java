@@ -221,9 +221,8 @@ public final class MemberSettings {
             MEMBER.string("config-file", "")
                     .trait(Trait.COMMAND_LINE_ONLY)
                     .help(
-                            "Path of a YAML configuration file. If set, other flags and environment"
-                                    + " variables are ignored.",
-                            "Durations in the file are integer nanoseconds.");
+                            "Path of a YAML configuration file. It replaces other flags and environment variables.",
+                            "It cannot drop a data directory or a security setting. Durations in the file are integer nanoseconds.");
 
     public static final Setting<Boolean> VERSION =
             MEMBER.bool("version", false)

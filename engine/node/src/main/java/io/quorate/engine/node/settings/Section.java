@@ -80,6 +80,10 @@ public final class Section {
                     if (text.indexOf('\0') >= 0) {
                         throw new ConfigException("--" + name + " contains a NUL character");
                     }
+                    if (!text.equals(text.strip())) {
+                        throw new ConfigException(
+                                "--" + name + " begins or ends with white space; remove it");
+                    }
                     return text.isEmpty() ? Optional.empty() : Optional.of(Path.of(text));
                 });
     }

@@ -93,6 +93,7 @@ public final class Setting<T> implements FlagSpec {
 
     @Override
     public void validate(String text) {
+        FlagSpec.rejectCarriageReturn(text);
         type.canonicalize(text);
     }
 

@@ -1,0 +1,208 @@
+package io.quorate.etcd;
+
+import static io.quorate.engine.node.settings.MemberSettings.WAL_DIR;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.quorate.api.common.ConfigException;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.etcd.logging.FormattedLog;
+import io.quorate.server.config.CommandLine;
+import io.quorate.server.config.ConfigLoader;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** A setting for security or for the place of the data takes effect, or stops the start. */
+class DroppedSettingsTest {
+    private final FormattedLog log = new FormattedLog();
+    private final Map<String, String> environment = new HashMap<>();
+    @TempDir Path directory;
+
+    @Test
+    void directoriesBesideTheFileApplyIfItNamesNone() throws Exception {
+        Path data = withData("unit");
+        environment.put("ETCD_DATA_DIR", data.toString());
+
+        ServerConfig config = load(file("name: a"), "--wal-dir=" + directory.resolve("wal"));
+
+        assertEquals(data, config.dataDir());
+        assertEquals(Optional.of(directory.resolve("wal")), config.get(WAL_DIR));
+    }
+
+    @Test
+    void fileCannotMoveAMemberAwayFromItsData() throws Exception {
+        Path data = withData("unit");
+        String empty = directory.resolve("empty").toString();
+
+        assertRefused(data.toString(), file("data-dir: " + empty), "--data-dir=" + data);
+        environment.put("ETCD_WAL_DIR", data.resolve("member/log").toString());
+        assertRefused("wal-dir", file("data-dir: " + data + ";wal-dir: " + empty));
+    }
+
+    @Test
+    void nameInTheFileCannotMoveAMemberAwayFromItsData() throws Exception {
+        withData("old.etcd");
+        assertRefused("old.etcd", file("name: new"), "--name=" + directory.resolve("old"));
+    }
+
+    @Test
+    void directoryOfTheFileIsUsedUnlessOnlyTheOtherHasData() throws Exception {
+        environment.put("ETCD_DATA_DIR", directory.resolve("unit").toString());
+        Path own = directory.resolve("own");
+        assertEquals(own, load(file("data-dir: " + own)).dataDir());
+        assertTrue(log.containsLine("the configuration file overrides", "unit"), log::text);
+
+        withData("unit");
+        withData("own");
+        assertEquals(own, load(file("data-dir: " + own)).dataDir());
+    }
+
+    @Test
+    void dataInTheDefaultDirectoryOfTheFileIsNotAbandoned() throws Exception {
+        withData("a.etcd");
+        environment.put("ETCD_DATA_DIR", directory.resolve("unit").toString());
+        assertRefused("a.etcd", file("name: " + directory.resolve("a")));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "client-cert-auth=true",
+                "peer-trusted-ca-file=ca.pem",
+                "root-password-file=password",
+                "tls-min-version=TLS1.3",
+                "storage-decorator=encryption",
+                "storage-setting=encryption.key-file=hunter2",
+                "authentication-plugin=ldap",
+                "membership-secret-file=secret",
+                "discovery-insecure-transport=false"
+            })
+    void securitySettingBesideTheFileIsRefused(String setting) throws Exception {
+        String[] pair = setting.split("=", 2);
+        String variable = "ETCD_" + pair[0].replace('-', '_').toUpperCase(java.util.Locale.ROOT);
+
+        assertRefused(pair[0], file("name: a"), "--" + setting);
+        environment.put(variable, pair[1]);
+        assertRefused(variable, file("name: a"));
+    }
+
+    @Test
+    void securitySettingBesideTheFileMayRepeatItOrTheDefault() throws Exception {
+        environment.put("ETCD_CLIENT_CERT_AUTH", "1");
+        environment.put("ETCD_AUTO_TLS", "false");
+        load(file("client-transport-security: {client-cert-auth: true}"), "--snapshot-count=5");
+    }
+
+    /** Semicolons stand for line breaks. */
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    client-cert-auth: true                                     | client-transport-security.client-cert-auth
+                    peer-trusted-ca-file: ca.pem                               | peer-transport-security.trusted-ca-file
+                    client-transport-security: {client-cert-auht: true}        | client-cert-auht
+                    client-transport-security: {verify: yes}                   | verify
+                    client-transport-security: {root-password-file: hunter2}   | root-password-file
+                    peer-transport-security: {peer-client-cert-auth: true}     | peer-client-cert-auth
+                    client-transport-securty: {client-cert-auth: true}         | client-transport-securty
+                    etcd: {args: [{clientCertAuth: true}]}                     | clientCertAuth
+                    root_password_file: hunter2                                | root_password_file
+                    encryption: true                                           | encryption
+                    storage-settings: {encryption: {key-file: hunter2}}        | storage-settings
+                    discovery-insecure-transport: false                        | insecure-transport
+                    x-unused: &unused {client-cert-auth: true}                 | client-cert-auth
+                    name: a;---;auth-token: hunter2                            | auth-token
+                    tls-min-version: TLS1.3;tls-min-version: TLS1.2            | tls-min-version
+                    datadir: /var/lib/etcd                                     | data-dir
+                    wal_dir: /wal                                              | wal-dir
+                    """)
+    void keyThatWouldBeIgnoredIsRefused(String yaml, String message) throws Exception {
+        assertRefused(message, file(yaml));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "client-cert-auth: false;ca-file:;peer-transport-security: {ca-file: ''}",
+                "vendor: {owner: a, author: b};max-keys: 5",
+                "x-tls: &tls {cert-file: a};peer-transport-security: {<<: *tls, cert-file: b}",
+                "tls-min-version: TLS1.3;tls-min-version: TLS1.3;---;name: b"
+            })
+    void unknownKeyThatAsksForNoProtectionIsAccepted(String yaml) throws Exception {
+        load(file(yaml));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"ETCD_CLIENT_CERT_AUHT, ETCD_CLIENT_CERT_AUTH", "ETCD_DATADIR, ETCD_DATA_DIR"})
+    void misspeltVariableIsRefused(String name, String correct) throws Exception {
+        environment.put(name, "true");
+        assertRefused(correct);
+        assertRefused(correct, file("name: a"));
+    }
+
+    @Test
+    void variablesOfOtherProgramsAreAccepted() throws Exception {
+        for (String name : List.of("TLS_SERVICE_HOST", "PORT_2379_TCP", "CERT_DIR", "CONF_DIR")) {
+            environment.put("ETCD_" + name, "a");
+        }
+        load();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"ETCD_DATA_DIR", "ETCD_NAME", "ETCD_CONFIG_FILE", "ETCD_CERT_FILE"})
+    void valueFromAFileWithCrlfIsRefused(String variable) {
+        environment.put(variable, "data\r");
+        assertRefused("CRLF");
+    }
+
+    @Test
+    void pathWithASpaceAtTheEndIsRefused() {
+        assertRefused("white space", "--data-dir=data ");
+    }
+
+    @Test
+    void fileThatIsNotUtf8IsRefusedByName() throws Exception {
+        Path file = Files.writeString(directory.resolve("latin.yml"), "name: é\n", ISO_8859_1);
+        assertRefused(file + " is not UTF-8", "--config-file=" + file);
+    }
+
+    private Path withData(String name) throws IOException {
+        Path log = Files.createDirectories(directory.resolve(name).resolve("member/log"));
+        Files.createFile(log.resolve("0000000000000001.wal"));
+        return directory.resolve(name);
+    }
+
+    private String file(String yaml) throws IOException {
+        return "--config-file="
+                + Files.writeString(directory.resolve("etcd.yml"), yaml.replace(';', '\n'));
+    }
+
+    private ServerConfig load(String... arguments) throws Exception {
+        return new ConfigLoader(environment, Optional.empty(), log.log(), false)
+                .load(List.of(arguments), CommandLine.parse(List.of(arguments)));
+    }
+
+    private void assertRefused(String expected, String... arguments) {
+        String message = assertThrows(ConfigException.class, () -> load(arguments)).getMessage();
+        assertTrue(message.contains(expected), message);
+        assertFalse(message.contains("hunter2"), message);
+    }
+}

@@ -1,0 +1,43 @@
+package io.quorate.server.config;
+
+import static io.quorate.engine.node.settings.MemberSettings.DATA_DIR;
+import static io.quorate.engine.node.settings.MemberSettings.WAL_DIR;
+
+import io.quorate.engine.node.settings.Setting;
+import io.quorate.engine.node.settings.SettingCatalog;
+
+import java.util.Locale;
+import java.util.regex.Pattern;
+
+/**
+ * Identifies the settings that must never be ignored: those for security, and those for the place
+ * of the data. Without one, a member would seem to work, but be unprotected or empty.
+ */
+final class CriticalSettings {
+    private static final Pattern SECURITY_TERM =
+            Pattern.compile(
+                    "\\b(m?tls|ssl|(ca)?cert(ificate)?s?|ca|crl|san|auth|authenticat\\w*|ciphers?"
+                            + "|encrypt\\w*|crypto|decorator|secret|password|passphrase|credentials"
+                            + "|(in)?secur\\w*|audit|key-?file|discovery-(key|user))\\b");
+    private static final Pattern WORD_BOUNDARY = Pattern.compile("_|(?<=[a-z])(?=[A-Z])");
+
+    private CriticalSettings() {}
+
+    static boolean contains(Setting<?> setting) {
+        return setting.equals(DATA_DIR) || setting.equals(WAL_DIR) || isSecurity(setting);
+    }
+
+    static boolean isSecurity(Setting<?> setting) {
+        return SettingCatalog.SECURITY.contains(setting) || hasSecurityTerm(setting.name());
+    }
+
+    /** Tests a name that the catalog need not know, such as a plugin's setting or a wrong key. */
+    static boolean hasSecurityTerm(String name) {
+        return SECURITY_TERM.matcher(toFlagStyle(name)).find();
+    }
+
+    /** Converts a name in snake case or camel case to lower case with dashes. */
+    static String toFlagStyle(String name) {
+        return WORD_BOUNDARY.matcher(name).replaceAll("-").toLowerCase(Locale.ROOT);
+    }
+}

@@ -1,0 +1,91 @@
+package io.quorate.engine.server;
+
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
+import static io.quorate.engine.node.settings.ObservabilitySettings.LISTEN_METRICS_URLS;
+import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_URLS;
+
+import io.quorate.api.common.ConfigException;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.engine.node.settings.Setting;
+import io.quorate.engine.node.settings.SettingCatalog;
+import io.quorate.engine.server.config.ServerConfig;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Rejects TLS settings that would protect nothing. Each setting needs a chain of others: a listener
+ * with TLS, then the operator's certificate, then the verification of the other side.
+ */
+final class TlsSettingsCheck {
+    private final ServerConfig config;
+    private final String prefix;
+
+    private TlsSettingsCheck(ServerConfig config, String prefix) {
+        this.config = config;
+        this.prefix = prefix;
+    }
+
+    /**
+     * Checks the settings for clients and for peers.
+     *
+     * @throws ConfigException if one would have no effect
+     */
+    static void run(ServerConfig config) {
+        List<MemberUrl> clientUrls = new ArrayList<>(config.allClientListenUrls());
+        clientUrls.addAll(config.get(LISTEN_EXTENSION_URLS));
+        new TlsSettingsCheck(config, "")
+                .check(
+                        "client",
+                        clientUrls,
+                        config.get(LISTEN_METRICS_URLS).stream().anyMatch(MemberUrl::isSecure),
+                        List.of("client-crl-file", "client-cert-allowed-hostname"));
+        String members = config.settings().text(INITIAL_CLUSTER);
+        new TlsSettingsCheck(config, "peer-")
+                .check(
+                        "peer",
+                        config.get(LISTEN_PEER_URLS),
+                        members.contains("=https:") || members.contains("=unixs:"),
+                        List.of(
+                                "peer-crl-file",
+                                "peer-cert-allowed-cn",
+                                "peer-cert-allowed-hostname"));
+    }
+
+    /**
+     * Checks one side.
+     *
+     * @param hasOtherUse whether the certificates also serve connections other than to {@code urls}
+     * @param restrictions the flags that narrow the set of accepted certificates
+     */
+    private void check(
+            String side, List<MemberUrl> urls, boolean hasOtherUse, List<String> restrictions) {
+        String auth = prefix + "client-cert-auth";
+        String ca = prefix + "trusted-ca-file";
+        String certificate = prefix + "cert-file";
+        if (!urls.isEmpty() && urls.stream().noneMatch(MemberUrl::isSecure)) {
+            String url = "an https or unixs URL in --listen-" + side + "-urls";
+            reject(List.of(auth), url);
+            if (!hasOtherUse) reject(List.of(certificate, ca, prefix + "auto-tls"), url);
+        }
+        if (!isSet(certificate) && (!urls.isEmpty() || hasOtherUse)) {
+            reject(List.of(auth, ca), "--" + certificate + " and --" + prefix + "key-file");
+        }
+        if (!isSet(auth) && !isSet(ca)) reject(restrictions, "--" + ca);
+    }
+
+    private void reject(List<String> flags, String missing) {
+        for (String flag : flags) {
+            if (!isSet(flag)) continue;
+            throw new ConfigException(
+                    "--%s would have no effect, because it needs %s; add that, or remove the setting"
+                            .formatted(flag, missing));
+        }
+    }
+
+    private boolean isSet(String name) {
+        Setting<?> flag = SettingCatalog.get(name);
+        return config.settings().hasValue(flag) && !flag.isDefault(config.settings().text(flag));
+    }
+}
