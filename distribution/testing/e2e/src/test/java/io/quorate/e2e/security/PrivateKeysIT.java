@@ -154,7 +154,7 @@ class PrivateKeysIT {
         awaitWhileConnectionsFail(member, "logins");
         awaitWhileConnectionsFail(member, "resets");
         assertEquals("x", sh("cat logins"));
-        sh("echo $2 > pin");
+        sh("printf '\\357\\273\\277%s \\r\\n\\r\\n' $2 > pin");
         awaitHandshake(member, member.clientPort(), "key03");
         awaitHandshake(member, member.peerPort(), "key02");
         assertFalse(member.log().contains(PIN) || member.log().contains("WARNING"), member::log);
