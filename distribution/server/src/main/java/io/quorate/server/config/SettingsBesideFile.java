@@ -72,8 +72,9 @@ record SettingsBesideFile(
             }
             return false;
         }
-        if (!isSecurity || !beside.hasValue(flag) || flag.isDefault(beside.text(flag)))
+        if (!isSecurity || !beside.hasValue(flag) || flag.isDefault(beside.text(flag))) {
             return false;
+        }
         return flag.isBoolean()
                 ? flag.isDefault(file.text(flag))
                 : !beside.text(flag).equals(file.text(flag));
@@ -106,8 +107,9 @@ record SettingsBesideFile(
     /** Chooses between the directory that the file selects, and the one that is named beside it. */
     private Configuration choose(
             Setting<?> flag, Configuration file, Path own, Path other, Predicate<Path> hasData) {
-        if (own.toAbsolutePath().normalize().equals(other.toAbsolutePath().normalize()))
+        if (own.toAbsolutePath().normalize().equals(other.toAbsolutePath().normalize())) {
             return file;
+        }
         String source = label.apply(beside.hasValue(flag) ? flag : NAME);
         boolean fillsGap = beside.hasValue(flag) && !file.hasValue(flag);
         boolean ownHasData = hasData.test(own);
