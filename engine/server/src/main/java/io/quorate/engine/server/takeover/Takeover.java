@@ -200,7 +200,7 @@ public final class Takeover {
                         ? ""
                         : " --name %s --initial-cluster %s --initial-advertise-peer-urls %s"
                                 .formatted(config.get(NAME), members, peerUrls);
-        return ("convert the data with \"etcdutl snapshot restore %1$s --data-dir %1$s.new%2$s\","
+        return ("convert the data with \"etcdutl snapshot restore %1$s --data-dir %1$s.new%2$s --bump-revision=0\","
                         + " and start this server with --data-dir %1$s.new")
                 .formatted(layout.dataDir(), flags);
     }
