@@ -1,4 +1,4 @@
-# Three members without TLS. See "Install without Helm" in docs/operations/helm.md.
+# Three members without client TLS. See "Install without Helm" in docs/operations/helm.md.
 # This is the chart's output. To regenerate it, run ChartIT with -Dquorate.write.docs=true.
 ---
 apiVersion: policy/v1
@@ -131,11 +131,11 @@ spec:
           args:
             - --data-dir=/var/lib/etcd/data
             - --listen-client-urls=http://0.0.0.0:2379
-            - --listen-peer-urls=http://0.0.0.0:2380
+            - --listen-peer-urls=https://0.0.0.0:2380
             - --listen-metrics-urls=http://0.0.0.0:2381
             - --discovery-plugin=auto
-            - --discovery-setting=auto.peer-url=http://etcd-{ordinal}.etcd-headless.etcd.svc.cluster.local:2380
-            - --discovery-setting=auto.replica-peer-url=http://etcd-replica-{ordinal}.etcd-headless.etcd.svc.cluster.local:2380
+            - --discovery-setting=auto.peer-url=https://etcd-{ordinal}.etcd-headless.etcd.svc.cluster.local:2380
+            - --discovery-setting=auto.replica-peer-url=https://etcd-replica-{ordinal}.etcd-headless.etcd.svc.cluster.local:2380
             - --discovery-setting=auto.file=/etc/etcd/config/membership.properties
             - --membership-secret-file=/etc/etcd/membership/secret
             - --storage-log=file

@@ -57,16 +57,21 @@ tls:
     extraDnsNames: []
     # Requires client certificates that are signed by ca.crt.
     clientCertAuth: false
-  # Always mutual. It cannot be enabled or disabled after the installation.
+  # Always mutual. Without it, the peers use TLS with the membership secret. You cannot switch after the installation.
   peer:
     existingSecret: ""
     issuerRef: {}
 
-# Without peer TLS, a shared secret authenticates new members.
+# Without tls.peer, a shared secret encrypts and authenticates the connections between the members.
 membership:
-  # A Secret whose key "secret" has at least 16 bytes. By default, Helm generates one and keeps it across upgrades.
+  # A Secret whose key "secret" has at least 32 random bytes. By default, Helm generates one and keeps it across upgrades.
   # Set this with "helm template" or Argo CD, which would generate another one each time.
   existingSecret: ""
+  # For a cluster that was created with http peer URLs. The members keep those URLs, but dial them with TLS.
+  httpPeerUrls: false
+  # Lets any pod that can reach port 2380 read and change the data. Only for the first step of "Move from plaintext
+  # peers" in docs/operations/helm.md.
+  allowUnauthenticatedPeers: false
 
 auth:
   # A Secret with the password of the user root. Creates that user if it is missing, and enables authentication.

@@ -45,7 +45,11 @@ http{{ if include "quorate.clientTlsSecret" . }}s{{ end }}
 {{- end }}
 
 {{- define "quorate.peerScheme" -}}
-http{{ if include "quorate.peerTlsSecret" . }}s{{ end }}
+http{{ if not .Values.membership.httpPeerUrls }}s{{ end }}
+{{- end }}
+
+{{- define "quorate.peerListenFlag" -}}
+--listen-peer-urls=http{{ if not .Values.membership.allowUnauthenticatedPeers }}s{{ end }}://0.0.0.0:2380
 {{- end }}
 
 {{- define "quorate.peerUrlFlag" -}}

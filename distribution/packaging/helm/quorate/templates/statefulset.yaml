@@ -83,7 +83,7 @@ spec:
           args:
             - --data-dir=/var/lib/etcd/data
             - --listen-client-urls={{ include "quorate.clientScheme" . }}://0.0.0.0:2379
-            - --listen-peer-urls={{ include "quorate.peerScheme" . }}://0.0.0.0:2380
+            - {{ include "quorate.peerListenFlag" . }}
             - --listen-metrics-urls=http://0.0.0.0:2381
             - --discovery-plugin=auto
             - {{ include "quorate.peerUrlFlag" . }}
@@ -103,6 +103,9 @@ spec:
             - --peer-skip-client-san-verification
             {{- else }}
             - --membership-secret-file=/etc/etcd/membership/secret
+            {{- end }}
+            {{- if .Values.membership.allowUnauthenticatedPeers }}
+            - --allow-unauthenticated-peers
             {{- end }}
             {{- if $clientTls }}
             - --cert-file=/etc/etcd/client-tls/tls.crt

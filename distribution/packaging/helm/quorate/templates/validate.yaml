@@ -48,6 +48,12 @@
 {{- if and .Values.membership.existingSecret (include "quorate.peerTlsSecret" .) }}
   {{- fail "membership.existingSecret is not used with peer TLS; remove it" }}
 {{- end }}
+{{- if and .Values.membership.httpPeerUrls (include "quorate.peerTlsSecret" .) }}
+  {{- fail "tls.peer needs https peer URLs; remove it or membership.httpPeerUrls" }}
+{{- end }}
+{{- if and .Values.membership.allowUnauthenticatedPeers (not .Values.membership.httpPeerUrls) }}
+  {{- fail "membership.allowUnauthenticatedPeers is only for a cluster with http peer URLs; remove it, or set membership.httpPeerUrls=true" }}
+{{- end }}
 {{- if and .Values.metrics.prometheusRule.enabled (not .Values.metrics.serviceMonitor.enabled) }}
   {{- fail "the alert rules select the job of the ServiceMonitor; set metrics.serviceMonitor.enabled=true" }}
 {{- end }}
@@ -94,8 +100,21 @@
   {{- if ne (dig "spec" "selector" "matchLabels" "app.kubernetes.io/name" "" $statefulSet) "quorate" }}
     {{- fail (printf "the StatefulSet %s belongs to another chart; choose another name, or see \"Move from Bitnami's chart\" in docs/operations/helm.md" $name) }}
   {{- end }}
-  {{- if not (has (include "quorate.peerUrlFlag" .) (first $statefulSet.spec.template.spec.containers).args) }}
-    {{- fail "the members could not reach each other after a change of their peer URLs; keep tls.peer and clusterDomain, or restore the backup in a new release" }}
+  {{- $args := (first $statefulSet.spec.template.spec.containers).args }}
+  {{- $usesSecret := not (include "quorate.peerTlsSecret" .) }}
+  {{- if and $usesSecret (has "--listen-peer-urls=http://0.0.0.0:2380" $args) (not .Values.membership.allowUnauthenticatedPeers) }}
+    {{- if not (has "--allow-unauthenticated-peers" $args) }}
+      {{- fail "the running members do not accept TLS from their peers; first upgrade with membership.httpPeerUrls=true and membership.allowUnauthenticatedPeers=true; see \"Move from plaintext peers\" in docs/operations/helm.md" }}
+    {{- end }}
+    {{- if ne (dig "status" "currentRevision" "" $statefulSet) (dig "status" "updateRevision" "" $statefulSet) }}
+      {{- fail "some members may not accept TLS from their peers yet; keep membership.allowUnauthenticatedPeers=true until all pods have restarted" }}
+    {{- end }}
+  {{- end }}
+  {{- if ne $usesSecret (not (has "--peer-cert-file=/etc/etcd/peer-tls/tls.crt" $args)) }}
+    {{- fail "the members could not reach each other after a switch between certificates and the membership secret; keep tls.peer, or restore the backup in a new release" }}
+  {{- end }}
+  {{- if not (has (include "quorate.peerUrlFlag" .) $args) }}
+    {{- fail "the members could not reach each other after a change of their peer URLs; keep membership.httpPeerUrls and clusterDomain, or restore the backup in a new release" }}
   {{- end }}
   {{- /* A pod stays ready until its member has been removed. */}}
   {{- $size := dig "data" "membership.properties" "" $configMap | regexFind "size=[0-9]" | trimPrefix "size=" }}

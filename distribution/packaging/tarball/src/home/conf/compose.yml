@@ -5,6 +5,7 @@
 #   docker compose -f compose.yml up -d
 #
 # Clients reach it at 127.0.0.1:12379, 127.0.0.1:22379 and 127.0.0.1:32379. A member that has lost its volume rejoins.
+# The secret encrypts and authenticates the connections between the members.
 name: etcd
 
 x-member: &member
@@ -21,9 +22,9 @@ x-member: &member
     - etcd
     - --data-dir=/etcd-data
     - --listen-client-urls=http://0.0.0.0:2379
-    - --listen-peer-urls=http://0.0.0.0:2380
+    - --listen-peer-urls=https://0.0.0.0:2380
     - --discovery-plugin=auto
-    - --discovery-setting=auto.peer-url=http://etcd-{ordinal}:2380
+    - --discovery-setting=auto.peer-url=https://etcd-{ordinal}:2380
     - --discovery-setting=auto.size=3
     - --membership-secret-file=/run/secrets/membership
   healthcheck:

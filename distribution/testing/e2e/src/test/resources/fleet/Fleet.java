@@ -35,6 +35,7 @@ public final class Fleet {
             List<String> names = List.of("ca.pem", "instance.pem", "instance-key.pem");
             for (int n = 0; n < INSTANCES; n++) {
                 Files.createDirectory(fleet.home(n));
+                Files.writeString(fleet.home(n).resolve("membership.secret"), "s".repeat(64));
                 for (int i = 0; i < names.size(); i++) {
                     Files.copy(Path.of(args[i + 1]), fleet.home(n).resolve(names.get(i)));
                 }

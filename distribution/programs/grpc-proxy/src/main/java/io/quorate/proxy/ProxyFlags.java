@@ -2,6 +2,7 @@ package io.quorate.proxy;
 
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.connection.ClientTlsConfig;
+import io.quorate.api.client.rpc.TlsSockets;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.GoUrl;
 import io.quorate.api.common.InvalidValueException;
@@ -30,9 +31,13 @@ import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+
+import javax.net.ssl.SSLContext;
 
 /**
  * Defines the flags of {@code etcd grpc-proxy start} and converts them to a {@link ProxyConfig}.
@@ -446,32 +451,42 @@ final class ProxyFlags {
         if (certificate.isPresent() != key.isPresent()) {
             throw incompleteKeyPairError(text("key"), text("cert"));
         }
-        if (certificate.isPresent()) {
-            rejectCommonName(certificate.get());
-        }
-        return Optional.of(
+        ClientTlsConfig files =
                 ClientTlsConfig.builder()
                         .trustedCa(trustedCa.orElse(null))
                         .certificate(certificate.orElse(null))
                         .key(key.orElse(null))
                         .insecureSkipVerify(skipVerify)
                         .keyPassphraseFile(optionalPath("key-passphrase-file").orElse(null))
-                        .build());
+                        .build();
+        if (certificate.isEmpty()) return Optional.of(files);
+        Path file = certificate.get();
+        try {
+            rejectCommonName(Pem.certificates(file).getFirst(), file);
+        } catch (CertificateException e) {
+            throw new ConfigException(String.valueOf(e.getMessage()), e);
+        }
+        // Reports an unusable key at the start.
+        var _ = files.context();
+        // The file is read again for each connection.
+        SSLContext context =
+                TlsSockets.contextsOf(files).reloading(leaf -> rejectCommonName(leaf, file));
+        return Optional.of(ClientTlsConfig.builder().sslContext(context).build());
     }
 
     /**
      * Rejects a client certificate with a Common Name, because members would authenticate every
      * anonymous client of the proxy as that user.
      */
-    private static void rejectCommonName(Path certificate)
-            throws IOException, GeneralSecurityException {
-        Optional<String> commonName = CommonName.of(Pem.certificates(certificate).getFirst());
+    private static void rejectCommonName(X509Certificate certificate, Path file)
+            throws CertificateException {
+        Optional<String> commonName = CommonName.of(certificate);
         if (commonName.isPresent()) {
-            throw new ConfigException(
+            throw new CertificateException(
                     "cert has non empty Common Name ("
                             + commonName.get()
                             + "): "
-                            + certificate
+                            + file
                             + "; members would authenticate every client of the proxy as that user");
         }
     }

@@ -7,9 +7,12 @@ import io.quorate.api.client.Client;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.connection.ClientTlsConfig;
 import io.quorate.api.dns.testing.FakeNameServer;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.RangeRequest;
 import io.quorate.cli.flag.FlagValues;
 import io.quorate.cli.terminal.Terminal;
 import io.quorate.proxy.UpstreamMember.ClientListener;
+import io.quorate.testing.Certificates;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -20,6 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
+import java.net.InetAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -29,8 +33,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSocket;
 
 /** Tests the flag handling of {@code etcd grpc-proxy start}. */
 @Timeout(120)
@@ -99,6 +107,51 @@ final class ProxyCommandTest {
                 startupError("--cert", certificate.toString(), "--key", certificate.toString());
         assertTrue(
                 error.startsWith("cert has non empty Common Name (alice): " + certificate), error);
+    }
+
+    @Test
+    void reloadedCertificateWithCommonNameIsNeverPresented() throws Exception {
+        var ca = new Certificates(directory);
+        ca.issueForJdk("member");
+        ca.issueForHosts("proxy", "O=proxies");
+        ProxyConfig config =
+                parseConfig(
+                        "--cacert=" + ca.ca(),
+                        "--cert=" + ca.certificate("proxy"),
+                        "--key=" + ca.key("proxy"));
+        ClientTlsConfig tls = config.upstream().client().tls().orElseThrow();
+
+        ca.issueForHosts("proxy", "O=renewed");
+        assertEquals("O=renewed", presentedSubject(tls, ca));
+        ca.issueForHosts("proxy", "CN=root");
+        String error = presentedSubject(tls, ca);
+        assertTrue(error.contains("cert has non empty Common Name (root)"), error);
+    }
+
+    /** Returns the subject that a new client presents, or why it does not connect. */
+    private static String presentedSubject(ClientTlsConfig tls, Certificates ca) throws Exception {
+        var sockets = ca.sslContext("member").getServerSocketFactory();
+        try (var server = sockets.createServerSocket(0, 1, InetAddress.getLoopbackAddress());
+                Client client =
+                        Client.connect(
+                                ClientConfig.builder()
+                                        .endpoints("https://127.0.0.1:" + server.getLocalPort())
+                                        .connectTimeout(Duration.ofMinutes(1))
+                                        .tls(tls)
+                                        .build())) {
+            var failure = new CompletableFuture<String>();
+            client.onConnectionFailure(e -> failure.complete(e.getMessage()));
+            var _ = client.callAsync(KVGrpc.getRangeMethod(), RangeRequest.getDefaultInstance());
+            try (var socket = (SSLSocket) server.accept()) {
+                SSLParameters parameters = socket.getSSLParameters();
+                parameters.setNeedClientAuth(true);
+                parameters.setApplicationProtocols(new String[] {"h2"});
+                socket.setSSLParameters(parameters);
+                return socket.getSession().getPeerPrincipal().getName();
+            } catch (SSLPeerUnverifiedException closed) {
+                return failure.join();
+            }
+        }
     }
 
     @Test

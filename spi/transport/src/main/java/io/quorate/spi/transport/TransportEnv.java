@@ -44,8 +44,9 @@ public interface TransportEnv {
     }
 
     /**
-     * Returns whether a listen address accepts only TLS connections. Otherwise it accepts only
-     * plaintext connections.
+     * Returns whether a listen address accepts only TLS connections. Otherwise it accepts plaintext
+     * connections. If {@link #tls} is present, it should then also accept TLS, so that a running
+     * cluster can move to TLS.
      *
      * @param index the index of the address in {@link #listenAddresses()}
      */

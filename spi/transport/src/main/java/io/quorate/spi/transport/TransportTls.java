@@ -19,6 +19,9 @@ import javax.net.ssl.SSLParameters;
  * apply them to each connection. It must not weaken them, or enable other protocol versions or
  * cipher suites.
  *
+ * <p>The server closes a socket from these contexts when the peer's certificate is revoked. It
+ * cannot close the connection of an engine.
+ *
  * <p>The contexts come from the member's JSSE provider. It may compute handshakes without delegated
  * tasks, and may throw {@link UnsupportedOperationException} if a socket is created with consumed
  * input other than null. Close both directions of an engine, which can hold native memory.
@@ -42,8 +45,8 @@ public interface TransportTls {
 
     /**
      * Returns the context for one outbound connection. The host name of the peer URL is verified,
-     * except with {@code --peer-auto-tls}. Pass it when creating the engine or socket; without it,
-     * the server's certificate is rejected.
+     * except with {@code --peer-auto-tls} or a shared secret. Pass it when creating the engine or
+     * socket; without it, the server's certificate is rejected.
      *
      * @throws IOException if the certificate or key is no longer usable; the connection attempt
      *     fails

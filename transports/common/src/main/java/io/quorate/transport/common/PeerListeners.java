@@ -31,7 +31,9 @@ public final class PeerListeners implements AutoCloseable {
         /**
          * Takes ownership of a socket.
          *
-         * @param secure whether its listener uses TLS; the handshake has not been performed yet
+         * @param secure whether to pass it to {@link PeerTls#accept}. If the member has peer TLS,
+         *     that includes the sockets of a plaintext TCP listener, so that a running cluster can
+         *     move to TLS
          */
         void accept(Socket socket, boolean secure);
     }
@@ -47,7 +49,8 @@ public final class PeerListeners implements AutoCloseable {
         this.settings = settings;
         try {
             for (InetSocketAddress address : env.listenAddresses()) {
-                serverSockets.add(bind(address, env.reusePort()));
+                boolean optionalTls = env.tls().isPresent() && !env.secure(serverSockets.size());
+                serverSockets.add(bind(address, env.reusePort(), optionalTls));
             }
             for (String url : env.unixListenUrls()) serverSockets.add(UnixServerSocket.bindTo(url));
         } catch (TransportException e) {
@@ -63,7 +66,7 @@ public final class PeerListeners implements AutoCloseable {
             boolean secure =
                     serverSocket instanceof UnixServerSocket unixSocket
                             ? unixSocket.isSecure()
-                            : env.secure(i);
+                            : env.secure(i) || env.tls().isPresent();
             acceptThreads.add(
                     MemberScope.virtualThread()
                             .name("peer-accept-" + serverSocket.getLocalPort())
@@ -71,10 +74,11 @@ public final class PeerListeners implements AutoCloseable {
         }
     }
 
-    private static ServerSocket bind(InetSocketAddress address, boolean reusePort) {
+    private static ServerSocket bind(
+            InetSocketAddress address, boolean reusePort, boolean optionalTls) {
         ServerSocket serverSocket = null;
         try {
-            serverSocket = new ServerSocket();
+            serverSocket = optionalTls ? OptionalTlsSocket.newServerSocket() : new ServerSocket();
             serverSocket.setReuseAddress(true);
             if (reusePort) serverSocket.setOption(StandardSocketOptions.SO_REUSEPORT, true);
             serverSocket.bind(address, 1024);

@@ -44,7 +44,8 @@ public final class PeerTls {
             throw new IOException(
                     url
                             + " requires TLS, but this member has no peer certificate; set"
-                            + " --peer-cert-file, --peer-key-file and --peer-trusted-ca-file");
+                            + " --membership-secret-file, or --peer-cert-file, --peer-key-file"
+                            + " and --peer-trusted-ca-file");
         }
         SSLSocket tlsSocket =
                 (SSLSocket)
@@ -108,9 +109,14 @@ public final class PeerTls {
                 e);
     }
 
-    /** Performs the server handshake, and logs a warning if it fails. */
+    /**
+     * Performs the server handshake, and logs a warning if it fails. If the socket is from a
+     * plaintext listener of {@link PeerListeners}, and the client begins no handshake, returns the
+     * socket unchanged.
+     */
     public static Socket accept(TransportEnv env, Socket rawSocket, String... alpnProtocols)
             throws IOException {
+        if (rawSocket instanceof OptionalTlsSocket socket && !socket.beginsWithTls()) return socket;
         TransportTls tls = env.tls().orElseThrow();
         SSLSocketFactory socketFactory = tls.server().getSocketFactory();
         SSLParameters parameters = tls.serverParameters();

@@ -36,6 +36,7 @@ final class PeerCertificatePolicy extends X509ExtendedTrustManager {
     private final TlsConfig config;
     private final Optional<RevocationLists> revocationLists;
     private final AddressCheck addressCheck;
+    private final Optional<MemberCertificateCheck> memberCheck;
     private final boolean sharedContext;
 
     /** The engines whose client's address is checked. That of a socket always is. */
@@ -57,7 +58,9 @@ final class PeerCertificatePolicy extends X509ExtendedTrustManager {
             TlsConfig config,
             Optional<RevocationLists> revocationLists,
             AddressCheck addressCheck,
+            Optional<MemberCertificateCheck> memberCheck,
             boolean sharedContext) {
+        this.memberCheck = memberCheck;
         this.sharedContext = sharedContext;
         this.delegate = delegate;
         this.config = config;
@@ -72,6 +75,7 @@ final class PeerCertificatePolicy extends X509ExtendedTrustManager {
         preventResumption(((SSLSocket) socket).getHandshakeSession());
         checkAllowedNames(chain[0]);
         checkClientAddress(chain[0], socket.getInetAddress());
+        if (memberCheck.isPresent()) memberCheck.get().check(chain);
         checkRevocation(chain);
     }
 
@@ -91,6 +95,7 @@ final class PeerCertificatePolicy extends X509ExtendedTrustManager {
                             ? null
                             : IpLiteral.parse(IpLiteral.withoutZone(host)).orElse(null));
         }
+        if (memberCheck.isPresent()) memberCheck.get().check(chain);
         checkRevocation(chain);
     }
 

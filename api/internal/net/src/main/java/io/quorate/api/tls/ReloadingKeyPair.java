@@ -29,7 +29,7 @@ import java.util.function.LongSupplier;
  * Content that failed to load is tried again after {@link #RETRY_DELAY}, because the cause may be
  * in the passphrase file or the token.
  */
-final class ReloadingKeyPair {
+final class ReloadingKeyPair implements KeySource {
     static final Duration RETRY_DELAY = Duration.ofSeconds(5);
 
     private final Path certificate;
@@ -67,7 +67,8 @@ final class ReloadingKeyPair {
     }
 
     /** Returns whether the key is a PKCS #11 URI. */
-    boolean isInToken() {
+    @Override
+    public boolean isInToken() {
         return key.toString().regionMatches(true, 0, "pkcs11:", 0, 7);
     }
 
@@ -80,7 +81,9 @@ final class ReloadingKeyPair {
      * @throws GeneralSecurityException if either is invalid, or the key does not match the
      *     certificate
      */
-    SingleCertificateKeyManager currentKeyManager() throws IOException, GeneralSecurityException {
+    @Override
+    public SingleCertificateKeyManager currentKeyManager()
+            throws IOException, GeneralSecurityException {
         Loaded latest = loaded;
         if (latest != null && latest.content.isSameAs(read())) return latest.keyManager;
         loadLock.lock();

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.security.KeyManagementException;
 import java.security.SecureRandom;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
 
 import javax.net.ssl.KeyManager;
@@ -33,18 +34,28 @@ final class ReloadingSslContext extends SSLContext {
      * Creates a context.
      *
      * @param decorator wraps each engine
+     * @param revocations watches each socket
      */
     static SSLContext of(
-            ContextFactory contexts, SSLParameters parameters, UnaryOperator<SSLEngine> decorator) {
-        return new ReloadingSslContext(new Spi(contexts, parameters, decorator));
+            ContextFactory contexts,
+            SSLParameters parameters,
+            UnaryOperator<SSLEngine> decorator,
+            Optional<RevocationMonitor> revocations) {
+        return new ReloadingSslContext(new Spi(contexts, parameters, decorator, revocations));
     }
 
     private static final class Spi extends SSLContextSpi {
         private final ContextFactory contexts;
         private final SSLParameters parameters;
         private final UnaryOperator<SSLEngine> decorator;
+        private final Optional<RevocationMonitor> revocations;
 
-        Spi(ContextFactory contexts, SSLParameters parameters, UnaryOperator<SSLEngine> decorator) {
+        Spi(
+                ContextFactory contexts,
+                SSLParameters parameters,
+                UnaryOperator<SSLEngine> decorator,
+                Optional<RevocationMonitor> revocations) {
+            this.revocations = revocations;
             this.contexts = contexts;
             this.parameters = parameters;
             this.decorator = decorator;
@@ -76,7 +87,7 @@ final class ReloadingSslContext extends SSLContext {
 
         @Override
         protected SSLSocketFactory engineGetSocketFactory() {
-            return new ReloadingSslSocketFactory(contexts, parameters);
+            return new ReloadingSslSocketFactory(contexts, parameters, revocations);
         }
 
         @Override

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.util.Optional;
 
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
@@ -16,13 +17,18 @@ import javax.net.ssl.SSLSocketFactory;
 final class ReloadingSslSocketFactory extends SSLSocketFactory {
     private final ContextFactory contexts;
     private final SSLParameters parameters;
+    private final Optional<RevocationMonitor> revocations;
 
     /** Returns the context for one connection. */
     interface ContextFactory {
         SSLContext create() throws IOException;
     }
 
-    ReloadingSslSocketFactory(ContextFactory contexts, SSLParameters parameters) {
+    ReloadingSslSocketFactory(
+            ContextFactory contexts,
+            SSLParameters parameters,
+            Optional<RevocationMonitor> revocations) {
+        this.revocations = revocations;
         this.contexts = contexts;
         this.parameters = parameters;
     }
@@ -31,14 +37,16 @@ final class ReloadingSslSocketFactory extends SSLSocketFactory {
         return contexts.create().getSocketFactory();
     }
 
-    private Socket configure(Socket socket) {
+    private Socket configure(Socket rawSocket, Socket socket) {
         ((SSLSocket) socket).setSSLParameters(parameters);
+        revocations.ifPresent(monitor -> monitor.watch(rawSocket, (SSLSocket) socket));
         return socket;
     }
 
     @Override
     public Socket createSocket() throws IOException {
-        return configure(currentFactory().createSocket());
+        Socket socket = currentFactory().createSocket();
+        return configure(socket, socket);
     }
 
     @Override
@@ -46,7 +54,9 @@ final class ReloadingSslSocketFactory extends SSLSocketFactory {
             Socket acceptedSocket, @Nullable InputStream consumed, boolean autoClose)
             throws IOException {
         if (consumed != null) {
-            return configure(currentFactory().createSocket(acceptedSocket, consumed, autoClose));
+            return configure(
+                    acceptedSocket,
+                    currentFactory().createSocket(acceptedSocket, consumed, autoClose));
         }
         // Every provider has this method.
         String host = acceptedSocket.getInetAddress().getHostAddress();
@@ -56,13 +66,14 @@ final class ReloadingSslSocketFactory extends SSLSocketFactory {
                                 .createSocket(
                                         acceptedSocket, host, acceptedSocket.getPort(), autoClose);
         socket.setUseClientMode(false);
-        return configure(socket);
+        return configure(acceptedSocket, socket);
     }
 
     @Override
     public Socket createSocket(Socket connectedSocket, String host, int port, boolean autoClose)
             throws IOException {
         return configure(
+                connectedSocket,
                 currentFactory()
                         .createSocket(
                                 connectedSocket, ServerNames.peerHost(host), port, autoClose));

@@ -1,7 +1,6 @@
 package io.quorate.proxy.http;
 
 import io.quorate.api.client.Client;
-import io.quorate.api.client.rpc.TlsSockets;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.http.client.HttpClient;
 import io.quorate.api.http.client.HttpUrl;
@@ -29,10 +28,7 @@ final class MemberHttpClient {
         this.tls =
                 client.config()
                         .tls()
-                        .map(config ->
-                                TlsLayer.of(
-                                        TlsSockets.contextsOf(config)::create,
-                                        config.serverName()));
+                        .map(config -> TlsLayer.of(config::context, config.serverName()));
     }
 
     /**

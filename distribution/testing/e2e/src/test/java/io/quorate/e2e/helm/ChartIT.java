@@ -40,7 +40,7 @@ final class ChartIT {
 
     private static final String MANIFEST_HEADER =
             """
-            # Three members without TLS. See "Install without Helm" in docs/operations/helm.md.
+            # Three members without client TLS. See "Install without Helm" in docs/operations/helm.md.
             # This is the chart's output. To regenerate it, run ChartIT with -Dquorate.write.docs=true.
             """;
 
@@ -171,6 +171,8 @@ final class ChartIT {
                     tls.client.clientCertAuth=true                         | clientCertAuth needs TLS
                     tls.client.extraDnsNames={a}                           | applies only to cert-manager
                     tls.peer.existingSecret=a,membership.existingSecret=b  | is not used with peer TLS
+                    tls.peer.existingSecret=a,membership.httpPeerUrls=true | needs https peer URLs
+                    membership.allowUnauthenticatedPeers=true              | only for a cluster with http peer URLs
                     metrics.prometheusRule.enabled=true                    | set metrics.serviceMonitor.enabled=true
                     backup.url=file:///backup/a                            | needs both backup.existingClaim and backup.url
                     backup.url=file:///tmp/a,backup.existingClaim=a        | needs both backup.existingClaim and backup.url
@@ -255,7 +257,8 @@ final class ChartIT {
         Object podTemplate = namespace.get("statefulsets/etcd").at("spec.template");
 
         assertFailed(
-                "change of their peer URLs", namespace.upgrade("tls.peer.existingSecret=peer"));
+                "switch between certificates", namespace.upgrade("tls.peer.existingSecret=peer"));
+        assertFailed("change of their peer URLs", namespace.upgrade("clusterDomain=other"));
         succeeded(namespace.upgrade("replicaCount=4"));
         assertFailed("replicaCount=4 and clusterSize=2", namespace.upgrade("replicaCount=2"));
         succeeded(namespace.upgrade("clusterSize=2"));
@@ -268,6 +271,34 @@ final class ChartIT {
 
         assertEquals(secret, namespace.get("secrets/etcd-membership").text("data.secret"));
         assertEquals(podTemplate, namespace.get("statefulsets/etcd").at("spec.template"));
+    }
+
+    @Test
+    void peerPortRequiresTlsOnlyOnceAllMembersAcceptIt() {
+        assertTrue(succeeded(template("replicaCount=3")).contains("--listen-peer-urls=https://"));
+
+        Namespace plain = controlPlane.createNamespace("plain");
+        succeeded(
+                plain.install("membership: {httpPeerUrls: true, allowUnauthenticatedPeers: true}"));
+        awaitFirstPod(plain);
+        String close = "membership.allowUnauthenticatedPeers=false";
+        succeeded(plain.upgrade(close));
+        List<String> args =
+                plain.get("statefulsets/etcd")
+                        .list("spec.template.spec.containers")
+                        .getFirst()
+                        .texts("args");
+        assertTrue(args.contains("--listen-peer-urls=https://0.0.0.0:2380"), args::toString);
+
+        // The members of an earlier chart listen in plaintext, and lack the flag.
+        plain.send(
+                "PATCH",
+                "statefulsets/etcd",
+                """
+                {"spec": {"template": {"spec": {"containers":
+                 [{"name": "etcd", "image": "a", "args": ["--listen-peer-urls=http://0.0.0.0:2380"]}]}}}}
+                """);
+        assertFailed("do not accept TLS from their peers", plain.upgrade(close));
     }
 
     /** Makes this many of four pods ready. */

@@ -100,9 +100,16 @@ public final class PluginSettings {
     public static final Setting<Optional<Path>> MEMBERSHIP_SECRET_FILE =
             STORAGE.path("membership-secret-file")
                     .help(
-                            "Path to a file with a secret that all members share, with which automatic"
-                                    + " membership authenticates them.",
-                            "Required unless peers use mutual TLS. At least 16 bytes.");
+                            "Path to a file with a random secret that all members share. Without peer"
+                                    + " certificates, it encrypts and authenticates https peer URLs.",
+                            "At least 32 bytes for https, and otherwise 16; reloaded for every"
+                                    + " connection. Automatic membership requires a secret or mutual TLS.");
+
+    public static final Setting<String> MEMBERSHIP_SECRET =
+            STORAGE.text("membership-secret", SettingType.PASSWORD, "")
+                    .help(
+                            "The secret itself, in place of --membership-secret-file.",
+                            "Other local users can read a command line, so prefer the file there.");
 
     public static final Setting<String> DISCOVERY_SERVICE_PATH =
             STORAGE.string("discovery-service-path", "")

@@ -10,18 +10,15 @@ import static io.quorate.engine.node.settings.PluginSettings.MEMBERSHIP_SECRET_F
 import static io.quorate.engine.node.settings.PluginSettings.STORAGE_DECORATOR;
 import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
 import io.quorate.api.common.ConfigException;
-import io.quorate.api.common.FileErrors;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.engine.node.settings.Setting;
+import io.quorate.engine.server.config.MembershipSecret;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.storage.Stores;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,19 +26,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Checks the configuration that all members share, and completes it for one of them. The methods
  * throw {@link ConfigException} if it is unsuitable.
  */
 public final class AutomationConfig {
-    /**
-     * Anyone who can reach a peer port gets a signature, and can try to guess the secret offline.
-     */
-    private static final int MIN_SECRET_BYTES = 16;
-
-    private static final int MAX_SECRET_BYTES = 4096;
-
     private AutomationConfig() {}
 
     /** Names the member after the first label of the host name, unless it has a name. */
@@ -68,7 +59,7 @@ public final class AutomationConfig {
                     "the discovery plugin gives this member the peer URL %s; remove %s"
                             .formatted(url, INITIAL_ADVERTISE_PEER_URLS));
         }
-        if (config.get(MEMBERSHIP_SECRET_FILE).isEmpty() && !usesMutualTls(config, url)) {
+        if (!config.hasMembershipSecret() && !usesMutualTls(config, url)) {
             throw new ConfigException(
                     "automatic membership must authenticate new members; use https peer URLs with"
                             + " --peer-trusted-ca-file and --peer-client-cert-auth, or set "
@@ -147,25 +138,8 @@ public final class AutomationConfig {
         }
     }
 
-    /** Returns the shared secret without surrounding white space, if one is configured. */
-    public static Optional<byte[]> readSecret(ServerConfig config) {
-        return config.get(MEMBERSHIP_SECRET_FILE)
-                .map(file -> {
-                    try (InputStream in = Files.newInputStream(file)) {
-                        String secret =
-                                new String(in.readNBytes(MAX_SECRET_BYTES), ISO_8859_1).strip();
-                        if (secret.length() >= MIN_SECRET_BYTES) return secret.getBytes(ISO_8859_1);
-                    } catch (IOException e) {
-                        throw new ConfigException(
-                                "cannot read "
-                                        + MEMBERSHIP_SECRET_FILE
-                                        + ": "
-                                        + FileErrors.reason(e),
-                                e);
-                    }
-                    throw new ConfigException(
-                            "the secret in %s is shorter than %d bytes; create one with \"openssl rand -hex 32\""
-                                    .formatted(file, MIN_SECRET_BYTES));
-                });
+    /** Returns the source of the shared secret, if one is configured. */
+    public static Optional<Supplier<byte[]>> readSecret(ServerConfig config) {
+        return MembershipSecret.of(config);
     }
 }

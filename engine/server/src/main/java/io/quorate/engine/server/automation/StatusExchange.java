@@ -33,6 +33,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
@@ -58,7 +59,7 @@ public final class StatusExchange implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
     private static final int MAX_RESPONSE_BYTES = 1 << 20;
 
-    private final Optional<SecretKeySpec> secret;
+    private final Optional<Supplier<byte[]>> secret;
     private final HttpClient client;
     private final Map<String, String> flags;
 
@@ -77,19 +78,17 @@ public final class StatusExchange implements AutoCloseable {
     /**
      * Creates an exchange.
      *
-     * @param secret not empty, if there is one
+     * @param secret returns the current secret, which is not empty
      * @param flags the flags to compare with the peers, by name
      */
     public StatusExchange(
-            Optional<TlsContexts> tls, Optional<byte[]> secret, Map<String, String> flags) {
+            Optional<TlsContexts> tls,
+            Optional<Supplier<byte[]>> secret,
+            Map<String, String> flags) {
         this.flags = Map.copyOf(flags);
         flags.keySet().forEach(name -> peerFlags.put(name, new ConcurrentHashMap<>()));
-        this.secret = secret.map(bytes -> new SecretKeySpec(bytes, ALGORITHM));
-        TlsLayer layer =
-                tls.map(TlsContexts::clientSocketFactory)
-                        .map(TlsLayer::of)
-                        .orElse(TlsLayer.DEFAULT);
-        this.client = new HttpClient(layer, TIMEOUT, 1);
+        this.secret = secret;
+        this.client = new HttpClient(TlsLayer.forPeers(tls), TIMEOUT, 1);
     }
 
     /**
@@ -131,7 +130,7 @@ public final class StatusExchange implements AutoCloseable {
         if (secret.isEmpty()) return "";
         try {
             Mac mac = Mac.getInstance(ALGORITHM);
-            mac.init(secret.get());
+            mac.init(new SecretKeySpec(secret.get().get(), ALGORITHM));
             mac.update((asker + "\n" + challenge + "\n").getBytes(UTF_8));
             return HexFormat.of().formatHex(mac.doFinal(body));
         } catch (GeneralSecurityException e) {

@@ -82,11 +82,7 @@ final class ClusterProbe {
     }
 
     private ExistingCluster fetchFrom(MemberUrl peer, boolean joining) throws IOException {
-        TlsLayer tlsLayer =
-                tls.map(TlsContexts::clientSocketFactory)
-                        .map(TlsLayer::of)
-                        .orElse(TlsLayer.DEFAULT);
-        try (var client = new HttpClient(tlsLayer, timeout, 1)) {
+        try (var client = new HttpClient(TlsLayer.forPeers(tls), timeout, 1)) {
             Response response = get(client, peer, "/members");
             if (response.status() != 200) {
                 throw new IOException("the peer responded with status " + response.status());

@@ -6,12 +6,15 @@ import static io.quorate.engine.node.settings.FeatureSettings.PEER_SKIP_CLIENT_S
 import static io.quorate.engine.node.settings.MemberSettings.DATA_DIR;
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_HTTP_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static io.quorate.engine.node.settings.ObservabilitySettings.DISTRIBUTED_TRACING_ADDRESS;
 import static io.quorate.engine.node.settings.ObservabilitySettings.DISTRIBUTED_TRACING_INSTANCE_ID;
 import static io.quorate.engine.node.settings.ObservabilitySettings.DISTRIBUTED_TRACING_SAMPLING_RATE;
 import static io.quorate.engine.node.settings.ObservabilitySettings.DISTRIBUTED_TRACING_SERVICE_NAME;
 import static io.quorate.engine.node.settings.ObservabilitySettings.ENABLE_DISTRIBUTED_TRACING;
+import static io.quorate.engine.node.settings.PluginSettings.MEMBERSHIP_SECRET;
+import static io.quorate.engine.node.settings.PluginSettings.MEMBERSHIP_SECRET_FILE;
 import static io.quorate.engine.node.settings.PluginSettings.PLUGINS;
 import static io.quorate.engine.node.settings.PluginSettings.PLUGINS_DIR;
 import static io.quorate.engine.node.settings.PluginSettings.STORAGE_DECORATOR;
@@ -29,6 +32,7 @@ import static io.quorate.engine.node.settings.SecuritySettings.CLIENT_KEY_FILE;
 import static io.quorate.engine.node.settings.SecuritySettings.CLIENT_SKIP_SAN_VERIFICATION;
 import static io.quorate.engine.node.settings.SecuritySettings.KEY_FILE;
 import static io.quorate.engine.node.settings.SecuritySettings.KEY_PASSPHRASE_FILE;
+import static io.quorate.engine.node.settings.SecuritySettings.PEER_AUTO_TLS;
 import static io.quorate.engine.node.settings.SecuritySettings.PEER_CERT_ALLOWED_CN;
 import static io.quorate.engine.node.settings.SecuritySettings.PEER_CERT_ALLOWED_HOSTNAME;
 import static io.quorate.engine.node.settings.SecuritySettings.PEER_CERT_FILE;
@@ -162,6 +166,21 @@ public record ServerConfig(Configuration settings, Launch launch) {
         // domain.
         boolean verifyDomain = !get(DISCOVERY_SRV).isEmpty() && tls.trustedCa().isEmpty();
         return verifyDomain ? tls.withServerName(get(DISCOVERY_SRV)) : tls;
+    }
+
+    /** Returns whether a membership secret is set, as a value or as a file. */
+    public boolean hasMembershipSecret() {
+        return get(MEMBERSHIP_SECRET_FILE).isPresent() || !get(MEMBERSHIP_SECRET).isEmpty();
+    }
+
+    /** Returns whether the membership secret takes the place of peer certificates. */
+    public boolean derivesPeerTlsFromSecret() {
+        return hasMembershipSecret() && peerTls().isEmpty() && !get(PEER_AUTO_TLS);
+    }
+
+    /** Returns whether any peer listener requires TLS. */
+    public boolean listensForPeersWithTls() {
+        return get(LISTEN_PEER_URLS).stream().anyMatch(MemberUrl::isSecure);
     }
 
     /** Returns the rate and concurrency limits. */

@@ -170,6 +170,7 @@ public final class ClientServices {
                         .map(contexts ->
                                 contexts.listenerContext(
                                         "rejected connection on extension endpoint")),
+                chain -> tls.client().orElseThrow().isRevoked(chain),
                 config.get(SOCKET_REUSE_PORT),
                 maxConnections,
                 maxMessageBytes(),

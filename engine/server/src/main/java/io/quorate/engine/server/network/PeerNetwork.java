@@ -11,7 +11,9 @@ import com.google.protobuf.ByteString;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.memory.MemoryBudget;
+import io.quorate.api.http.client.TlsLayer;
 import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.api.tls.PeerRouting;
 import io.quorate.api.tls.TlsContexts;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.config.ServerVersion;
@@ -46,8 +48,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-
-import javax.net.ssl.SSLSocketFactory;
 
 /**
  * Connects the node to the configured transport plugin, which owns the peer listeners, and to
@@ -148,7 +148,11 @@ public final class PeerNetwork implements TransportFactory {
                                 peerMetrics::setFallbackPeers);
         boundAddresses = openedTransport.addresses();
         transport = openedTransport;
-        return openedTransport;
+        PeerRouting routing =
+                serverTls.peer().map(TlsContexts::routing).orElse(PeerRouting.BY_SCHEME);
+        return routing == PeerRouting.BY_SCHEME
+                ? openedTransport
+                : new RoutedTransport(openedTransport, routing);
     }
 
     /** Sets the node that has opened the transport. */
@@ -181,12 +185,8 @@ public final class PeerNetwork implements TransportFactory {
     @Override
     public PeerClient openClient(
             long clusterId, Supplier<ByteString> clusterIdentity, Duration timeout) {
-        return new HttpPeerClient(clusterId, clusterIdentity, timeout, sslSocketFactory());
-    }
-
-    /** Returns the socket factory for {@code https} peer URLs, or empty for the JVM's default. */
-    public Optional<SSLSocketFactory> sslSocketFactory() {
-        return serverTls.peer().map(TlsContexts::clientSocketFactory);
+        return new HttpPeerClient(
+                clusterId, clusterIdentity, timeout, TlsLayer.forPeers(serverTls.peer()));
     }
 
     /**

@@ -13,10 +13,12 @@ import static java.lang.System.Logger.Level.WARNING;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
+import io.quorate.api.tls.PeerRouting;
 import io.quorate.api.tls.SelfSignedCertificates;
 import io.quorate.api.tls.TlsConfig;
 import io.quorate.api.tls.TlsContexts;
 import io.quorate.api.tls.TlsProvider;
+import io.quorate.engine.server.config.MembershipSecret;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.spi.transport.TransportTls;
@@ -26,6 +28,7 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 import javax.net.ssl.SSLContext;
@@ -79,14 +82,17 @@ public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer
                                 .toList(),
                         "http or unix",
                         "--client-cert-auth");
-        Optional<TlsContexts> peer = loadContexts(peerListeners, config);
+        Optional<TlsContexts> peer =
+                config.derivesPeerTlsFromSecret()
+                        ? Optional.of(deriveContexts(config))
+                        : loadContexts(peerListeners, config);
         for (MemberUrl url : peerListeners.listenUrls) {
             if (url.isSecure() && peer.isEmpty()) {
                 throw new ConfigException(
                         "cannot listen on TLS for "
                                 + url.hostPort()
                                 + ": KeyFile and CertFile are not presented (--peer-cert-file,"
-                                + " --peer-key-file)");
+                                + " --peer-key-file); set those, or --membership-secret-file");
             }
         }
         Optional<TlsContexts> client = loadContexts(clientListeners, config);
@@ -104,7 +110,27 @@ public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer
                     "client TLS key/cert (--cert-file, --key-file) must be provided for metrics"
                             + " secure url");
         }
-        return new ServerTls(client, peer.map(TlsContexts::withClientAddressCheck));
+        PeerExposure.check(config);
+        return new ServerTls(client, peer.map(contexts -> contexts.forPeerPort(client)));
+    }
+
+    private static TlsContexts deriveContexts(ServerConfig config) {
+        Supplier<byte[]> secret = MembershipSecret.of(config).orElseThrow();
+        boolean requiresTls = config.listensForPeersWithTls();
+        if (requiresTls) {
+            if (config.tlsPolicy().maxVersion().equals("TLS1.2")) {
+                throw new ConfigException(
+                        "peers that authenticate with the membership secret need TLS 1.3; remove --tls-max-version, or use peer certificates");
+            }
+            LOG.log(INFO, "starting with peer TLS from the membership secret");
+        }
+        try {
+            return new TlsContexts(
+                    secret, requiresTls ? PeerRouting.TLS_ONLY : PeerRouting.PLAINTEXT_OR_TLS);
+        } catch (GeneralSecurityException e) {
+            throw new ConfigException(
+                    "cannot derive a key from the membership secret: " + e.getMessage(), e);
+        }
     }
 
     private static Optional<TlsContexts> loadContexts(ListenerGroup group, ServerConfig config) {

@@ -12,13 +12,10 @@ import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
 import static io.quorate.engine.node.settings.SecuritySettings.PEER_CLIENT_CERT_AUTH;
 import static io.quorate.engine.node.settings.SecuritySettings.PEER_TRUSTED_CA_FILE;
 
-import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
@@ -125,23 +122,6 @@ class AutomationConfigTest {
                 () ->
                         AutomationConfig.checkStorage(
                                 TestConfigs.singleMember(directory, "memory"), plugins));
-    }
-
-    @Test
-    void secretIsStrippedAndMustHaveSixteenBytes() throws IOException {
-        Path file = directory.resolve("secret");
-        ServerConfig config = ServerConfig.DEFAULT.with(MEMBERSHIP_SECRET_FILE, file);
-        assertEquals(Optional.empty(), AutomationConfig.readSecret(ServerConfig.DEFAULT));
-        assertRejected(
-                "cannot read --membership-secret-file", () -> AutomationConfig.readSecret(config));
-
-        Files.writeString(file, " 0123456789abcde\n");
-        assertRejected("shorter than 16 bytes", () -> AutomationConfig.readSecret(config));
-
-        Files.writeString(file, " 0123456789abcdef\r\n");
-        assertArrayEquals(
-                "0123456789abcdef".getBytes(UTF_8),
-                AutomationConfig.readSecret(config).orElseThrow());
     }
 
     /** Returns a configuration with a flag that was given on the command line. */

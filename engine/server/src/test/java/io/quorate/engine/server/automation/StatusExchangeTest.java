@@ -145,7 +145,9 @@ class StatusExchangeTest {
         var exchange =
                 new StatusExchange(
                         Optional.empty(),
-                        Optional.of(secret.getBytes(UTF_8)).filter(key -> key.length > 0),
+                        secret.isEmpty()
+                                ? Optional.empty()
+                                : Optional.of(() -> secret.getBytes(UTF_8)),
                         Map.of());
         resources.add(exchange);
         return exchange;

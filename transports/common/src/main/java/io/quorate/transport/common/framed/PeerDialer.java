@@ -67,7 +67,7 @@ final class PeerDialer {
                 throw new IOException(
                         url
                                 + " responded with TLS; use https in the peer URLs of all members,"
-                                + " and set --peer-cert-file and --peer-key-file on each",
+                                + " and give each the membership secret or a peer certificate",
                         e);
             }
             throw new PeerRejectedException(

@@ -325,7 +325,9 @@ final class PeerLink {
         try (FramedConnection newConnection =
                 dialer.dial(peer, url, Handshake.ConnectionType.MESSAGES)) {
             // The first URL is from the member list; a copy may have announced the others.
-            if (url.equals(urls.getFirst())) copies.setDialedProcess(newConnection.dialedProcessId);
+            if (url.isSameSocket(urls.getFirst())) {
+                copies.setDialedProcess(newConnection.dialedProcessId);
+            }
             firstDial.complete(null);
             if (!attach(newConnection, /* isDialed= */ true)) return false;
             lastTlsError = "";

@@ -54,6 +54,7 @@ public final class HttpListener implements AutoCloseable {
             ListenSocket listenSocket,
             WebServerConfig config,
             ProtocolSelector protocols,
+            Optional<TlsContexts> tls,
             Router router,
             ReadHeaderTimeout headerTimeout,
             ServerMemory memory) {
@@ -67,6 +68,7 @@ public final class HttpListener implements AutoCloseable {
                         config,
                         protocols,
                         socket -> new StreamConnectionContext(socket, listenerContext, router),
+                        chain -> tls.orElseThrow().isRevoked(chain),
                         memory);
     }
 
@@ -167,7 +169,7 @@ public final class HttpListener implements AutoCloseable {
         Router router = Router.builder().addRouting(routing).build();
         router.beforeStart();
         HttpListener listener =
-                new HttpListener(socket, config, protocols, router, headerTimeout, memory);
+                new HttpListener(socket, config, protocols, tls, router, headerTimeout, memory);
         listener.acceptor.start();
         return listener;
     }

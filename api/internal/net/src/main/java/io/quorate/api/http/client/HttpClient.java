@@ -10,9 +10,12 @@ import org.apache.hc.core5.util.TimeValue;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.net.ConnectException;
 import java.net.ProtocolException;
 import java.net.SocketTimeoutException;
+import java.net.UnknownHostException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
@@ -39,6 +42,9 @@ public final class HttpClient implements AutoCloseable {
     private final Optional<MemberUrl> proxy;
     private final Duration connectTimeout;
     private final StrictConnPool<MemberUrl, ClientConnection> pool;
+
+    /** The origins with two {@linkplain TlsLayer#routing routes} whose first has failed. */
+    private final Set<MemberUrl> onSecondRoute = ConcurrentHashMap.newKeySet();
 
     /** Cancelled by {@link #close}, because a pending timer keeps this class loaded. */
     private final Set<CompletableFuture<Void>> expiryTimers = ConcurrentHashMap.newKeySet();
@@ -81,8 +87,8 @@ public final class HttpClient implements AutoCloseable {
      * Sends a request and reads the whole response, whatever its status. Name resolution is subject
      * to the resolver's timeouts, not to those of the request.
      *
-     * @throws java.net.UnknownHostException if the host has no address; nothing was sent
-     * @throws java.net.ConnectException if no address accepted the connection; nothing was sent
+     * @throws UnknownHostException if the host has no address; nothing was sent
+     * @throws ConnectException if no address accepted the connection; nothing was sent
      * @throws SocketTimeoutException if a timeout expired
      * @throws InterruptedIOException if the thread was interrupted; its interrupt status stays set
      * @throws java.io.EOFException if the server closed the connection before the response ended
@@ -91,6 +97,23 @@ public final class HttpClient implements AutoCloseable {
      */
     public Response send(MemberUrl origin, Request request) throws IOException {
         long start = System.nanoTime();
+        List<MemberUrl> routes = tls.routing().routes(origin);
+        if (routes.size() == 1) return send(routes.getFirst(), request, start);
+        boolean second = onSecondRoute.contains(origin);
+        try {
+            return send(routes.get(second ? 1 : 0), request, start);
+        } catch (ConnectException | UnknownHostException e) {
+            // Both routes have the same address.
+            throw e;
+        } catch (IOException e) {
+            if (second) onSecondRoute.remove(origin);
+            else onSecondRoute.add(origin);
+            if (!request.idempotent() || e instanceof InterruptedIOException) throw e;
+            return send(routes.get(second ? 0 : 1), request, start);
+        }
+    }
+
+    private Response send(MemberUrl origin, Request request, long start) throws IOException {
         long deadline = start + request.timeout().toNanos();
         long headerDeadline =
                 start + Math.min(request.headerTimeout().toNanos(), request.timeout().toNanos());

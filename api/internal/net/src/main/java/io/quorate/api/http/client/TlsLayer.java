@@ -1,7 +1,9 @@
 package io.quorate.api.http.client;
 
 import io.quorate.api.tls.ClientSslContexts;
+import io.quorate.api.tls.PeerRouting;
 import io.quorate.api.tls.ServerNames;
+import io.quorate.api.tls.TlsContexts;
 
 import java.io.IOException;
 import java.net.Socket;
@@ -41,6 +43,29 @@ public interface TlsLayer {
      */
     SSLSocket wrap(Socket socket, String host, int port)
             throws IOException, GeneralSecurityException;
+
+    /** Returns how to dial an {@code http} URL. */
+    default PeerRouting routing() {
+        return PeerRouting.BY_SCHEME;
+    }
+
+    /** Returns the layer for a member's requests to its peers, given its peer contexts, if any. */
+    static TlsLayer forPeers(Optional<TlsContexts> tls) {
+        if (tls.isEmpty()) return DEFAULT;
+        TlsLayer layer = of(tls.get().clientSocketFactory());
+        return new TlsLayer() {
+            @Override
+            public SSLSocket wrap(Socket socket, String host, int port)
+                    throws IOException, GeneralSecurityException {
+                return layer.wrap(socket, host, port);
+            }
+
+            @Override
+            public PeerRouting routing() {
+                return tls.get().routing();
+            }
+        };
+    }
 
     /**
      * Returns a layer that creates a new TLS context for every connection.

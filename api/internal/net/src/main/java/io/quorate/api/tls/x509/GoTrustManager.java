@@ -135,6 +135,16 @@ public final class GoTrustManager extends X509ExtendedTrustManager {
                 : trustedCertificates.toArray(X509Certificate[]::new);
     }
 
+    /** Returns whether a chain is valid for a usage, whatever hosts it names. */
+    public boolean accepts(X509Certificate[] chain, ChainVerifier.Usage usage) {
+        try {
+            verify(chain, usage, List.of());
+            return true;
+        } catch (CertificateException e) {
+            return false;
+        }
+    }
+
     private void verify(X509Certificate[] chain, ChainVerifier.Usage usage, List<String> hosts)
             throws CertificateException {
         new ChainVerifier(trustedCertificates(), usage, Instant.now())

@@ -179,6 +179,7 @@ public final class HelidonServiceHost implements ServiceHost {
                         .build(),
                 member.memory(),
                 stallTimeout,
+                env.isRevoked(),
                 env.ready());
     }
 

@@ -5,11 +5,13 @@ import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.service.pipeline.Pipeline;
 
+import java.security.cert.Certificate;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 
 import javax.net.ssl.SSLContext;
 
@@ -18,6 +20,7 @@ import javax.net.ssl.SSLContext;
  *
  * @param urls the URLs to listen on
  * @param tls the context of the client listeners; present if a URL uses TLS
+ * @param isRevoked tests whether the certificates of an open connection have been revoked
  * @param reusePort whether to set {@code SO_REUSEPORT}
  * @param maxConnections the connections per URL that the file descriptor limit allows
  * @param maxMessageBytes the maximum size of a request or response
@@ -30,6 +33,7 @@ import javax.net.ssl.SSLContext;
 public record ServiceHostEnv(
         List<MemberUrl> urls,
         Optional<SSLContext> tls,
+        Predicate<Certificate[]> isRevoked,
         boolean reusePort,
         int maxConnections,
         int maxMessageBytes,

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 
 import io.quorate.api.common.MemberScope;
 import io.quorate.api.http.client.Request;
+import io.quorate.api.http.client.TlsLayer;
 import io.quorate.engine.node.peer.LeaseTimeToLive;
 import io.quorate.engine.node.peer.PeerClient;
 import io.quorate.engine.node.peer.PeerProgress;
@@ -24,8 +25,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-import javax.net.ssl.SSLSocketFactory;
-
 /**
  * Sends requests to the {@link PeerEndpoints} of other members, or to etcd's. Each request blocks a
  * virtual thread. Thread-safe.
@@ -45,19 +44,14 @@ public final class HttpPeerClient implements PeerClient {
     /**
      * Creates a client with the arguments of {@link
      * io.quorate.engine.node.peer.TransportFactory#openClient}.
-     *
-     * @param sslSocketFactory the socket factory for TLS, or empty to use the system's trust store
      */
     public HttpPeerClient(
-            long clusterId,
-            Supplier<ByteString> clusterIdentity,
-            Duration timeout,
-            Optional<SSLSocketFactory> sslSocketFactory) {
+            long clusterId, Supplier<ByteString> clusterIdentity, Duration timeout, TlsLayer tls) {
         this.clusterId = clusterId;
         this.clusterIdentity = clusterIdentity;
         this.timeout = timeout;
-        this.pool = new PeerConnectionPool(sslSocketFactory);
-        this.renewalPool = new PeerConnectionPool(sslSocketFactory);
+        this.pool = new PeerConnectionPool(tls);
+        this.renewalPool = new PeerConnectionPool(tls);
     }
 
     // ---- leases

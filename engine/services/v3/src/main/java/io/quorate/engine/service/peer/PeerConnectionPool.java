@@ -17,11 +17,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntPredicate;
-
-import javax.net.ssl.SSLSocketFactory;
 
 /**
  * Sends HTTP requests to the peer URLs of other members over pooled connections. All requests
@@ -40,13 +37,8 @@ final class PeerConnectionPool implements AutoCloseable {
     /** The peer URL to try first, by member ID. Absent until the member's first URL has failed. */
     private final Map<Long, String> preferredUrls = new ConcurrentHashMap<>();
 
-    /**
-     * Creates a pool.
-     *
-     * @param sslSocketFactory the socket factory for TLS, or empty to use the system's trust store
-     */
-    PeerConnectionPool(Optional<SSLSocketFactory> sslSocketFactory) {
-        this.tls = sslSocketFactory.map(TlsLayer::of).orElse(TlsLayer.DEFAULT);
+    PeerConnectionPool(TlsLayer tls) {
+        this.tls = tls;
     }
 
     /** A response with a status other than 200. */

@@ -8,6 +8,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.google.protobuf.ByteString;
 
+import io.quorate.api.http.client.TlsLayer;
 import io.quorate.engine.node.codec.PeerCall;
 import io.quorate.engine.node.lease.LeaseForwarder;
 import io.quorate.engine.node.peer.LeaseTimeToLive;
@@ -53,7 +54,7 @@ class LeaseForwardingTest {
     private final TransportPeerClient client =
             new TransportPeerClient(
                     9,
-                    new HttpPeerClient(1, ByteString::empty, TIMEOUT, Optional.empty()),
+                    new HttpPeerClient(1, ByteString::empty, TIMEOUT, TlsLayer.DEFAULT),
                     _ -> leaderServesCalls,
                     0,
                     () -> 0,

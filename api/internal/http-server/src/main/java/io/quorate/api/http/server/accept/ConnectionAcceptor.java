@@ -21,6 +21,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
+import java.security.cert.Certificate;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,10 +32,11 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * Accepts the connections of a listener, serves each on a virtual thread, and closes those that are
- * idle or stalled. Thread-safe.
+ * idle or stalled, or whose certificate has been revoked. Thread-safe.
  *
  * <p>Each connection is charged to the connections pool, or borrows from the state share until the
  * state needs it. When both are full, a new connection takes one of a few reserve slots, so that
@@ -65,6 +67,7 @@ public final class ConnectionAcceptor implements AutoCloseable {
     private final ListenerConfig config;
     private final ProtocolSelector protocols;
     private final Function<HelidonSocket, ConnectionContext> contexts;
+    private final Predicate<Certificate[]> isRevoked;
     private final ServerMemory memory;
     private final int connectionBytes;
     private final Semaphore descriptors;
@@ -84,13 +87,16 @@ public final class ConnectionAcceptor implements AutoCloseable {
      *
      * @param config supplies the socket options, the connection limit and the timeouts
      * @param contexts creates the context of a connection
+     * @param isRevoked tests the certificates of a connection
      */
     public ConnectionAcceptor(
             ServerSocketChannel serverSocket,
             ListenerConfig config,
             ProtocolSelector protocols,
             Function<HelidonSocket, ConnectionContext> contexts,
+            Predicate<Certificate[]> isRevoked,
             ServerMemory memory) {
+        this.isRevoked = isRevoked;
         this.serverSocket = serverSocket;
         this.config = config;
         this.protocols = protocols;
@@ -241,7 +247,9 @@ public final class ConnectionAcceptor implements AutoCloseable {
         for (AcceptedConnection connection : connections.keySet()) {
             if (memory.isLoanDue()) connection.repayLoan();
             if (!connection.socket().isConnected()) continue;
-            if (connection.socket().checkStalled(contended)) {
+            if (connection.socket().verifiedChain().filter(isRevoked).isPresent()) {
+                connection.evict();
+            } else if (connection.socket().checkStalled(contended)) {
                 memory.connections().recordRejection();
                 connection.socket().abort();
             } else if (connection.idleTime().compareTo(idleTimeout) > 0) {

@@ -236,6 +236,11 @@ public final class ClientSocket implements HelidonSocket {
                 || writeStall.check(writing ? 1 : 0, bytesWritten.get(), contended);
     }
 
+    /** Returns the client's certificates, once the handshake has verified them. Does not block. */
+    public Optional<Certificate[]> verifiedChain() {
+        return Optional.ofNullable(tls).map(SslEngineDriver::verifiedChain);
+    }
+
     /** Sends a TLS alert unless a write is in progress, and closes the socket. Idempotent. */
     @Override
     public void close() {

@@ -75,6 +75,7 @@ final class SslEngineDriver {
     private final ReentrantLock writeLock = new ReentrantLock();
 
     private volatile boolean established;
+    private volatile Certificate @Nullable [] verifiedChain;
     private volatile int heldBytes = HANDSHAKE_BYTES;
 
     // Confined to the reader thread.
@@ -148,7 +149,8 @@ final class SslEngineDriver {
         if (status == HandshakeStatus.FINISHED && !established) {
             established = true;
             // The engine requests a client certificate only if it verifies it.
-            if (peerChain() != null) socket.memory().markAuthenticated();
+            verifiedChain = peerChain();
+            if (verifiedChain != null) socket.memory().markAuthenticated();
         }
     }
 
@@ -316,6 +318,11 @@ final class SslEngineDriver {
         } catch (SSLPeerUnverifiedException e) {
             return null;
         }
+    }
+
+    /** Like {@link #peerChain}, but does not call the engine. */
+    Certificate @Nullable [] verifiedChain() {
+        return verifiedChain;
     }
 
     Certificate @Nullable [] localChain() {

@@ -16,8 +16,10 @@ import io.quorate.engine.service.host.memory.ListenerMemory;
 
 import org.jspecify.annotations.Nullable;
 
+import java.security.cert.Certificate;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -48,6 +50,7 @@ public final class GuardedConnection implements ServerConnection {
     private final Lock sendWindowLock = new ReentrantLock();
     private volatile long lastRequestNanos = System.nanoTime();
     private volatile boolean closed;
+    private volatile Optional<Certificate[]> clientChain = Optional.empty();
 
     /** Starts a graceful shutdown; null until the protocol is known. */
     private volatile @Nullable Runnable drain;
@@ -69,6 +72,7 @@ public final class GuardedConnection implements ServerConnection {
             if (!charge.add(ListenerMemory.CONNECTION_BYTES)) return;
             selector.ready().get();
             ServerConnection delegate = openDelegate();
+            clientChain = context.remotePeer().tlsCertificates();
             ScopedValue.where(CURRENT, this)
                     .call(() -> {
                         delegate.handle(limit);
@@ -217,8 +221,8 @@ public final class GuardedConnection implements ServerConnection {
     }
 
     /**
-     * Reports a long time once a timeout has expired. Helidon's idle timer then calls {@link
-     * #close}.
+     * Reports a long time once a timeout has expired, or the certificate is revoked. Helidon's idle
+     * timer then calls {@link #close}.
      */
     @Override
     public Duration idleTime() {
@@ -226,6 +230,7 @@ public final class GuardedConnection implements ServerConnection {
         long stallNanos = stallTimeout().toNanos();
         boolean expired =
                 closed
+                        || clientChain.filter(selector.isRevoked()).isPresent()
                         || (!hasRequests() && now - lastRequestNanos > 2 * stallNanos)
                         || waits.stream().anyMatch(wait -> now - wait.startNanos > stallNanos);
         return expired ? EXPIRED : Duration.ZERO;

@@ -6,9 +6,11 @@ import io.helidon.webserver.spi.ServerConnection;
 import io.helidon.webserver.spi.ServerConnectionSelector;
 import io.quorate.engine.service.host.memory.ListenerMemory;
 
+import java.security.cert.Certificate;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 
 /**
  * The only connection selector of an extension listener. Helidon then hands over a connection
@@ -16,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
  *
  * @param stallTimeout the limit for an operation that waits for the client; a connection without
  *     requests is closed after twice that time
+ * @param isRevoked tests whether the certificates of a connection have been revoked
  * @param ready connections wait until this completes
  */
 public record GuardedSelector(
@@ -23,6 +26,7 @@ public record GuardedSelector(
         ServerConnectionSelector http2,
         ListenerMemory memory,
         Duration stallTimeout,
+        Predicate<Certificate[]> isRevoked,
         CompletableFuture<Void> ready)
         implements ServerConnectionSelector {
     /** The maximum size of a request's header fields. */
