@@ -29,6 +29,7 @@ import io.quorate.engine.server.automation.StatusExchange;
 import io.quorate.engine.server.automation.StoredBackups;
 import io.quorate.engine.server.bootstrap.MembershipDiscovery;
 import io.quorate.engine.server.config.DiscoverySelection;
+import io.quorate.engine.server.config.MembershipSecret;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.lifecycle.ServerLifecycle;
 import io.quorate.engine.server.network.ServerTls;
@@ -116,7 +117,7 @@ public final class ManagedServer implements Server {
         this.exchange =
                 new StatusExchange(
                         tls.peer(),
-                        AutomationConfig.readSecret(config),
+                        MembershipSecret.of(config),
                         AutomationConfig.clusterFlags(config));
         this.standby = new StandbyListeners(config, tls, progress);
         this.thread = Thread.ofPlatform().daemon().name("membership").unstarted(() -> run(config));

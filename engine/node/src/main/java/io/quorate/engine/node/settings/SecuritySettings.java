@@ -178,7 +178,8 @@ public final class SecuritySettings {
                     .map(Set::copyOf)
                     .help(
                             "Host names allowed in the Host header of HTTP requests without TLS; *"
-                                    + " allows all.");
+                                    + " allows all.",
+                            "Without TLS, a browser needs an IP address, localhost, an advertised name or a name in this list.");
 
     public static final Setting<String> TLS_MIN_VERSION =
             SECURITY.string("tls-min-version", "TLS1.2")
@@ -211,7 +212,7 @@ public final class SecuritySettings {
                             "Path of a file with the initial password of the user root. If"
                                     + " authentication is disabled, the member enables it before"
                                     + " it serves clients.",
-                            "One trailing newline is dropped. The password of an existing user"
+                            "White space around the password is dropped. The password of an existing user"
                                     + " is never changed.");
 
     /** A setting that, as in etcd, exists only in the configuration file. Its name is its key. */

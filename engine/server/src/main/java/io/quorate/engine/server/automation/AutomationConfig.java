@@ -13,7 +13,6 @@ import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.engine.node.settings.Setting;
-import io.quorate.engine.server.config.MembershipSecret;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.storage.Stores;
@@ -24,9 +23,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Function;
-import java.util.function.Supplier;
 
 /**
  * Checks the configuration that all members share, and completes it for one of them. The methods
@@ -136,10 +133,5 @@ public final class AutomationConfig {
                                                         : ServerConfig.Storage.NO_DECORATOR));
                     });
         }
-    }
-
-    /** Returns the source of the shared secret, if one is configured. */
-    public static Optional<Supplier<byte[]>> readSecret(ServerConfig config) {
-        return MembershipSecret.of(config);
     }
 }
