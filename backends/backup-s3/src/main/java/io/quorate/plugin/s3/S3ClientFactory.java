@@ -96,7 +96,7 @@ final class S3ClientFactory {
             problem = "is malformed";
         }
         throw new IllegalArgumentException(
-                "s3.credentials-file %s %s; it must be UTF-8 without a byte order mark, and needs the lines [%s], aws_access_key_id=ID and aws_secret_access_key=SECRET"
+                "s3.credentials-file %s %s; it needs the lines [%s], aws_access_key_id=ID and aws_secret_access_key=SECRET, in UTF-8 without a byte order mark"
                         .formatted(file, problem, PROFILE));
     }
 

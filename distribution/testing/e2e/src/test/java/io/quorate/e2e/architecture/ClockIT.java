@@ -30,7 +30,8 @@ import java.util.stream.Stream;
 final class ClockIT {
     private static final Set<String> ALLOWED_CLASSES =
             Set.of(
-                    // Uses the time to seed request and member IDs, and for last_compaction_ts.
+                    // Uses the time to seed request and member IDs, for last_compaction_ts, and for
+                    // the revision after a restore.
                     "io/quorate/engine/node/runtime/NodeRuntime",
                     "io/quorate/engine/service/v3/V3Services",
                     // Log timestamps.
@@ -55,8 +56,6 @@ final class ClockIT {
                     // Backups are restored to, and expire at, an absolute time.
                     "io/quorate/engine/backup/capture/ContinuousBackup",
                     "io/quorate/engine/server/automation/StoredBackups",
-                    // Rejects a recovery time that is far from the present.
-                    "io/quorate/engine/server/EmbeddedRestore",
                     // The age of abandoned temporary files.
                     "io/quorate/backend/backupfile/FileBackupStoreProvider",
                     // Certificate validity periods.

@@ -111,6 +111,13 @@ public final class PluginSettings {
                             "The secret itself, in place of --membership-secret-file.",
                             "Other local users can read a command line, so prefer the file there.");
 
+    public static final Setting<Boolean> ALLOW_UNAUTHENTICATED_PEERS =
+            STORAGE.bool("allow-unauthenticated-peers", false)
+                    .help(
+                            "Let an embedded member listen for peers beyond loopback without"
+                                    + " authenticating them. Anyone who can reach the port can read and change all data.",
+                            "The standalone server always allows that, and logs a warning.");
+
     public static final Setting<String> DISCOVERY_SERVICE_PATH =
             STORAGE.string("discovery-service-path", "")
                     .check(PluginSettings::checkDiscoveryService)

@@ -137,13 +137,6 @@ public final class SecuritySettings {
                             "It is stored in fixtures/peer in the data directory. It encrypts"
                                     + " traffic but does not authenticate peers.");
 
-    public static final Setting<Boolean> ALLOW_UNAUTHENTICATED_PEERS =
-            SECURITY.bool("allow-unauthenticated-peers", false)
-                    .help(
-                            "Let an embedded member listen for peers beyond loopback without"
-                                    + " authenticating them. Anyone who can reach the port can read and change all data.",
-                            "The standalone server always allows that, and logs a warning.");
-
     public static final Setting<Long> SELF_SIGNED_CERT_VALIDITY =
             SECURITY.number("self-signed-cert-validity", SettingType.UNSIGNED, 1)
                     .help(

@@ -1,7 +1,7 @@
 package io.quorate.engine.server.network;
 
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
-import static io.quorate.engine.node.settings.SecuritySettings.ALLOW_UNAUTHENTICATED_PEERS;
+import static io.quorate.engine.node.settings.PluginSettings.ALLOW_UNAUTHENTICATED_PEERS;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;

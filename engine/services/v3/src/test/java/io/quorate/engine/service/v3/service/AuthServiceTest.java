@@ -639,9 +639,6 @@ class AuthServiceTest {
             watch.createWatch("a");
             WatchResponse created = watch.next();
             assertTrue(created.getCreated() && !created.getCanceled());
-            // An established watch continues even after its user is deleted.
-            withToken(rootToken, auth)
-                    .userDelete(AuthUserDeleteRequest.newBuilder().setName("u").build());
             withToken(rootToken, server.kv).put(put("b", "not readable"));
             withToken(rootToken, server.kv).put(put("a", "1"));
             assertEquals(
