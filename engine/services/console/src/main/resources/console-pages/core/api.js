@@ -29,11 +29,11 @@ export async function readJson(response, maxBytes, tooLargeMessage) {
 }
 
 /** Sends a request with the user's token, and returns the response if it is successful. */
-export async function post(path, body, signal) {
+export async function post(path, body, signal, extraHeaders) {
   // Screens keep polling behind the login form. Fail locally, so that the audit log is not filled with rejected requests.
   if (authError && path !== 'v3/auth/authenticate') throw authError;
   const sentToken = token;
-  const headers = { 'X-Quorate-Console': '1', ...(token && { Authorization: token }) };
+  const headers = { 'X-Quorate-Console': '1', ...(token && { Authorization: token }), ...extraHeaders };
   const response = await send(path, { method: 'POST', headers, body: JSON.stringify(body), signal });
   if (response.ok) return response;
   const details = await response.json().catch(() => ({ message: `The member returned HTTP status ${response.status}.` }));
@@ -53,8 +53,8 @@ export const query = async (name, body = {}, signal) => (await post(`query/${nam
 export const rpc = async (path, body = {}, signal) => (await post(`v3/${path}`, body, signal)).json();
 
 /** Calls a server-streaming RPC through etcd's JSON API and yields its responses. */
-export async function* stream(path, body, signal) {
-  const reader = (await post(`v3/${path}`, body, signal)).body.pipeThrough(new TextDecoderStream()).getReader();
+export async function* stream(path, body, signal, extraHeaders) {
+  const reader = (await post(`v3/${path}`, body, signal, extraHeaders)).body.pipeThrough(new TextDecoderStream()).getReader();
   let partialLine = '';
   for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
     const lines = (partialLine + chunk.value).split('\n');

@@ -40,7 +40,9 @@ export default function Maintenance() {
 function Snapshot({ dialogProps, id, disk }) {
   const save = async () => {
     const parts = [];
-    for await (const { blob } of stream('maintenance/snapshot', {})) parts.push(new Blob([toArray(atob(blob))]));
+    // Without this header, a member that is cut off would send stale data.
+    const chunks = stream('maintenance/snapshot', {}, undefined, { 'Grpc-Metadata-Hasleader': 'true' });
+    for await (const { blob } of chunks) parts.push(new Blob([toArray(atob(blob))]));
     // The last message is the SHA-256 hash of the preceding data.
     if (parts.at(-1)?.size !== 32) throw new Error('The snapshot download was incomplete, so nothing was saved. Try again.');
     download(`snapshot-${id}.db`, parts);
