@@ -92,6 +92,7 @@ class DroppedSettingsTest {
                 "storage-setting=encryption.key-file=hunter2",
                 "authentication-plugin=ldap",
                 "membership-secret-file=secret",
+                "backup-url=file:///backup",
                 "discovery-insecure-transport=false"
             })
     void securitySettingBesideTheFileIsRefused(String setting) throws Exception {
@@ -132,6 +133,10 @@ class DroppedSettingsTest {
                     name: a;---;auth-token: hunter2                            | auth-token
                     tls-min-version: TLS1.3;tls-min-version: TLS1.2            | tls-min-version
                     datadir: /var/lib/etcd                                     | data-dir
+                    data-directory: /var/lib/etcd                              | data-directory
+                    root-passwd: hunter2                                       | root-passwd
+                    root-password-file:                                        | is empty
+                    backup_url: file:///backup                                 | backup-url
                     wal_dir: /wal                                              | wal-dir
                     """)
     void keyThatWouldBeIgnoredIsRefused(String yaml, String message) throws Exception {

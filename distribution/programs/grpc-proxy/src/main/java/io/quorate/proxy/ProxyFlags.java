@@ -470,8 +470,21 @@ final class ProxyFlags {
         var _ = files.context();
         // The file is read again for each connection.
         SSLContext context =
-                TlsSockets.contextsOf(files).reloading(leaf -> rejectCommonName(leaf, file));
+                TlsSockets.contextsOf(files).reloading(leaf -> checkReloaded(leaf, file));
         return Optional.of(ClientTlsConfig.builder().sslContext(context).build());
+    }
+
+    private static void checkReloaded(X509Certificate certificate, Path file)
+            throws CertificateException {
+        try {
+            rejectCommonName(certificate, file);
+        } catch (CertificateException e) {
+            LOG.log(
+                    Level.WARNING,
+                    "not connecting to a member; replace the certificate",
+                    LogFields.of("error", String.valueOf(e.getMessage())));
+            throw e;
+        }
     }
 
     /**

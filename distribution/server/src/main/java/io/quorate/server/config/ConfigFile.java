@@ -5,6 +5,7 @@ import static io.quorate.engine.node.settings.ClusteringSettings.V2_DEPRECATION;
 import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
 import static io.quorate.engine.node.settings.ObservabilitySettings.LOG_LEVEL;
 import static io.quorate.engine.node.settings.SecuritySettings.CLIENT_SKIP_SAN_VERIFICATION;
+import static io.quorate.engine.node.settings.SecuritySettings.ROOT_PASSWORD_FILE;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.FileErrors;
@@ -192,6 +193,9 @@ public final class ConfigFile {
                     unknownEntries.put(entry, key);
                 } else if (!isNull(value)) {
                     readEntry(flag.get(), lowerCaseKey, value);
+                } else if (flag.get().equals(ROOT_PASSWORD_FILE)) {
+                    // The server rejects the empty path.
+                    values = values.with(ROOT_PASSWORD_FILE, "");
                 }
             }
         }

@@ -11,13 +11,14 @@ import java.util.regex.Pattern;
 
 /**
  * Identifies the settings that must never be ignored: those for security, and those for the place
- * of the data. Without one, a member would seem to work, but be unprotected or empty.
+ * of the data and of its backup. Without one, a member would seem to work, but be unprotected or
+ * empty.
  */
 final class CriticalSettings {
     private static final Pattern SECURITY_TERM =
             Pattern.compile(
                     "\\b(m?tls|ssl|(ca)?cert(ificate)?s?|ca|crl|san|auth|authenticat\\w*|ciphers?"
-                            + "|encrypt\\w*|crypto|decorator|secret|password|passphrase|credentials"
+                            + "|encrypt\\w*|crypto|decorator|secret|passw(or)?d|backup-url|passphrase|credentials"
                             + "|(in)?secur\\w*|audit|key-?file|discovery-(key|user))\\b");
     private static final Pattern WORD_BOUNDARY = Pattern.compile("_|(?<=[a-z])(?=[A-Z])");
 

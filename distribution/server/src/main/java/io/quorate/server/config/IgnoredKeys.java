@@ -16,9 +16,12 @@ import java.util.IdentityHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /** Searches the ignored parts of a configuration file for {@link CriticalSettings}. */
 final class IgnoredKeys {
+    private static final Pattern DIRECTORY_KEY = Pattern.compile("(data|wal)-?(dir|path).*");
+
     private final Path path;
     private final Map<String, Setting<?>> flagByKey;
     // By identity, which an alias shares with its anchor.
@@ -72,6 +75,7 @@ final class IgnoredKeys {
         if (used.contains(value) && nearest.isEmpty()) return;
         boolean isCritical =
                 CriticalSettings.hasSecurityTerm(key)
+                        || DIRECTORY_KEY.matcher(CriticalSettings.toFlagStyle(key)).matches()
                         || nearest.map(flagByKey::get)
                                 .filter(CriticalSettings::contains)
                                 .isPresent();

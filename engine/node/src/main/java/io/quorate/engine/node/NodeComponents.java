@@ -345,6 +345,7 @@ final class NodeComponents {
                 new RestoreCompleter(
                         state,
                         runtime.wallClock(),
+                        nanoTime,
                         () -> isCaughtUpLeader() && negotiator.nextVersion().isEmpty(),
                         command -> proposer.propose(command, raftState.term()));
         this.v2Expirer =

@@ -359,6 +359,14 @@ final class PeerManager implements PeerSender, AutoCloseable {
         private boolean hasSameIdentity(long from, Envelope envelope) {
             List<Long> conflicts = identityGate.check(from, envelope);
             if (conflicts.isEmpty()) return true;
+            if (IdentityGate.differsInRestoredData(conflicts)) {
+                warnOnce(
+                        from,
+                        "ignoring a peer that has started from other data",
+                        "reason",
+                        "all members must be restored from the same snapshot; restore or replace the members that differ");
+                return false;
+            }
             warnOnce(
                     from,
                     "ignoring a peer that knows a member by another data directory; replace the"

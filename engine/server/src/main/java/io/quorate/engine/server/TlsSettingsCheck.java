@@ -4,12 +4,14 @@ import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
 import static io.quorate.engine.node.settings.ObservabilitySettings.LISTEN_METRICS_URLS;
 import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_URLS;
+import static io.quorate.engine.node.settings.SecuritySettings.CLIENT_CERT_AUTH;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.engine.node.settings.Setting;
 import io.quorate.engine.node.settings.SettingCatalog;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.network.PeerExposure;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -41,6 +43,7 @@ final class TlsSettingsCheck {
                         clientUrls,
                         config.get(LISTEN_METRICS_URLS).stream().anyMatch(MemberUrl::isSecure),
                         List.of("client-crl-file", "client-cert-allowed-hostname"));
+        rejectPlaintextBesideCertificates(config);
         String members = config.settings().text(INITIAL_CLUSTER);
         new TlsSettingsCheck(config, "peer-")
                 .check(
@@ -51,6 +54,17 @@ final class TlsSettingsCheck {
                                 "peer-crl-file",
                                 "peer-cert-allowed-cn",
                                 "peer-cert-allowed-hostname"));
+    }
+
+    /** Local tools often use a plaintext URL, but other hosts must not bypass the certificates. */
+    private static void rejectPlaintextBesideCertificates(ServerConfig config) {
+        if (!config.get(CLIENT_CERT_AUTH)) return;
+        for (MemberUrl url : config.allClientListenUrls()) {
+            if (url.isSecure() || PeerExposure.isLocal(url)) continue;
+            throw new ConfigException(
+                    "--client-cert-auth would have no effect on %s, where any host could connect without a certificate; use https or a loopback address in that URL, or remove the setting until all clients use TLS"
+                            .formatted(url));
+        }
     }
 
     /**

@@ -4,7 +4,6 @@ import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.proto.LeaseGrantRequest;
@@ -18,6 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /** Tests the revision, the leases and the identity of restored clusters. */
@@ -35,16 +36,21 @@ class RestoredMembersIT extends ClusterTestBase {
 
     private Path older;
     private Path newer;
+    private Path leased;
+    private long clusterId;
     private long lastRevision;
     private int directories;
 
     @BeforeEach
     void saveSnapshots() throws Exception {
         LiveMember source = bootstrap("a").getFirst();
-        source.leases.leaseGrant(LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(600).build());
+
         older = putAndSave(source, "older");
         newer = putAndSave(source, "newer");
+        source.leases.leaseGrant(LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(600).build());
+        leased = save(source, "leased");
         lastRevision = source.put("key", "lost");
+        clusterId = source.node().cluster().clusterId();
         source.close();
     }
 
@@ -116,9 +122,12 @@ class RestoredMembersIT extends ClusterTestBase {
 
     @Test
     void restoredLeaseStaysButCannotBeRenewed() throws Exception {
-        ServerConfig config = restore("a", newer, PLAIN);
+        ServerConfig config = restore("a", leased, PLAIN);
+        long startNanos = System.nanoTime();
         for (int start = 0; start < 2; start++) {
             try (LiveMember member = start(config).awaitReady()) {
+                // By now, a client with the default TTL has given up its locks of the old cluster.
+                assertTrue(System.nanoTime() - startNanos >= TimeUnit.SECONDS.toNanos(10));
                 assertEquals(0, member.node().leases().renew(LEASE).get());
                 assertEquals(
                         600,
@@ -128,34 +137,42 @@ class RestoredMembersIT extends ClusterTestBase {
     }
 
     @Test
-    void plannedMoveKeepsTheRevisionAndTheLeases() throws Exception {
-        LiveMember member = start(restore("a", newer, PLANNED_MOVE)).awaitReady();
+    void plannedMoveKeepsTheClusterIdTheRevisionAndTheLeases() throws Exception {
+        LiveMember member = start(restore("a", leased, PLANNED_MOVE)).awaitReady();
 
+        assertEquals(clusterId, member.node().cluster().clusterId());
         assertEquals(600, member.node().leases().renew(LEASE).get());
         assertEquals(lastRevision, member.put("key", "value"));
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"other snapshot", "other bump", "not restored"})
-    void memberWithOtherDataIsRefused(String difference) throws Exception {
+    @CsvSource({
+        "other snapshot, true",
+        "other snapshot, false",
+        "not restored, true",
+        "not restored, false",
+        "other bump, true"
+    })
+    void memberWithOtherDataIsRefused(String difference, boolean isPlannedMove) throws Exception {
+        OptionalLong bump = isPlannedMove ? PLANNED_MOVE : PLAIN;
         reservePeerUrl("b");
         reservePeerUrl("c");
         ServerConfig odd =
                 switch (difference) {
-                    case "other snapshot" -> restore("a", older, PLANNED_MOVE);
+                    case "other snapshot" -> restore("a", older, bump);
                     case "other bump" -> restore("a", newer, PLAIN);
                     default -> config("a", "empty", false);
                 };
         try (CapturedLog log = new CapturedLog("io.quorate.engine.node")) {
             LiveMember a = start(odd);
-            LiveMember b = start(restore("b", newer, PLANNED_MOVE));
-            start(restore("c", newer, PLANNED_MOVE)).awaitReady();
+            LiveMember b = start(restore("b", newer, bump));
+            start(restore("c", newer, bump)).awaitReady();
 
-            assertNotEquals(b.node().cluster().clusterId(), a.node().cluster().clusterId());
             assertEquals("newer", get(b.awaitReady(), "key"));
             Wait.until(() ->
                     log.values("reason").stream()
                             .anyMatch(text -> text.contains("restored from the same snapshot")));
+            assertEquals(0, a.node().cluster().leader());
             assertFalse(a.server.ready().isDone());
         }
     }

@@ -21,9 +21,11 @@ import static io.quorate.engine.node.settings.ObservabilitySettings.WARNING_UNAR
 import static io.quorate.engine.node.settings.SecuritySettings.AUTO_TLS;
 import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
 import static io.quorate.engine.node.settings.SecuritySettings.CERT_FILE;
+import static io.quorate.engine.node.settings.SecuritySettings.CLIENT_CERT_AUTH;
 import static io.quorate.engine.node.settings.SecuritySettings.HOST_WHITELIST;
 import static io.quorate.engine.node.settings.SecuritySettings.KEY_FILE;
 import static io.quorate.engine.node.settings.SecuritySettings.SELF_SIGNED_CERT_VALIDITY;
+import static io.quorate.engine.node.settings.SecuritySettings.TRUSTED_CA_FILE;
 import static io.quorate.engine.server.LiveMember.httpGet;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -288,6 +290,24 @@ final class ServerFlagsIT extends ClusterTestBase {
 
         assertTrue(message.contains("--" + flags.split("=")[0] + " would have no effect"), message);
         assertTrue(message.contains(remedy), message);
+    }
+
+    @Test
+    void plaintextUrlForOtherHostsIsRefusedBesideClientCertAuth() throws Exception {
+        var files = SelfSignedCertificates.loadOrGenerate(directory.resolve("k"), List.of("a"), 1);
+        ServerConfig config =
+                singleMember()
+                        .with(CERT_FILE, files.certificate())
+                        .with(KEY_FILE, files.key())
+                        .with(TRUSTED_CA_FILE, files.certificate())
+                        .with(CLIENT_CERT_AUTH, true);
+        ServerConfig open = config.with(LISTEN_CLIENT_URLS, "http://0.0.0.0:0,https://127.0.0.1:0");
+
+        String message = assertThrows(StartException.class, () -> start(open)).toString();
+
+        assertTrue(message.contains("would have no effect on http://0.0.0.0:0"), message);
+        start(config.with(LISTEN_CLIENT_URLS, "http://127.0.0.1:0,https://localhost:0"))
+                .awaitReady();
     }
 
     @Test

@@ -31,7 +31,9 @@ public final class LineSplitter {
             if (isQuoted && (end <= 0 || (end < line.length() && !isSpace(line.charAt(end))))) {
                 throw new ExitException(
                         ExitException.INVALID_INPUT,
-                        "an argument that begins with a quote must end with it: " + line);
+                        "an argument that begins with a quote must end with it: "
+                                + line
+                                + " (put the whole value in single quotes)");
             }
             if (isQuoted) {
                 String token = line.substring(index, end);

@@ -350,8 +350,9 @@ final class ReplicaIT {
                 list.matches("(?s)\\w+, started, replica, [^\n]*, false\n[^,]*(is healthy.*)?"),
                 list);
         assertEquals("key\nreplicated\n", replica.run("etcdctl get key"));
-        assertTrue(
-                replica.run("etcdctl put key new -w fields").contains("\"Revision\" : 1000000003"));
+        // The clock, in microseconds.
+        String put = replica.run("etcdctl put key new -w fields");
+        assertTrue(put.matches("(?s).*\"Revision\" : \\d{16}\n.*"), put);
     }
 
     /** The simulator covers the decisions. This adds the flag, the wire format and the shutdown. */

@@ -24,6 +24,12 @@ final class ClusterIdentity {
     /** The most directories that an identity lists. */
     static final int MAX_DIRECTORIES = 1024;
 
+    /**
+     * Takes the place of a member ID in the entry whose random part is a digest of restored data.
+     * No member has this ID.
+     */
+    static final long RESTORED_DATA = 0;
+
     private static final int ENTRY_BYTES = 3 * Long.BYTES + 1;
 
     /** How a data directory came to be. The order of the constants is part of the encoding. */
@@ -100,8 +106,13 @@ final class ClusterIdentity {
         return directories.keySet().stream().anyMatch(memberIds::test);
     }
 
-    /** Returns the IDs of the members for which the other identity lists another directory. */
+    /**
+     * Returns the IDs of the members for which the other identity lists another directory, and
+     * {@link #RESTORED_DATA} if the two have started from different data.
+     */
     List<Long> conflictsWith(ClusterIdentity other) {
+        if (excludesByRestore(other) || other.excludesByRestore(this))
+            return List.of(RESTORED_DATA);
         return directories.entrySet().stream()
                 .filter(own ->
                         !own.getValue()
@@ -110,6 +121,13 @@ final class ClusterIdentity {
                                                 own.getKey(), own.getValue())))
                 .map(Map.Entry::getKey)
                 .toList();
+    }
+
+    /** No member of a restored cluster has begun as an empty initial member. */
+    private boolean excludesByRestore(ClusterIdentity other) {
+        return directories.containsKey(RESTORED_DATA)
+                && other.directories.values().stream()
+                        .anyMatch(directory -> directory.origin() == Origin.BOOTSTRAPPED);
     }
 
     /** Returns a copy with the members that only the other identity lists, up to the limit. */

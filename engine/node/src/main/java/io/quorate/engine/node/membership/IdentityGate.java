@@ -127,7 +127,7 @@ public final class IdentityGate {
             directory =
                     new DirectoryId(
                             runtime.random().nextLong(), runtime.wallClock().millis(), origin);
-            stored = ClusterIdentity.of(memberId, directory);
+            stored = ClusterIdentity.of(memberId, directory).merge(restoredData(stored));
             store.write(stored.encoded());
         } else if (config.get(FORCE_NEW_CLUSTER) && state.applied().index() > 0) {
             // The original of a copy keeps the old ID. Being the earlier one, it never yields.
@@ -144,6 +144,29 @@ public final class IdentityGate {
                 && !config.peerUrls().stream().allMatch(LOCAL_PLAINTEXT_URL.asMatchPredicate())) {
             waitTicks.set(FOUNDER_WAIT.dividedBy(config.tick()));
         }
+    }
+
+    /**
+     * Makes a restored member refuse the members that were restored from other data, or not at all.
+     * Call it before the member's first start.
+     *
+     * @throws StorageException if the identity cannot be written
+     */
+    public static void recordRestoredData(IdentityStore store, long digest) {
+        var data = new DirectoryId(digest, 0, Origin.IMPORTED);
+        store.write(ClusterIdentity.of(ClusterIdentity.RESTORED_DATA, data).encoded());
+    }
+
+    private static ClusterIdentity restoredData(ClusterIdentity stored) {
+        DirectoryId data = stored.directoryOf(ClusterIdentity.RESTORED_DATA);
+        return data == null
+                ? ClusterIdentity.decode(ByteString.EMPTY)
+                : ClusterIdentity.of(ClusterIdentity.RESTORED_DATA, data);
+    }
+
+    /** Returns whether the result of {@link #check} means that only a restore differs. */
+    public static boolean differsInRestoredData(List<Long> conflicts) {
+        return conflicts.equals(List.of(ClusterIdentity.RESTORED_DATA));
     }
 
     /**

@@ -7,15 +7,18 @@ import io.quorate.api.common.LogFields;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.lease.Lease;
 import io.quorate.engine.state.model.EtcdError;
 
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 
 /**
  * Raises the revision of a restored cluster above all that its predecessors had, before any member
@@ -30,8 +33,13 @@ public final class RestoreCompleter {
     /** Covers the writes after a snapshot if the clock cannot: 11 days at 1,000 per second. */
     private static final long MIN_STEP = 1_000_000_000;
 
+    /** The default TTL of the sessions of the Java client and of {@code etcdctl lock}. */
+    private static final long MAX_HOLD_OFF_SECONDS = 10;
+
     private final StateReader state;
     private final InstantSource clock;
+    private final LongSupplier nanoTime;
+    private final long holdOffEnd;
     private final BooleanSupplier mayPropose;
     private final Function<Command, CompletableFuture<Result>> proposer;
 
@@ -50,13 +58,26 @@ public final class RestoreCompleter {
     public RestoreCompleter(
             StateReader state,
             InstantSource clock,
+            LongSupplier nanoTime,
             BooleanSupplier mayPropose,
             Function<Command, CompletableFuture<Result>> proposer) {
         this.state = state;
         this.clock = clock;
         this.mayPropose = mayPropose;
         this.proposer = proposer;
+        this.nanoTime = nanoTime;
+        this.holdOffEnd = nanoTime.getAsLong() + TimeUnit.SECONDS.toNanos(holdOffSeconds(state));
         if (!state.isRestorePending()) completed.complete(null);
+    }
+
+    /**
+     * Returns how long a client of the old cluster may still rely on a lock that the restored state
+     * lacks. The restored leases show which TTLs are in use.
+     */
+    private static long holdOffSeconds(StateReader state) {
+        if (!state.isRestorePending()) return 0;
+        long longestTtl = state.leases().all().stream().mapToLong(Lease::ttl).max().orElse(0);
+        return Math.min(longestTtl, MAX_HOLD_OFF_SECONDS);
     }
 
     /**
@@ -71,7 +92,9 @@ public final class RestoreCompleter {
     public void tick() {
         if (!state.isRestorePending()) {
             completed.complete(null);
-        } else if (mayPropose.getAsBoolean() && inFlight.compareAndSet(false, true)) {
+        } else if (nanoTime.getAsLong() - holdOffEnd >= 0
+                && mayPropose.getAsBoolean()
+                && inFlight.compareAndSet(false, true)) {
             propose(state.revision(), clock.instant());
         }
     }

@@ -113,8 +113,9 @@ public final class ProposalValidator {
             }
             case Command.V2Write(V2Command change) -> check(change);
             case Command.CompleteRestore(long revision) -> {
-                if (revision > Command.CompleteRestore.MAX_REVISION)
+                if (revision > Command.CompleteRestore.MAX_REVISION) {
                     throw EtcdError.FUTURE_REVISION.exception();
+                }
             }
             case AuthCommand auth -> check(auth);
             // Any field value is safe here: applying the command accepts or rejects it.

@@ -13,7 +13,7 @@ import io.quorate.engine.server.config.ServerConfig;
 import java.net.InetAddress;
 
 /** Finds peer listeners that other hosts can use without authentication. */
-final class PeerExposure {
+public final class PeerExposure {
     private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
 
     private static final String RISK =
@@ -62,7 +62,8 @@ final class PeerExposure {
         return tls.trustedCa().isPresent() || (tls.clientCertAuth() && checksNames);
     }
 
-    private static boolean isLocal(MemberUrl url) {
+    /** Returns whether only this host can connect to a listen URL. */
+    public static boolean isLocal(MemberUrl url) {
         if (url.isUnixSocket()) return true;
         InetAddress address = url.address().getAddress();
         return address != null && address.isLoopbackAddress();

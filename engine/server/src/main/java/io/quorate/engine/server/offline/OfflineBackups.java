@@ -116,7 +116,7 @@ public final class OfflineBackups implements AutoCloseable {
                                         state.view(),
                                         writer.members(),
                                         writer.revision(state.summary().revision()));
-                        writer.writeStores(plugins, staging.begin(), importer, List.of());
+                        writer.writeStores(plugins, staging, importer, List.of());
                     };
             Replay.Summary summary =
                     run(

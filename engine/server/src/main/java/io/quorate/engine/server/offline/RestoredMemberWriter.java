@@ -7,12 +7,12 @@ import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.formats.bbolt.RestoredRevision;
 import io.quorate.engine.formats.bbolt.SnapshotImporter;
+import io.quorate.engine.node.membership.IdentityGate;
 import io.quorate.engine.node.membership.MemberIds;
 import io.quorate.engine.raft.protocol.EntryType;
 import io.quorate.engine.server.bootstrap.InitialMembership;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.plugin.PluginRegistry.StoragePlugin;
-import io.quorate.engine.server.storage.DataDirectory;
 import io.quorate.engine.server.storage.StagedDataDirectory;
 import io.quorate.engine.server.storage.Stores;
 import io.quorate.engine.state.model.Member;
@@ -25,11 +25,13 @@ import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageProvider.Part;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.BiConsumer;
 
 /** Validates a {@link RestoredMember}, and writes its log and its state store. */
@@ -147,14 +149,15 @@ final class RestoredMemberWriter {
      */
     void writeStores(
             PluginRegistry plugins,
-            DataDirectory directory,
+            StagedDataDirectory staging,
             SnapshotImporter importer,
-            List<byte[]> unappliedRequests) {
+            List<byte[]> unappliedRequests)
+            throws IOException {
         LogIdentity identity;
         try (Stores stores =
                         Stores.open(
                                 request.storage(),
-                                directory,
+                                staging.begin(),
                                 plugins,
                                 MemoryBudget.ofMaxHeap().storageBytes(),
                                 (timing, nanos) -> {},
@@ -168,7 +171,7 @@ final class RestoredMemberWriter {
                             state.beginInstall(new LogPosition(index, FIRST_TERM)))) {
                 importer.importInto(installer);
                 installer.commit();
-                identity = logIdentity(installer.digestWith(unappliedRequests));
+                identity = identify(installer.digestWith(unappliedRequests), staging);
             }
             log.initialize(identity);
             log.append(List.of(), new HardState(FIRST_TERM, 0, 0)).join();
@@ -206,16 +209,22 @@ final class RestoredMemberWriter {
     }
 
     /**
-     * The member IDs are etcd's. The cluster ID also depends on the data, because Raft takes all
-     * members of a cluster to start from the same state.
+     * Returns the IDs of the member. Raft takes all members to start from the same state, so their
+     * identity must depend on the data. Normally the cluster ID does, which also tells clients of
+     * the restore. A planned move keeps etcd's ID, and only the peers compare the digest.
      */
-    private LogIdentity logIdentity(long dataDigest) {
+    private LogIdentity identify(long dataDigest, StagedDataDirectory staging) {
         Member self =
                 members.stream()
                         .filter(member -> member.name().equals(request.name()))
                         .findFirst()
                         .orElseThrow();
-        List<Long> ids = new ArrayList<>(List.of(dataDigest));
+        List<Long> ids = new ArrayList<>();
+        if (request.revisionBump().equals(OptionalLong.of(0))) {
+            IdentityGate.recordRestoredData(staging.identityStore(), dataDigest);
+        } else {
+            ids.add(dataDigest);
+        }
         members.forEach(member -> ids.add(member.id()));
         return new LogIdentity(MemberIds.clusterId(ids), self.id());
     }

@@ -247,7 +247,7 @@ public final class SnapshotRestore {
         SnapshotImporter importer =
                 new SnapshotImporter(
                         file, target.members(), target.revision(status.revision()), v2Store);
-        target.writeStores(plugins, staging.begin(), importer, unappliedRequests);
+        target.writeStores(plugins, staging, importer, unappliedRequests);
         staging.commit();
         logStep("restored snapshot");
     }

@@ -237,6 +237,11 @@ public final class StagedDataDirectory implements AutoCloseable {
         descriptor.write(stagingDir);
     }
 
+    /** Returns the store of the new directory's cluster identity. Call it after {@link #begin}. */
+    public IdentityFile identityStore() {
+        return new IdentityFile(stagingDir);
+    }
+
     /** Makes the new directory the successor of a member's directory, in the eyes of its peers. */
     public void inheritIdentity(MemberLayout source) {
         for (String name :

@@ -149,8 +149,9 @@ class RevokedAccessStreamsTest {
 
     @Test
     void snapshotEndsWhenItsUserIsNoLongerRoot() {
-        for (int i = 0; i < 24; i++)
+        for (int i = 0; i < 24; i++) {
             apply(new Command.Put(bytes("large" + i), new byte[1 << 20], 0));
+        }
         apply(new AuthCommand.UserGrantRole("eve", "root"));
         apply(new AuthCommand.Enable());
         var chunks =
