@@ -111,8 +111,9 @@ final class ClusterIdentity {
      * {@link #RESTORED_DATA} if the two have started from different data.
      */
     List<Long> conflictsWith(ClusterIdentity other) {
-        if (excludesByRestore(other) || other.excludesByRestore(this))
+        if (excludesByRestore(other) || other.excludesByRestore(this)) {
             return List.of(RESTORED_DATA);
+        }
         return directories.entrySet().stream()
                 .filter(own ->
                         !own.getValue()
