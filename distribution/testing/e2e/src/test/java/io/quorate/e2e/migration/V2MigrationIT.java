@@ -121,8 +121,7 @@ final class V2MigrationIT {
         assertEquals("/dir/a\n1", etcdctlV3(runningMember, "get", "/dir", "--prefix"));
 
         runBlock(blocks.get(2));
-        assertEquals("Hello", etcdctlV2(runningMember, "get", "/message"));
-        assertEquals("", etcdctlV3(runningMember, "get", "greeting"));
+        assertHasV2AndV3Keys(runningMember);
     }
 
     /** Runs a code block of the guide, but starts and stops servers through the test framework. */
