@@ -16,8 +16,8 @@ import java.util.concurrent.locks.Lock;
  */
 public interface QuorateLock extends Lock {
     /**
-     * Returns this thread's acquisition, for its fencing token and its fenced transactions. Release
-     * it with {@link #unlock}, and do not close it.
+     * Returns this thread's acquisition, for its fencing token and its fenced transactions. Only
+     * {@link #unlock} releases it; closing it does nothing.
      *
      * @throws IllegalMonitorStateException if this thread has not acquired the lock
      */

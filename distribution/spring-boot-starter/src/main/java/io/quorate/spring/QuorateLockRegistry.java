@@ -145,7 +145,7 @@ public final class QuorateLockRegistry implements LockRegistry<QuorateLock>, Aut
 
         @Override
         public FencedLock fence() {
-            return ownHold().lock();
+            return ownHold().lock().borrow();
         }
 
         private Hold ownHold() {

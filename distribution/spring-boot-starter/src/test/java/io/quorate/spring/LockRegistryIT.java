@@ -157,6 +157,19 @@ class LockRegistryIT {
         }
     }
 
+    private static boolean isWaiting(Thread thread) {
+        return thread.getState() == Thread.State.WAITING
+                || thread.getState() == Thread.State.TIMED_WAITING;
+    }
+
+    @Test
+    void closingTheFenceKeepsTheLock() {
+        lock.lock();
+        lock.fence().close();
+        assertTrue(lock.fence().txn().put("key", "value").commit().getSucceeded());
+        lock.unlock();
+    }
+
     @Test
     void interruptEndsAnInterruptibleWait() throws Exception {
         for (Executable wait :
@@ -172,7 +185,7 @@ class LockRegistryIT {
                         return Thread.interrupted();
                     });
             Thread thread = Thread.ofPlatform().start(waiter);
-            Wait.until(() -> queueLength() == 2);
+            Wait.until(() -> isWaiting(thread));
             thread.interrupt();
 
             assertFalse(waiter.get());
@@ -193,7 +206,7 @@ class LockRegistryIT {
                     return Thread.interrupted();
                 });
         Thread thread = Thread.ofPlatform().start(waiter);
-        Wait.until(() -> queueLength() == 2);
+        Wait.until(() -> isWaiting(thread));
 
         thread.interrupt();
         Wait.until(() -> !thread.isInterrupted());

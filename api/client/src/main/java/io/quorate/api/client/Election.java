@@ -8,6 +8,7 @@ import io.quorate.api.proto.mvcc.KeyValue;
 
 import org.jspecify.annotations.Nullable;
 
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -46,7 +47,7 @@ public final class Election implements AutoCloseable {
     public record Leader(String value, long fencingToken) {
         static Optional<Leader> among(String name, Stream<KeyValue> keys) {
             ByteString prefix = Keys.of(name + "/");
-            return keys.filter(kv -> LockQueue.isQueueKey(prefix, kv))
+            return keys.filter(kv -> Predecessors.isQueueKey(prefix, kv))
                     .min(Comparator.comparingLong(KeyValue::getCreateRevision))
                     .map(kv -> new Leader(kv.getValue().toStringUtf8(), kv.getCreateRevision()));
         }
@@ -71,43 +72,59 @@ public final class Election implements AutoCloseable {
         worker.start();
     }
 
-    private void campaignAndLead() {
-        FencedLock term = new LockAttempt(client, null, name).campaign(value, worker::markWorking);
-        term.lend();
-        var ended = new CompletableFuture<Void>();
-        try {
-            Thread thread =
-                    Thread.ofPlatform()
-                            .daemon()
-                            .name("quorate leader of " + name)
-                            .unstarted(() -> lead(term, ended));
-            currentTerm = term;
-            taskThread = thread;
-            thread.start();
-            term.onLoss(thread::interrupt);
-            Futures.awaitDone(ended, null);
-        } finally {
-            term.abdicate();
-            // A task that ignores the interrupt delays its successor no longer than a crash would.
-            Futures.awaitUninterruptibly(ended, client.config().sessionTtl());
-            if (!ended.isDone()) {
-                LOG.log(
-                        System.Logger.Level.WARNING,
-                        "the task of the election \""
-                                + name
-                                + "\" has ignored its interrupt; handing over anyway");
-            }
-            try {
-                term.release();
-            } catch (LockLostException e) {
-                // The task has been interrupted.
-            }
-        }
+    private CompletableFuture<Void> campaignAndLead(CompletableFuture<Void> stop) {
+        CompletableFuture<Session> session = client.sharedSession().copy();
+        var unused = stop.thenRun(() -> session.cancel(false));
+        return session.thenCompose(alive -> campaign(alive, stop));
     }
 
-    private void lead(FencedLock term, CompletableFuture<Void> ended) {
+    private CompletableFuture<Void> campaign(Session session, CompletableFuture<Void> stop) {
+        var waiter = new LockWaiter(null, worker::markWorking);
+        client.lockTable().enqueue(session.queueId(name, Keys.of(value)), waiter);
+        var unused = stop.thenRun(() -> waiter.turn.cancel(false));
+        return waiter.turn
+                .thenComposeAsync(key -> lead(key.orElseThrow(), stop), client.rpc().tasks(true))
+                .exceptionallyCompose(failure ->
+                        Futures.atMost(waiter.leave(), LockWaiter.WITHDRAWAL_WAIT, client.rpc())
+                                .thenCompose(left -> CompletableFuture.failedFuture(failure)));
+    }
+
+    private CompletableFuture<Void> lead(LockKey key, CompletableFuture<Void> stop) {
+        var ended = new CompletableFuture<Void>();
+        Thread thread =
+                Thread.ofPlatform()
+                        .daemon()
+                        .name("quorate leader of " + name)
+                        .unstarted(() -> runTask(ended));
+        FencedLock term = FencedLock.acquired(client, name, key, thread);
+        currentTerm = term;
+        taskThread = thread;
+        thread.start();
+        term.onLoss(thread::interrupt);
+        Duration ttl = client.config().sessionTtl();
+        return CompletableFuture.anyOf(ended, stop)
+                .thenCompose(first -> {
+                    term.abdicate();
+                    // A task that ignores the interrupt delays its successor no longer than a crash
+                    // would.
+                    return Futures.atMost(ended, ttl, client.rpc());
+                })
+                .thenCompose(waited -> {
+                    if (!ended.isDone()) {
+                        LOG.log(
+                                System.Logger.Level.WARNING,
+                                "the task of the election \""
+                                        + name
+                                        + "\" has ignored its interrupt; handing over anyway");
+                    }
+                    return Futures.atMost(term.release(), ttl, client.rpc());
+                });
+    }
+
+    private void runTask(CompletableFuture<Void> ended) {
+        FencedLock term = requireNonNull(currentTerm);
         try {
-            task.run(term);
+            task.run(term.asTerm());
         } catch (Exception | Error e) {
             var level = term.isHeld() ? System.Logger.Level.ERROR : System.Logger.Level.DEBUG;
             LOG.log(level, "the task of the election \"" + name + "\" has failed", e);

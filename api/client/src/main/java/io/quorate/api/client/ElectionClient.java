@@ -33,14 +33,14 @@ public final class ElectionClient {
      */
     public CampaignResponse campaign(ByteString name, long leaseId, ByteString value) {
         long lease = LockClient.leaseOrDefault(client, leaseId);
-        LockQueue.Entry entry = client.lockQueue().join(name, lease, value, 0);
+        LockKey key = LockClient.acquire(client, new LockQueue.Id(name, lease, value, null));
         return CampaignResponse.newBuilder()
-                .setHeader(LockClient.awaitTurn(entry, lease, client))
+                .setHeader(key.header)
                 .setLeader(
                         LeaderKey.newBuilder()
                                 .setName(name)
-                                .setKey(entry.key())
-                                .setRev(entry.createRevision())
+                                .setKey(key.name)
+                                .setRev(key.createRevision)
                                 .setLease(lease))
                 .build();
     }
@@ -75,7 +75,7 @@ public final class ElectionClient {
         if (leaderKey.getRev() <= 0) {
             throw new IllegalArgumentException("use the leader key that campaign returned");
         }
-        var release = client.lockQueue().release(leaderKey.getKey(), leaderKey.getRev());
+        var release = client.lockTable().release(leaderKey.getKey(), leaderKey.getRev());
         return ResignResponse.newBuilder()
                 .setHeader(Futures.awaitRelease(release, client.rpc()))
                 .build();

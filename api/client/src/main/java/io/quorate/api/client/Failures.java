@@ -18,6 +18,12 @@ final class Failures {
         return new RequestFailedException(Statuses.INTERRUPTED.withCause(e));
     }
 
+    static void throwIfInterrupted() {
+        if (Thread.currentThread().isInterrupted()) {
+            throw new RequestFailedException(Statuses.INTERRUPTED);
+        }
+    }
+
     /** Returns the exception for a request that cannot have changed anything. */
     static StatusRuntimeException of(Throwable failure) {
         return of(failure, false);

@@ -1,9 +1,12 @@
 package io.quorate.api.client;
 
+import static java.util.Objects.requireNonNull;
+
 import io.grpc.Status;
-import io.quorate.api.proto.RequestOp;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.TxnResponse;
+
+import org.jspecify.annotations.Nullable;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -21,31 +24,58 @@ public final class FencedLock implements AutoCloseable {
     private final Client client;
     private final String name;
     private final Session session;
-    private final LockQueue.Entry entry;
-    private final Runnable leaveSession;
-    private final AtomicBoolean closed = new AtomicBoolean();
+    private final LockKey key;
+    private final Thread acquirer;
+    private final FencedWrites writes;
+    private final AtomicBoolean closed;
 
     /** Completes if the lock is lost before it is closed. */
-    private final CompletableFuture<Void> loss = new CompletableFuture<>();
+    private final CompletableFuture<Void> loss;
 
-    private volatile boolean lent;
+    /** Replaces the release in a view. */
+    private final @Nullable Runnable onClose;
 
-    FencedLock(
-            Client client,
-            String name,
-            Session session,
-            LockQueue.Entry entry,
-            Runnable leaveSession) {
+    private FencedLock(Client client, String name, LockKey key, Thread acquirer) {
         this.client = client;
         this.name = name;
-        this.session = session;
-        this.entry = entry;
-        this.leaveSession = leaveSession;
-        var unused =
-                entry.lost()
-                        .thenRun(() -> {
-                            if (!closed.get()) loss.complete(null);
-                        });
+        this.session = requireNonNull(key.queue.id().session());
+        this.key = key;
+        this.acquirer = acquirer;
+        this.writes = new FencedWrites(client.kv(), key);
+        this.closed = new AtomicBoolean();
+        this.loss = new CompletableFuture<>();
+        this.onClose = null;
+    }
+
+    private FencedLock(FencedLock owner, Runnable onClose) {
+        this.client = owner.client;
+        this.name = owner.name;
+        this.session = owner.session;
+        this.key = owner.key;
+        this.acquirer = owner.acquirer;
+        this.writes = owner.writes;
+        this.closed = owner.closed;
+        this.loss = owner.loss;
+        this.onClose = onClose;
+    }
+
+    /**
+     * Returns the lock of a key that has got its turn.
+     *
+     * @throws RequestFailedException if the session has ended. The caller must release the key
+     */
+    static FencedLock acquired(Client client, String name, LockKey key, Thread acquirer) {
+        var lock = new FencedLock(client, name, key, acquirer);
+        lock.session.observe(key.name, key.header);
+        if (!lock.session.isAlive()) throw lock.session.endReason();
+        client.acquiredLocks().put(name, lock);
+        var unused = key.lost.thenRun(lock::onKeyLost);
+        return lock;
+    }
+
+    private void onKeyLost() {
+        client.acquiredLocks().remove(name, this);
+        if (!closed.get()) loss.complete(null);
     }
 
     /** Returns the name of the lock or the election. */
@@ -59,20 +89,24 @@ public final class FencedLock implements AutoCloseable {
      * It is the create revision of the lock's key. A restore with etcd's tool can lower it.
      */
     public long fencingToken() {
-        return entry.createRevision();
+        return key.createRevision;
     }
 
     /**
      * Returns whether the lock is still held, as far as this process can know. Does not block. It
-     * turns false before the lease can expire, and shortly after another client deletes the lock's
-     * key.
+     * turns false before the lease can expire. It also turns false after another client has deleted
+     * the lock's key: within a second, plus 30 ms for each thousand locks of this client.
      */
     public boolean isHeld() {
         return !closed.get() && !isLost();
     }
 
+    boolean isHeldBy(Thread thread) {
+        return acquirer.equals(thread) && isHeld();
+    }
+
     private boolean isLost() {
-        return entry.lost().isDone() || !session.isAlive();
+        return key.lost.isDone() || !session.isAlive();
     }
 
     /**
@@ -91,6 +125,9 @@ public final class FencedLock implements AutoCloseable {
      * Starts to build a transaction that the cluster applies only while this lock's key exists.
      * Once the key or the session is gone, its {@code commit} changes nothing and throws {@link
      * LockLostException}.
+     *
+     * <p>A transaction that has thrown {@link OutcomeUnknownException} is never applied after a
+     * later one of this lock.
      */
     public Txn txn() {
         return new Txn(this::commit);
@@ -99,65 +136,71 @@ public final class FencedLock implements AutoCloseable {
     private TxnResponse commit(TxnRequest request) {
         // The task of an election that is being closed may still save its state.
         if (closed.get() || !session.isAlive()) throw lostException();
-        var fenced = entry.ifOwned().addSuccess(RequestOp.newBuilder().setRequestTxn(request));
-        TxnResponse response = client.kv().txn(fenced.build());
-        if (!response.getSucceeded()) {
-            entry.fail(entry.keyDeleted());
-            throw lostException();
-        }
-        return response.getResponses(0).getResponseTxn().toBuilder()
-                .setHeader(response.getHeader())
-                .build();
+        return writes.commit(request).orElseThrow(this::lostException);
     }
 
     private LockLostException lostException() {
         return new LockLostException(
-                name, session.isAlive() ? entry.lost().getNow(null) : session.endReason());
+                name, session.isAlive() ? key.lost.getNow(null) : session.endReason());
     }
 
-    /** Makes {@link #close} only {@linkplain #abdicate ask} the holder to stop. */
-    void lend() {
-        lent = true;
+    /**
+     * Returns a view of this lock whose {@link #close} does nothing. Pass it to code that may fence
+     * its writes, but must not release the lock.
+     */
+    public FencedLock borrow() {
+        return new FencedLock(this, () -> {});
     }
 
-    /** Reports a loss to the holder, but keeps the key until {@link #release}. */
+    /** Returns a view whose {@link #close} only {@linkplain #abdicate asks} the holder to stop. */
+    FencedLock asTerm() {
+        return new FencedLock(this, this::abdicate);
+    }
+
+    /** Reports a loss to the holder, but keeps the key until it is released. */
     void abdicate() {
-        entry.fail(
+        key.lost.complete(
                 new RequestFailedException(
                         Status.CANCELLED.withDescription("the election was closed")));
     }
 
     /**
-     * Releases the lock, and never affects a later holder. It ignores interrupts. During an outage,
-     * it returns once the session is lost, and the release continues in the background. Only the
-     * first call has an effect. For the term of an election, it only interrupts the task.
+     * Releases the lock, and never affects a later holder. It ignores interrupts. If the cluster
+     * refuses the release, this method returns, and the client repeats the release until it
+     * succeeds. During an outage, it returns once the session is lost, and the release continues as
+     * well. Only the first call has an effect. For the term of an election, it only interrupts the
+     * task.
      *
      * @throws LockLostException if the lock had been lost before this call. Work that was not
      *     fenced may then have overlapped with that of another holder
      */
     @Override
     public void close() {
-        if (lent) abdicate();
-        else release();
+        if (onClose != null) {
+            onClose.run();
+        } else if (closed.compareAndSet(false, true)) {
+            boolean wasLost = isLost();
+            // After a pause, this thread can see the loss before the session has reported it.
+            if (wasLost) loss.complete(null);
+            Futures.awaitUninterruptibly(release(), session.ttl());
+            if (wasLost || key.lost.isDone()) throw lostException();
+        }
     }
 
-    void release() {
-        if (!closed.compareAndSet(false, true)) return;
-        boolean wasLost = isLost();
-        // After a pause, this thread can see the loss before the session has reported it.
-        if (wasLost) loss.complete(null);
-        leaveSession.run();
+    /** Starts the release. The future completes with its answer, or with the end of the session. */
+    CompletableFuture<Void> release() {
+        closed.set(true);
+        client.acquiredLocks().remove(name, this);
+        key.queue.release(key);
         var done = new CompletableFuture<Void>();
-        Runnable stopWaiting = session.whenEnded(reason -> done.complete(null));
+        Runnable leaveSession = session.whenEnded(reason -> done.complete(null));
         var unused =
-                entry.release()
-                        .whenComplete((header, failure) -> {
-                            if (failure == null) session.observe(entry.key(), header);
-                            done.complete(null);
-                        });
-        Futures.awaitUninterruptibly(done, session.ttl());
-        stopWaiting.run();
-        if (wasLost || entry.lost().isDone()) throw lostException();
+                key.released.whenComplete((header, refusal) -> {
+                    if (refusal == null) session.observe(key.name, header);
+                    leaveSession.run();
+                    done.complete(null);
+                });
+        return done;
     }
 
     @Override

@@ -12,6 +12,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
@@ -44,6 +45,27 @@ final class Futures {
         } catch (CompletionException e) {
             throw Failures.of(e);
         }
+    }
+
+    /** Waits for a future, without cancelling it, and returns its result like {@link #resultOf}. */
+    static <T> T await(CompletableFuture<T> future) {
+        awaitDone(future, null);
+        return resultOf(future);
+    }
+
+    /** Returns a future that completes normally with another one, or after a timeout. */
+    static CompletableFuture<Void> atMost(
+            CompletableFuture<?> future, Duration timeout, RpcClient rpc) {
+        var done = new CompletableFuture<Void>();
+        Future<?> timer =
+                rpc.scheduleTask(
+                        true, () -> done.complete(null), TimeUnit.NANOSECONDS.convert(timeout));
+        var unused =
+                future.whenComplete((result, failure) -> {
+                    timer.cancel(false);
+                    done.complete(null);
+                });
+        return done;
     }
 
     static Deadline deadlineAfter(Duration timeout) {

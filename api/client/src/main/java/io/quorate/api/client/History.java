@@ -2,8 +2,13 @@ package io.quorate.api.client;
 
 import com.google.protobuf.ByteString;
 
+import io.quorate.api.client.rpc.RetryPolicy;
+import io.quorate.api.client.rpc.RpcClient;
+import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.ResponseHeader;
+
+import java.util.concurrent.CompletableFuture;
 
 /** What a watch or a session has seen of one cluster's history. Thread-safe. */
 final class History {
@@ -32,18 +37,27 @@ final class History {
      * revision is confirmed with a linearizable read.
      *
      * @param key a key that the client may read
+     * @return a future that fails with {@link HistoryChangedException}, or with the read's failure
      */
-    void verify(ResponseHeader header, Client client, ByteString key) {
-        observe(header);
-        long expected = highestRevision();
-        if (header.getRevision() >= expected) return;
-        var read = RangeRequest.newBuilder().setKey(Keys.prefixStart(key)).setCountOnly(true);
-        long revision = client.kv().range(read.build()).getHeader().getRevision();
-        if (revision < expected) {
-            throw new HistoryChangedException(
-                    "the cluster's revision has gone back from %d to %d"
-                            .formatted(expected, revision));
+    CompletableFuture<Void> verify(ResponseHeader header, RpcClient rpc, ByteString key) {
+        try {
+            observe(header);
+        } catch (HistoryChangedException e) {
+            return CompletableFuture.failedFuture(e);
         }
+        long expected = highestRevision();
+        if (header.getRevision() >= expected) return CompletableFuture.completedFuture(null);
+        var read = RangeRequest.newBuilder().setKey(Keys.prefixStart(key)).setCountOnly(true);
+        return rpc.newCall(KVGrpc.getRangeMethod(), read.build(), RetryPolicy.READ)
+                .start()
+                .thenAccept(response -> {
+                    long revision = response.getHeader().getRevision();
+                    if (revision < expected) {
+                        throw new HistoryChangedException(
+                                "the cluster's revision has gone back from %d to %d"
+                                        .formatted(expected, revision));
+                    }
+                });
     }
 
     synchronized long highestRevision() {

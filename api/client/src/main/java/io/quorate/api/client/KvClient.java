@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 
 /**
@@ -28,6 +31,11 @@ import java.util.function.Function;
  * Thread-safe. See {@link Client} for blocking and error handling.
  */
 public final class KvClient {
+    // After a conflict, an update waits for at most 32 times as long as its attempt took, and 1.6
+    // s.
+    private static final int MAX_BACKOFF_SHIFT = 5;
+    private static final long MAX_ATTEMPT_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
     private final Client client;
 
     KvClient(Client client) {
@@ -56,7 +64,7 @@ public final class KvClient {
 
     /** Starts to read the keys with a prefix in pages, all at the current revision. */
     public Scan scan(String prefix) {
-        return new Scan(this, Keys.of(prefix));
+        return new Scan(client.rpc(), Keys.of(prefix));
     }
 
     /** Reads a key or a range of keys. */
@@ -94,7 +102,7 @@ public final class KvClient {
     }
 
     public PutResponse put(PutRequest request) {
-        return client.call(KVGrpc.getPutMethod(), request);
+        return client.call(KVGrpc.getPutMethod(), client.registeredKeys().attach(request));
     }
 
     /**
@@ -125,7 +133,8 @@ public final class KvClient {
 
     /**
      * Replaces the value of a key with a function of it, atomically. If another client writes the
-     * key in between, the function is applied again to the new value. The key keeps its lease.
+     * key in between, the function is applied again to the new value. The key keeps its lease. The
+     * threads of one client update a key one at a time.
      *
      * @param change receives empty if the key does not exist. It must have no side effects
      * @return the value that was written
@@ -138,15 +147,23 @@ public final class KvClient {
 
     /** Like {@link #update}, for binary values. */
     public ByteString updateBytes(String key, Function<Optional<ByteString>, ByteString> change) {
-        Optional<KeyValue> current = get(key);
-        while (true) {
+        return client.updateTurns().run(key, () -> updateUntilUnchanged(key, change));
+    }
+
+    private ByteString updateUntilUnchanged(
+            String key, Function<Optional<ByteString>, ByteString> change) {
+        for (int conflicts = 0; ; conflicts++) {
+            long startNanos = System.nanoTime();
+            Optional<KeyValue> current = get(key);
             ByteString value = change.apply(current.map(KeyValue::getValue));
             var put = PutRequest.newBuilder().setKey(Keys.of(key)).setValue(value);
             Txn txn = current.isPresent() ? txn().ifUnchanged(current.get()) : txn().ifAbsent(key);
-            TxnResponse response =
-                    txn.put(put.setIgnoreLease(current.isPresent())).otherwise().get(key).commit();
-            if (response.getSucceeded()) return value;
-            current = response.getResponses(0).getResponseRange().getKvsList().stream().findFirst();
+            if (txn.put(put.setIgnoreLease(current.isPresent())).commit().getSucceeded())
+                return value;
+            // Lets the other client finish a run of updates, instead of colliding with each.
+            long attemptNanos = Math.min(System.nanoTime() - startNanos, MAX_ATTEMPT_NANOS);
+            long maxDelayNanos = attemptNanos << Math.min(conflicts + 2, MAX_BACKOFF_SHIFT);
+            LockSupport.parkNanos(ThreadLocalRandom.current().nextLong(maxDelayNanos + 1));
         }
     }
 
@@ -157,7 +174,7 @@ public final class KvClient {
 
     /** Executes a transaction atomically. */
     public TxnResponse txn(TxnRequest request) {
-        return client.call(KVGrpc.getTxnMethod(), request);
+        return client.call(KVGrpc.getTxnMethod(), client.registeredKeys().attach(request));
     }
 
     /**

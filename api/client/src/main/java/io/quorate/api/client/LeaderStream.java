@@ -44,7 +44,7 @@ final class LeaderStream implements ResponseStream<LeaderResponse> {
     }
 
     private Watch load() {
-        var scan = new Scan(client.kv(), prefix);
+        var scan = new Scan(client.rpc(), prefix);
         candidates.clear();
         scan.stream()
                 .sorted(Comparator.comparingLong(KeyValue::getCreateRevision))
@@ -54,8 +54,7 @@ final class LeaderStream implements ResponseStream<LeaderResponse> {
                 client,
                 Watch.prefixRequest(prefix, scan.revision() + 1),
                 RetryPolicy.PERSISTENT,
-                scan.history(),
-                revision -> {});
+                scan.history());
     }
 
     private void reportLeader(ResponseHeader header) {

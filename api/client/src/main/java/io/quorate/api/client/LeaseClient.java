@@ -65,9 +65,8 @@ public final class LeaseClient {
         RpcClient rpc = client.rpc();
         var request = LeaseRevokeRequest.newBuilder().setID(id).build();
         var call = rpc.newCall(LeaseGrpc.getLeaseRevokeMethod(), request, RetryPolicy.PERSISTENT);
-        // On another thread, because an interrupt can close the socket of a virtual thread.
-        return CompletableFuture.supplyAsync(call::start, rpc.executor())
-                .thenCompose(started -> started)
+        return call.urgent()
+                .start()
                 .exceptionallyCompose(failure ->
                         // The retry may have found the work of the first attempt.
                         call.hasLostAttempt()
@@ -126,7 +125,7 @@ public final class LeaseClient {
      * @throws RequestFailedException if the first renewal is refused, or is not answered in time
      */
     public LeaseKeepAlive keepAlive(long id) {
-        return renewer.register(id, null);
+        return renewer.register(id, null, client.listeners());
     }
 
     /**
@@ -136,6 +135,6 @@ public final class LeaseClient {
      *     may block, and then gets only the latest renewal. Its exceptions are logged
      */
     public LeaseKeepAlive keepAlive(long id, Consumer<LeaseKeepAliveResponse> onRenewal) {
-        return renewer.register(id, requireNonNull(onRenewal, "onRenewal"));
+        return renewer.register(id, requireNonNull(onRenewal, "onRenewal"), client.listeners());
     }
 }

@@ -68,7 +68,6 @@ final class LeaseRenewer implements AutoCloseable {
             EnumSet.of(
                     Status.Code.UNAUTHENTICATED,
                     Status.Code.PERMISSION_DENIED,
-                    Status.Code.UNIMPLEMENTED,
                     Status.Code.INVALID_ARGUMENT);
 
     private static final Status UNANSWERED =
@@ -77,7 +76,6 @@ final class LeaseRenewer implements AutoCloseable {
 
     private final ReentrantLock lock = new ReentrantLock();
     private final RpcClient rpc;
-    private final Executor callbacks;
     private final Backoff backoff;
     private final Map<Long, List<Renewal>> renewalsByLease = new HashMap<>();
 
@@ -86,20 +84,19 @@ final class LeaseRenewer implements AutoCloseable {
 
     private boolean closed;
 
-    /**
-     * Creates the renewer.
-     *
-     * @param callbacks runs code of the application, with a thread for each task
-     */
-    LeaseRenewer(RpcClient rpc, Executor callbacks) {
+    LeaseRenewer(RpcClient rpc) {
         this.rpc = rpc;
-        this.callbacks = callbacks;
         this.backoff = rpc.newBackoff();
     }
 
-    /** Starts to renew a lease, and blocks until the first renewal has been answered. */
-    Renewal register(long id, @Nullable Consumer<LeaseKeepAliveResponse> onRenewal) {
-        var renewal = new Renewal(id, onRenewal);
+    /**
+     * Starts to renew a lease, and blocks until the first renewal has been answered.
+     *
+     * @param callbacks runs {@code onRenewal}, and the stages of the completion
+     */
+    Renewal register(
+            long id, @Nullable Consumer<LeaseKeepAliveResponse> onRenewal, Executor callbacks) {
+        var renewal = new Renewal(id, onRenewal, callbacks);
         lock.lock();
         try {
             if (closed) throw new RequestFailedException(Statuses.CLIENT_CLOSED);
@@ -216,6 +213,7 @@ final class LeaseRenewer implements AutoCloseable {
         return rpc.isClosed()
                 || rpc.isRefused()
                 || (REFUSALS.contains(status.getCode())
+                        && !Statuses.isFromProxy(status)
                         && !rpc.isRetryable(status, RetryPolicy.PERSISTENT));
     }
 
@@ -275,7 +273,7 @@ final class LeaseRenewer implements AutoCloseable {
         }
 
         private ClientCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> open() {
-            CompletableFuture<GrpcClientConnection> connecting = rpc.connect(null);
+            CompletableFuture<GrpcClientConnection> connecting = rpc.connect(true, null);
             setCanceller(() -> connecting.cancel(false));
             GrpcClientConnection target = RpcClient.await(connecting);
             silentSinceNanos = System.nanoTime();
@@ -322,6 +320,7 @@ final class LeaseRenewer implements AutoCloseable {
     final class Renewal implements LeaseKeepAlive {
         private final long id;
         private final @Nullable Consumer<LeaseKeepAliveResponse> listener;
+        private final Executor callbacks;
 
         /** Completes with the first renewal. Only {@link #register} waits for it. */
         private final CompletableFuture<Boolean> confirmed = new CompletableFuture<>();
@@ -330,7 +329,7 @@ final class LeaseRenewer implements AutoCloseable {
         private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
         private @Nullable CompletableFuture<Void> latestCompletion;
-        private long deadlineNanos;
+        private volatile long deadlineNanos;
         private long hedgeNanos = FIRST_HEDGE_NANOS;
         private @Nullable Future<?> timer;
         private @Nullable Status lastFailure;
@@ -340,7 +339,9 @@ final class LeaseRenewer implements AutoCloseable {
 
         private boolean delivering;
 
-        private Renewal(long id, @Nullable Consumer<LeaseKeepAliveResponse> listener) {
+        private Renewal(
+                long id, @Nullable Consumer<LeaseKeepAliveResponse> listener, Executor callbacks) {
+            this.callbacks = callbacks;
             this.id = id;
             this.listener = listener;
             // The tools wait as long for the first response as etcd's do.
@@ -454,6 +455,8 @@ final class LeaseRenewer implements AutoCloseable {
 
         @Override
         public boolean isAlive() {
+            // Without the lock, so that the application's threads cannot delay a renewal.
+            if (!ended.isDone() && deadlineNanos - System.nanoTime() > 0) return true;
             lock.lock();
             try {
                 return checkAlive();

@@ -5,7 +5,6 @@ import static java.util.Objects.requireNonNull;
 import com.google.protobuf.ByteString;
 
 import io.grpc.Deadline;
-import io.grpc.Status;
 
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +14,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** One wait for a {@link FencedLock}. It queues again if it loses its place. Not thread-safe. */
+/**
+ * One wait for a {@link FencedLock}. It queues again if it loses the shared session. Not
+ * thread-safe.
+ */
 final class LockAttempt {
     /** Lets a short timeout acquire a free lock, which takes a round trip and a write to disk. */
     private static final Duration MIN_RESPONSE_WAIT = Duration.ofSeconds(1);
@@ -23,8 +25,6 @@ final class LockAttempt {
     private final Client client;
     private final @Nullable Session ownSession;
     private final String name;
-    private ByteString value = ByteString.EMPTY;
-    private Runnable onQueued = () -> {};
 
     // Both are null without a timeout.
     private @Nullable Deadline responseDeadline;
@@ -48,14 +48,14 @@ final class LockAttempt {
         return name;
     }
 
-    /** Waits as a candidate with a value, and calls an action each time that it has queued. */
-    FencedLock campaign(String candidate, Runnable queued) {
-        value = Keys.of(candidate);
-        onQueued = queued;
-        return acquire();
-    }
-
     FencedLock acquire() {
+        FencedLock held = client.acquiredLocks().get(name);
+        if (held != null && held.isHeldBy(Thread.currentThread())) {
+            throw new IllegalStateException(
+                    "this thread holds the lock \""
+                            + name
+                            + "\", and would wait for itself; close it first, or wait with a timeout");
+        }
         return await().orElseThrow();
     }
 
@@ -86,13 +86,11 @@ final class LockAttempt {
             try {
                 return queue(session);
             } catch (RequestFailedException e) {
-                if (e instanceof LeaseNotFoundException) session.end(e);
                 boolean mayQueueAgain =
-                        session.isAlive()
-                                ? e.getStatus().getCode() == Status.Code.ABORTED
-                                : ownSession == null
-                                        && !client.isClosed()
-                                        && !Thread.currentThread().isInterrupted();
+                        ownSession == null
+                                && !session.isAlive()
+                                && !client.isClosed()
+                                && !Thread.currentThread().isInterrupted();
                 if (!mayQueueAgain) throw e;
             }
         }
@@ -100,25 +98,19 @@ final class LockAttempt {
     }
 
     private Optional<FencedLock> queue(Session session) {
+        Failures.throwIfInterrupted();
         if (!session.isAlive()) throw session.endReason();
-        LockQueue.Entry entry =
-                client.lockQueue()
-                        .join(Keys.of(name), session.leaseId(), value, session.highestRevision());
-        Runnable leaveSession = session.whenEnded(entry::fail);
-        boolean acquired = false;
+        var waiter = new LockWaiter(turnDeadline, null);
+        client.lockTable().enqueue(session.queueId(name, ByteString.EMPTY), waiter);
+        Optional<FencedLock> lock = Optional.empty();
         try {
-            if (!Futures.awaitDone(entry.placed(), responseDeadline)) return Optional.empty();
-            if (!entry.lost().isDone()) onQueued.run();
-            if (!entry.awaitDecision(turnDeadline)) return Optional.empty();
-            session.observe(entry.key(), entry.awaitTurn());
-            if (!session.isAlive()) throw session.endReason();
-            acquired = true;
-            return Optional.of(new FencedLock(client, name, session, entry, leaveSession));
+            lock =
+                    waiter.await(responseDeadline)
+                            .map(key ->
+                                    FencedLock.acquired(client, name, key, Thread.currentThread()));
+            return lock;
         } finally {
-            if (!acquired) {
-                leaveSession.run();
-                entry.withdraw();
-            }
+            if (lock.isEmpty()) waiter.withdraw();
         }
     }
 }

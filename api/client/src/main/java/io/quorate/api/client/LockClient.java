@@ -2,6 +2,12 @@ package io.quorate.api.client;
 
 import com.google.protobuf.ByteString;
 
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.rpc.RetryPolicy;
+import io.quorate.api.client.rpc.RpcClient;
+import io.quorate.api.proto.LeaseGrpc;
+import io.quorate.api.proto.LeaseTimeToLiveRequest;
 import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.lock.LockResponse;
 import io.quorate.api.proto.lock.UnlockResponse;
@@ -47,21 +53,40 @@ public final class LockClient {
      */
     public LockResponse lock(ByteString name, long leaseId) {
         long lease = leaseOrDefault(client, leaseId);
-        LockQueue.Entry entry = client.lockQueue().join(name, lease, ByteString.EMPTY, 0);
-        return LockResponse.newBuilder()
-                .setHeader(awaitTurn(entry, lease, client))
-                .setKey(entry.key())
-                .build();
+        LockKey key = acquire(client, new LockQueue.Id(name, lease, ByteString.EMPTY, null));
+        return LockResponse.newBuilder().setHeader(key.header).setKey(key.name).build();
     }
 
-    /** A lease can outlive the report of its loss, but its holder would get no second report. */
-    static ResponseHeader awaitTurn(LockQueue.Entry entry, long lease, Client client) {
-        Supplier<Optional<Throwable>> loss = client.leaseRenewer().lossOf(lease);
-        ResponseHeader header = entry.awaitTurn();
-        Optional<Throwable> reason = loss.get();
-        if (reason.isEmpty()) return header;
-        entry.withdraw();
-        throw Failures.of(reason.get());
+    /** Blocks until the caller holds the lock. After a failure, it has left the queue. */
+    static LockKey acquire(Client client, LockQueue.Id id) {
+        Failures.throwIfInterrupted();
+        Supplier<Optional<Throwable>> loss = client.leaseRenewer().lossOf(id.lease());
+        var waiter = new LockWaiter(null, null);
+        client.lockTable().enqueue(id, waiter);
+        try {
+            LockKey key = waiter.await(null).orElseThrow();
+            // A lease can outlive the report of its loss, but its holder would get no second
+            // report.
+            Optional<Throwable> reason = loss.get();
+            if (reason.isPresent()) throw Failures.of(reason.get());
+            return key;
+        } catch (StatusRuntimeException e) {
+            waiter.withdraw();
+            boolean keyIsGone = e.getStatus().getCode() == Status.Code.ABORTED;
+            throw keyIsGone && hasEnded(client.rpc(), id.lease())
+                    ? new LeaseNotFoundException()
+                    : e;
+        }
+    }
+
+    private static boolean hasEnded(RpcClient rpc, long lease) {
+        var query = LeaseTimeToLiveRequest.newBuilder().setID(lease).build();
+        var call = rpc.newCall(LeaseGrpc.getLeaseTimeToLiveMethod(), query, RetryPolicy.PERSISTENT);
+        try {
+            return call.execute().getTTL() < 0;
+        } catch (StatusRuntimeException e) {
+            throw Failures.of(e);
+        }
     }
 
     static long leaseOrDefault(Client client, long leaseId) {
@@ -71,14 +96,15 @@ public final class LockClient {
     /**
      * Releases a lock, given the ownership key that {@link #lock} returned. An interrupt does not
      * stop it, so it works in a {@code finally} block. Call it only once, because a later {@code
-     * lock} with the same name and lease gets the same key.
+     * lock} with the same name and lease gets the same key. If the cluster refuses the release of a
+     * lock that this client holds, this method throws, and the client keeps trying.
      *
      * @throws OutcomeUnknownException if no member confirms the release in time. The client keeps
      *     trying until it is closed
      */
     public UnlockResponse unlock(ByteString key) {
         ResponseHeader header =
-                Futures.awaitRelease(client.lockQueue().release(key, 0), client.rpc());
+                Futures.awaitRelease(client.lockTable().release(key, 0), client.rpc());
         return UnlockResponse.newBuilder().setHeader(header).build();
     }
 }

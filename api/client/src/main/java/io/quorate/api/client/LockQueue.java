@@ -1,588 +1,679 @@
 package io.quorate.api.client;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.protobuf.ByteString;
 
-import io.grpc.Deadline;
-import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.rpc.RetryPolicy;
 import io.quorate.api.client.rpc.RetryingUnaryCall;
-import io.quorate.api.client.rpc.RpcClient;
-import io.quorate.api.client.rpc.Statuses;
 import io.quorate.api.proto.Compare;
-import io.quorate.api.proto.DeleteRangeRequest;
 import io.quorate.api.proto.KVGrpc;
-import io.quorate.api.proto.LeaseGrpc;
-import io.quorate.api.proto.LeaseTimeToLiveRequest;
-import io.quorate.api.proto.PutRequest;
-import io.quorate.api.proto.RangeRequest;
-import io.quorate.api.proto.RequestOp;
 import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.TxnResponse;
 import io.quorate.api.proto.WatchCreateRequest;
-import io.quorate.api.proto.WatchGrpc;
-import io.quorate.api.proto.WatchRequest;
 import io.quorate.api.proto.mvcc.Event;
 import io.quorate.api.proto.mvcc.KeyValue;
 
 import org.jspecify.annotations.Nullable;
 
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
-import java.util.concurrent.Future;
-import java.util.concurrent.ThreadFactory;
-import java.util.function.BooleanSupplier;
-import java.util.function.LongConsumer;
-import java.util.regex.Pattern;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
- * The FIFO wait queue of locks and elections: the keys under {@code NAME/}, ordered by create
- * revision, as in etcd's {@code concurrency} package. The oldest key holds the lock. Each key is
- * attached to its owner's lease. A waiter watches its predecessor, and its own key.
+ * The callers of one client that want one lock, and their one key in the cluster. The callers are
+ * served in the order of their arrival. The keys under {@code NAME/} form the cluster's queue,
+ * ordered by create revision, as in etcd's {@code concurrency} package. The oldest key holds the
+ * lock. Each acquisition has a new key, so processes take turns. ADR 54 has the safety argument.
  *
- * <p>The client queues by itself, because the server's Lock RPC is not safe to retry: on etcd, the
- * abandoned call later deletes the key that its retry holds. Here, any request may be repeated, or
- * be applied long after its connection has failed. Three rules make that harmless:
+ * <pre>
+ * state      event                                                next state
+ * IDLE       a waiter arrives                                     JOINING
+ * JOINING    the key is created                                   WAITING
+ *            the key exists, from an unanswered write             READING
+ *            the write fails, or the hand-over does               RELEASING
+ *            the lock is taken, and the waiter does not wait      RELEASING
+ * READING    a page of older keys is read                         WAITING
+ * WAITING    the page's keys are gone, and it is not the last     READING
+ *            the monitor finds that an older key has changed      READING
+ *            all older keys are gone                              HELD
+ * HELD       the holder releases, and there is a waiter           JOINING (hand-over)
+ *            the holder releases, and there is none               RELEASING
+ * READING, WAITING          the last waiter leaves                RELEASING
+ * READING, WAITING, HELD    the key is deleted                    RELEASING
+ * RELEASING  the key is gone                                      IDLE
+ * </pre>
  *
- * <ol>
- *   <li>A key is created only if it is absent, and changed only if it has a known create revision.
- *   <li>An entry reserves its key until that key is confirmed to be gone. Another entry with the
- *       same name and lease gets a suffix, so no two entries ever share a key.
- *   <li>If the write of a key was not answered, it can create the key again after the release. The
- *       key then stays reserved for {@link #LATE_WRITE_WINDOW}, and is deleted if it reappears.
- * </ol>
- *
- * <p>Only liveness depends on that window. Thread-safe.
+ * <p>Thread-safe; never blocks. Each event changes the state under the monitor. Its effects, such
+ * as requests and wake-ups, run afterwards.
  */
 final class LockQueue {
-    private static final Duration LATE_WRITE_WINDOW = Duration.ofHours(1);
-
-    /** Most entries end sooner, and so save the watch of their own key. */
-    private static final Duration MONITOR_DELAY = Duration.ofMillis(500);
-
-    /** How long a caller that stops waiting for its turn still waits for the key's deletion. */
-    private static final Duration WITHDRAWAL_WAIT = Duration.ofSeconds(1);
-
-    private static final Pattern SUFFIX = Pattern.compile("(-[0-9]+)?");
-
-    /** The page size for skipping keys that are not part of the queue. */
-    private static final int SKIP_PAGE_KEYS = 64;
-
-    private static final ThreadFactory THREADS = Thread.ofVirtual().name("quorate-lock").factory();
-
-    private final Client client;
-    private final RpcClient rpc;
-    private final Map<ByteString, Entry> entriesByKey = new ConcurrentHashMap<>();
-
-    LockQueue(Client client) {
-        this.client = client;
-        this.rpc = client.rpc();
-    }
-
-    /** Returns whether a key is {@code PREFIX + LEASE}, with or without this client's suffix. */
-    static boolean isQueueKey(ByteString prefix, KeyValue kv) {
-        String expected = Long.toString(kv.getLease(), 16);
-        String actual = kv.getKey().substring(prefix.size()).toStringUtf8();
-        return kv.getLease() != 0
-                && actual.startsWith(expected)
-                && SUFFIX.matcher(actual.substring(expected.length())).matches();
-    }
-
     /**
-     * Joins the queue of a name. Does not wait for a response.
+     * What the callers of a queue have in common.
      *
-     * @param knownRevision the highest revision that the lease's session has seen. 0 follows etcd's
-     *     rules: any existing key of the lease is adopted, and every key under {@code NAME/} is
-     *     waited for, including data and the keys of the lock {@code NAME/OTHER}
+     * @param session that of the lease. Null for a lease that the caller manages, which selects
+     *     etcd's rules: any existing key of the lease is adopted, and any key is waited for
      */
-    Entry join(ByteString name, long lease, ByteString value, long knownRevision) {
-        if (Thread.currentThread().isInterrupted()) {
-            throw new RequestFailedException(Statuses.INTERRUPTED);
+    record Id(ByteString name, long lease, ByteString value, @Nullable Session session) {}
+
+    private enum State {
+        IDLE,
+        JOINING,
+        READING,
+        WAITING,
+        HELD,
+        RELEASING
+    }
+
+    /** How long an unused queue keeps its watch for the next waiter. */
+    private static final Duration LINGER = Duration.ofSeconds(2);
+
+    /** Further queues depend on the {@link KeyMonitor} alone. */
+    private static final int MAX_WATCHES = 4_096;
+
+    private static final int MAX_EARLY_DELETIONS = 1_024;
+
+    private final LockTable table;
+    private final Id id;
+    private final ByteString prefix;
+
+    // Guarded by this.
+    private final SequencedSet<LockWaiter> waiters = new LinkedHashSet<>();
+
+    /** The revisions of the deletions that the watch has delivered since the request was sent. */
+    private final Map<ByteString, Long> earlyDeletions = new HashMap<>();
+
+    private List<Runnable> effects = new ArrayList<>();
+    private State state = State.IDLE;
+    private long lastTicket;
+
+    /** Null only in IDLE. */
+    private @Nullable LockKey key;
+
+    /** Null except in JOINING and READING. */
+    private @Nullable RetryingUnaryCall<TxnRequest, TxnResponse> request;
+
+    private boolean isRequestAbandoned;
+    private KeyMonitor.@Nullable Check keyCheck;
+    private KeyMonitor.@Nullable Check predecessorCheck;
+    private ByteString checkedPredecessor = ByteString.EMPTY;
+    private @Nullable DeletionWatch watch;
+    private boolean isLingering;
+
+    /** Why the queue will never grant the lock again. */
+    private @Nullable Throwable failure;
+
+    private volatile @Nullable Runnable leaveSession;
+    private volatile boolean isRetired;
+
+    LockQueue(LockTable table, Id id) {
+        this.table = table;
+        this.id = id;
+        this.prefix = id.name().concat(Keys.of("/"));
+    }
+
+    Id id() {
+        return id;
+    }
+
+    ByteString prefix() {
+        return prefix;
+    }
+
+    // ---- Events of the callers
+
+    /** Adds a waiter, or returns false if the table no longer has this queue. */
+    boolean add(LockWaiter waiter) {
+        update(() -> {
+            if (isRetired) return;
+            if (lastTicket == 0 && id.session() != null) effects.add(this::followSession);
+            waiter.queue = this;
+            waiter.ticket = ++lastTicket;
+            waiters.add(waiter);
+        });
+        return waiter.queue == this;
+    }
+
+    private void followSession() {
+        Runnable leave = requireNonNull(id.session()).whenEnded(this::fail);
+        leaveSession = leave;
+        if (isRetired) leave.run();
+    }
+
+    /** See {@link LockWaiter#leave}. */
+    CompletableFuture<?> remove(LockWaiter waiter) {
+        LockKey granted;
+        synchronized (this) {
+            if (waiters.remove(waiter)) table.onWaiterRemoved();
+            granted = waiter.grantedKey;
         }
-        ByteString prefix = name.concat(Keys.of("/"));
-        for (int i = 0; ; i++) {
-            ByteString key =
-                    prefix.concat(Keys.of(Long.toString(lease, 16) + (i == 0 ? "" : "-" + i)));
-            if (entriesByKey.containsKey(key)) continue;
-            var entry = new Entry(prefix, key, lease, value, knownRevision);
-            if (entriesByKey.putIfAbsent(key, entry) == null) {
-                entry.start();
-                return entry;
-            }
+        if (granted != null) {
+            release(granted);
+            return granted.released;
         }
+        update(() -> {});
+        return unusedKeyGone();
+    }
+
+    /** Returns a future for the deletion of the key, which is complete if the key is in use. */
+    synchronized CompletableFuture<?> unusedKeyGone() {
+        return key == null || state == State.HELD || !waiters.isEmpty()
+                ? CompletableFuture.completedFuture(null)
+                : key.released;
+    }
+
+    /** Starts to release a key, or returns false if that key does not hold the lock. */
+    boolean release(LockKey held) {
+        var isHolder = new AtomicBoolean();
+        update(() -> {
+            if (key != held || state != State.HELD) return;
+            isHolder.set(true);
+            while (!waiters.isEmpty() && waiters.getFirst().isExpired()) refuse(waiters.getFirst());
+            if (waiters.isEmpty()) deleteKey();
+            else handOver(held);
+        });
+        return isHolder.get();
     }
 
     /**
-     * Deletes a key of a queue, which may belong to another client. The future completes on a
-     * thread of the client.
-     *
-     * @param createRevision the key is deleted only if it has this one; 0 for whichever it has now
+     * Fails all present and future waiters. A holder is told, but keeps its key, because it may
+     * still be working.
      */
-    CompletableFuture<ResponseHeader> release(ByteString key, long createRevision) {
-        Entry entry = entriesByKey.get(key);
-        if (entry != null && (createRevision == 0 || createRevision == entry.createRevision)) {
-            return entry.leave();
-        }
-        return createRevision == 0 ? deleteCurrent(key) : delete(key, createRevision);
+    void fail(Throwable reason) {
+        update(() -> {
+            if (failure == null) failure = reason;
+            if (state == State.HELD) reportLoss(reason);
+        });
     }
 
-    /** Withdraws all waiters. The future completes once the keys of all that have left are gone. */
-    CompletableFuture<Void> withdrawWaiters() {
-        var closed = new RequestFailedException(Statuses.CLIENT_CLOSED);
-        entriesByKey.values().forEach(entry -> entry.fail(closed));
-        return CompletableFuture.allOf(
-                entriesByKey.values().stream()
-                        .filter(Entry::hasLeft)
-                        .map(Entry::leave)
-                        .toArray(CompletableFuture<?>[]::new));
-    }
-
-    private CompletableFuture<ResponseHeader> deleteCurrent(ByteString key) {
-        return persistently(TxnRequest.newBuilder().addSuccess(get(key)))
-                .start()
-                .thenComposeAsync(
-                        read -> {
-                            List<KeyValue> found =
-                                    read.getResponses(0).getResponseRange().getKvsList();
-                            return found.isEmpty()
-                                    ? CompletableFuture.completedFuture(read.getHeader())
-                                    : delete(key, found.getFirst().getCreateRevision());
-                        },
-                        rpc.executor());
-    }
-
-    private CompletableFuture<ResponseHeader> delete(ByteString key, long createRevision) {
-        return deletion(key, createRevision).start().thenApply(TxnResponse::getHeader);
-    }
-
-    private RetryingUnaryCall<TxnRequest, TxnResponse> deletion(
-            ByteString key, long createRevision) {
-        var delete = DeleteRangeRequest.newBuilder().setKey(key);
-        return persistently(
-                ifCreatedAt(key, createRevision)
-                        .addSuccess(RequestOp.newBuilder().setRequestDeleteRange(delete)));
-    }
-
-    private RetryingUnaryCall<TxnRequest, TxnResponse> persistently(TxnRequest.Builder txn) {
-        return rpc.newCall(KVGrpc.getTxnMethod(), txn.build(), RetryPolicy.PERSISTENT);
-    }
-
-    private static TxnRequest.Builder ifCreatedAt(ByteString key, long revision) {
-        return TxnRequest.newBuilder().addCompare(Txn.createdAt(key, revision));
-    }
-
-    private static RequestOp.Builder get(ByteString key) {
-        return RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(key));
-    }
-
-    /** Blocks until a key may have had an event of the given type after the revision. */
-    void awaitEvent(ByteString key, Event.EventType type, long revision) {
-        awaitEvent(key, type, revision, () -> false);
-    }
-
-    /**
-     * Like {@link #awaitEvent(ByteString, Event.EventType, long)}, with a second way to find out.
-     *
-     * @param hasHappened called each time that the watch has failed; true ends the wait
-     */
-    private void awaitEvent(
-            ByteString key, Event.EventType type, long revision, BooleanSupplier hasHappened) {
-        var request =
-                WatchCreateRequest.newBuilder()
-                        .setKey(key)
-                        .setStartRevision(revision + 1)
-                        .addFilters(
-                                type == Event.EventType.PUT
-                                        ? WatchCreateRequest.FilterType.NODELETE
-                                        : WatchCreateRequest.FilterType.NOPUT);
-        // A deletion has no value, so its event is small.
-        if (type == Event.EventType.DELETE && tryAwaitDirectly(request)) return;
-        LongConsumer checkWhileUnwatched =
-                watchedRevision -> {
-                    if (watchedRevision == 0 && hasHappened.getAsBoolean()) {
-                        throw new MissedEventException();
-                    }
-                };
-        try (var watch =
-                new Watch(
-                        client,
-                        request.build(),
-                        RetryPolicy.PERSISTENT,
-                        new History(),
-                        checkWhileUnwatched)) {
-            watch.next();
-        } catch (CompactedException | HistoryChangedException | MissedEventException e) {
-            // The events are lost, but the caller reads the keys again.
-        }
-    }
-
-    /** Ends a watch whose event a read has found. */
-    private static final class MissedEventException extends RuntimeException {
-        private static final long serialVersionUID = 1;
-    }
-
-    /**
-     * Waits for an event of a member in this process, without a stream. Returns false if there is
-     * no such member, or if the wait has failed. The caller then falls back to a {@link Watch}.
-     */
-    private boolean tryAwaitDirectly(WatchCreateRequest.Builder request) {
-        return rpc.tryAwaitDirectly(
-                        WatchGrpc.getWatchMethod(),
-                        WatchRequest.newBuilder().setCreateRequest(request).build(),
-                        response -> response.getEventsCount() > 0 || response.getCanceled())
-                .filter(response -> !response.getCanceled())
-                .isPresent();
-    }
-
-    /** One place in a queue, from the write of its key until that key is gone. */
-    final class Entry {
-        private final ByteString prefix;
-        private final ByteString key;
-        private final long lease;
-        private final ByteString value;
-        private final long knownRevision;
-        private final boolean waitsForAnyKey;
-        private final RetryingUnaryCall<TxnRequest, TxnResponse> write;
-
-        /** Completes once the write has ended, and {@link #createRevision} is final. */
-        private final CompletableFuture<Void> written = new CompletableFuture<>();
-
-        /** Completes when the entry is first in the queue. Fails if it never will be. */
-        private final CompletableFuture<ResponseHeader> turn = new CompletableFuture<>();
-
-        /** Completes when the entry has found a predecessor, or with {@link #turn}. */
-        private final CompletableFuture<Void> placed = new CompletableFuture<>();
-
-        /** Completes with the reason if the key is gone, or can no longer be watched. */
-        private final CompletableFuture<Throwable> lost = new CompletableFuture<>();
-
-        /** Completes when the entry starts to leave, which stops its threads. */
-        private final CompletableFuture<Void> left = new CompletableFuture<>();
-
-        private final CompletableFuture<ResponseHeader> deleted = new CompletableFuture<>();
-
-        /** 0 unless the write has succeeded. */
-        private volatile long createRevision;
-
-        private Entry(
-                ByteString prefix,
-                ByteString key,
-                long lease,
-                ByteString value,
-                long knownRevision) {
-            this.knownRevision = knownRevision;
-            this.waitsForAnyKey = knownRevision == 0;
-            this.prefix = prefix;
-            this.key = key;
-            this.lease = lease;
-            this.value = value;
-            // The newest key is the entry's own, and the other is its predecessor.
-            this.write =
-                    persistently(
-                            ifCreatedAt(key, 0)
-                                    .addSuccess(put())
-                                    .addSuccess(newestKeys(2, 0))
-                                    .addFailure(get(key)));
-        }
-
-        private RequestOp.Builder put() {
-            return RequestOp.newBuilder()
-                    .setRequestPut(
-                            PutRequest.newBuilder().setKey(key).setValue(value).setLease(lease));
-        }
-
-        private RequestOp.Builder newestKeys(int limit, long maxCreateRevision) {
-            return RequestOp.newBuilder()
-                    .setRequestRange(
-                            RangeRequest.newBuilder()
-                                    .setKey(prefix)
-                                    .setRangeEnd(Keys.prefixEnd(prefix))
-                                    .setSortTarget(RangeRequest.SortTarget.CREATE)
-                                    .setSortOrder(RangeRequest.SortOrder.DESCEND)
-                                    .setMaxCreateRevision(maxCreateRevision)
-                                    .setLimit(limit)
-                                    .setKeysOnly(waitsForAnyKey));
-        }
-
-        ByteString key() {
-            return key;
-        }
-
-        long createRevision() {
-            return createRevision;
-        }
-
-        CompletableFuture<Void> placed() {
-            return placed;
-        }
-
-        CompletableFuture<Throwable> lost() {
-            return lost;
-        }
-
-        /** Returns the conditions under which the key is still this entry's. */
-        TxnRequest.Builder ifOwned() {
-            return ifCreatedAt(key, createRevision)
-                    .addCompare(Txn.compare(key, Compare.CompareTarget.LEASE).setLease(lease));
-        }
-
-        private void start() {
-            var unusedTurn = turn.whenComplete((header, failure) -> placed.complete(null));
-            var unused =
-                    write.start()
-                            .whenComplete((response, failure) -> {
-                                if (failure == null) onWritten(response);
-                                else fail(failure);
-                                written.complete(null);
-                            });
-        }
-
-        private void onWritten(TxnResponse response) {
-            if (response.getSucceeded()) {
-                createRevision = response.getHeader().getRevision();
-                List<KeyValue> newest = response.getResponses(1).getResponseRange().getKvsList();
-                if (newest.size() == 1) turn.complete(response.getHeader());
-                else fork(() -> waitInQueue(newest.getLast(), createRevision));
+    /** Takes the result of a linearizable read of a key that this queue has created. */
+    void onRead(LockKey read, Optional<KeyValue> found) {
+        update(() -> {
+            if (key != read || state == State.JOINING || state == State.RELEASING) return;
+            if (found.filter(read::matches).isPresent()) {
+                read.modRevision = Math.max(read.modRevision, found.get().getModRevision());
+                checkKey(read);
             } else {
-                // The key is that of a lost attempt, or of an earlier client with the same lease.
-                KeyValue existing = response.getResponses(0).getResponseRange().getKvs(0);
-                createRevision = existing.getCreateRevision();
-                fork(() -> adopt(existing));
+                onKeyLost(
+                        found.filter(kv -> kv.getCreateRevision() == read.createRevision)
+                                .isPresent());
             }
-            // Like etcd's, the tools watch only the predecessor.
-            if (!rpc.failsOver()) return;
-            Future<?> monitor = rpc.schedule(() -> fork(this::monitorKey), MONITOR_DELAY.toNanos());
-            var unused = left.thenRun(() -> monitor.cancel(false));
-        }
+        });
+    }
 
-        /** Runs a task on a thread that is interrupted when the entry leaves. */
-        private void fork(Runnable task) {
-            if (hasLeft()) return;
-            Thread thread =
-                    THREADS.newThread(() -> {
-                        try {
-                            task.run();
-                        } catch (RuntimeException | Error e) {
-                            fail(e);
-                        }
-                    });
-            thread.start();
-            var unused = left.thenRun(thread::interrupt);
-        }
+    // ---- Transitions
 
-        private void adopt(KeyValue existing) {
-            // A restore can revive a released key, whose fencing token is outdated. It is replaced.
-            if (createRevision <= knownRevision) throw keyDeleted();
-            if (!existing.getValue().equals(value) || existing.getLease() != lease) {
-                persistently(ifCreatedAt(key, createRevision).addSuccess(put())).execute();
+    private void update(Runnable event) {
+        List<Runnable> due;
+        synchronized (this) {
+            event.run();
+            advance();
+            if (effects.isEmpty()) return;
+            due = effects;
+            effects = new ArrayList<>();
+        }
+        due.forEach(Runnable::run);
+    }
+
+    /** Makes the transitions that follow from the state and the waiters. */
+    private void advance() {
+        if (failure != null) failWaiters(failure);
+        if (state == State.WAITING && !waiters.isEmpty() && key().predecessors.isPageEmpty()) {
+            if (key().predecessors.nextPage()) read(false);
+            else grant();
+        }
+        if (state == State.WAITING || state == State.HELD) markQueued();
+        boolean isWanted = !waiters.isEmpty();
+        switch (state) {
+            case IDLE -> {
+                if (isWanted) join();
+                else linger();
             }
-            waitInQueue(null, 0);
+            case JOINING -> {
+                // The outcome of a write in flight must be known before the key is deleted.
+                if (!isWanted) abandonRequest();
+            }
+            case READING, WAITING -> {
+                if (!isWanted) deleteKey();
+                else if (state == State.WAITING) awaitPredecessors();
+            }
+            case HELD, RELEASING -> {}
+        }
+    }
+
+    private LockKey key() {
+        return requireNonNull(key);
+    }
+
+    private void join() {
+        key = table.reserve(this);
+        state = State.JOINING;
+        if (waiters.getFirst().isExpired()) createIfFree();
+        else create();
+    }
+
+    private void create() {
+        LockKey next = key();
+        var txn = creation(next).addFailure(Txn.read(next.name));
+        write(
+                txn,
+                response -> {
+                    if (response.getSucceeded()) onCreated(response);
+                    else adopt(Txn.keyIn(response, 0).orElseThrow());
+                });
+    }
+
+    private static TxnRequest.Builder creation(LockKey next) {
+        return TxnRequest.newBuilder()
+                .addCompare(Txn.createdAt(next.name, 0))
+                .addSuccess(next.put())
+                .addSuccess(next.predecessors.readPage(0));
+    }
+
+    /** Takes no place behind another key, because others would mistake that place for a holder. */
+    private void createIfFree() {
+        LockKey next = key();
+        long lastEarlierTicket = lastTicket;
+        Compare isEmpty =
+                Txn.createdAt(prefix, 0).toBuilder().setRangeEnd(Keys.prefixEnd(prefix)).build();
+        write(
+                creation(next).setCompare(0, isEmpty).addFailure(next.predecessors.readPage(0)),
+                response -> {
+                    if (response.getSucceeded()) {
+                        onCreated(response);
+                        return;
+                    }
+                    next.predecessors.load(response.getResponses(0).getResponseRange(), next.name);
+                    if (next.mayExist || next.predecessors.isPageEmpty()) {
+                        create();
+                        return;
+                    }
+                    // The lock may have become free before a later waiter arrived.
+                    while (!waiters.isEmpty()
+                            && waiters.getFirst().ticket <= lastEarlierTicket
+                            && waiters.getFirst().isExpired()) {
+                        refuse(waiters.getFirst());
+                    }
+                    deleteKey();
+                });
+    }
+
+    private void write(TxnRequest.Builder txn, Consumer<TxnResponse> onResponse) {
+        LockKey next = key();
+        var call = newCall(txn, RetryPolicy.PERSISTENT);
+        send(
+                call,
+                response -> {
+                    next.onWriteEnded(call, false);
+                    onResponse.accept(response);
+                },
+                reason -> {
+                    next.onWriteEnded(call, true);
+                    onRequestFailed(reason);
+                });
+    }
+
+    /**
+     * Deletes the holder's key and creates the next waiter's, in one transaction. That is only a
+     * shortcut: if it fails, both keys are deleted, and the waiter joins like any other. A late
+     * request has no effect once the holder's key is gone.
+     */
+    private void handOver(LockKey held) {
+        stopChecks();
+        LockKey next = table.reserve(this);
+        key = next;
+        state = State.JOINING;
+        var txn =
+                creation(next)
+                        .addCompare(Txn.createdAt(held.name, held.createRevision))
+                        .addSuccess(0, Txn.deletion(held.name));
+        var call = newCall(txn, RetryPolicy.NON_IDEMPOTENT).urgent();
+        send(
+                call,
+                response -> {
+                    if (response.getSucceeded()) {
+                        effects.add(() -> {
+                            table.onGone(held);
+                            held.released.complete(response.getHeader());
+                        });
+                        onCreated(response);
+                    } else {
+                        next.mayExist = true;
+                        deleteKey(() -> table.delete(held));
+                    }
+                },
+                reason -> {
+                    held.mayBeDeleted = call.mayHaveBeenApplied();
+                    next.mayExist = held.mayBeDeleted;
+                    deleteKey(() -> table.delete(held));
+                });
+    }
+
+    private void onCreated(TxnResponse response) {
+        long revision = response.getHeader().getRevision();
+        key().onCreated(revision, revision);
+        onPage(response);
+    }
+
+    /** The key is that of an unanswered write, or of an earlier client with the same lease. */
+    private void adopt(KeyValue existing) {
+        key().onCreated(existing.getCreateRevision(), existing.getModRevision());
+        // The fencing token of a revived key is outdated, so that key is replaced.
+        if (existing.getCreateRevision() <= key().revivedRevision) deleteKey();
+        else read(!existing.getValue().equals(id.value()) || existing.getLease() != id.lease());
+    }
+
+    /** Reads the current page of older keys, at a revision at which the own key exists. */
+    private void read(boolean writesValue) {
+        stopChecks();
+        state = State.READING;
+        LockKey own = key();
+        var txn = TxnRequest.newBuilder().addCompare(Txn.createdAt(own.name, own.createRevision));
+        if (writesValue) txn.addSuccess(own.put());
+        txn.addSuccess(own.predecessors.readPage(own.createRevision - 1));
+        send(
+                newCall(txn, RetryPolicy.PERSISTENT),
+                response -> {
+                    if (response.getSucceeded()) onPage(response);
+                    else onKeyLost(false);
+                },
+                this::onRequestFailed);
+    }
+
+    private void onPage(TxnResponse response) {
+        LockKey own = key();
+        state = State.WAITING;
+        own.header = response.getHeader();
+        own.predecessors.load(response.getResponsesList().getLast().getResponseRange(), own.name);
+        checkKey(own);
+        earlyDeletions.forEach(this::onDeleted);
+        if (watch == null && state == State.WAITING && !own.predecessors.isPageEmpty()) {
+            startWatch(response.getHeader());
+        }
+    }
+
+    private void onDeleted(ByteString deleted, long revision) {
+        if (state != State.WAITING && state != State.HELD) return;
+        if (deleted.equals(key().name) && revision > key().createRevision) onKeyLost(false);
+        else key().predecessors.onDeleted(deleted, revision);
+    }
+
+    private void grant() {
+        state = State.HELD;
+        stopPredecessorCheck();
+        LockWaiter first = waiters.getFirst();
+        first.grantedKey = key();
+        Optional<LockKey> turn = Optional.of(key());
+        if (!first.isQueued && first.onQueued != null) effects.add(first.onQueued);
+        finish(first, () -> first.turn.complete(turn));
+    }
+
+    /** The waiters of a session get a new key. A caller that manages its lease decides itself. */
+    private void onKeyLost(boolean stillExists) {
+        key().mayExist = stillExists;
+        RequestFailedException reason = key().deletedException();
+        if (state == State.HELD) {
+            reportLoss(reason);
+        } else if (id.session() == null && !waiters.isEmpty()) {
+            failWaiter(waiters.getFirst(), reason);
+        }
+        deleteKey();
+    }
+
+    private void reportLoss(Throwable reason) {
+        LockKey held = key();
+        effects.add(() -> held.lost.complete(reason));
+    }
+
+    private void onRequestFailed(Throwable cause) {
+        StatusRuntimeException reason = Failures.of(cause);
+        Session session = id.session();
+        if (reason instanceof LeaseNotFoundException && session != null) {
+            effects.add(() -> session.end(reason));
+        }
+        // The present waiters of an abandoned request have arrived later, and get a new one.
+        if (!isRequestAbandoned) failWaiters(reason);
+        deleteKey();
+    }
+
+    private void deleteKey() {
+        deleteKey(() -> CompletableFuture.completedFuture(null));
+    }
+
+    private void deleteKey(Supplier<CompletableFuture<Void>> firstStep) {
+        stopChecks();
+        abandonRequest();
+        request = null;
+        state = State.RELEASING;
+        LockKey old = key();
+        effects.add(() -> {
+            var unused =
+                    firstStep
+                            .get()
+                            .thenCompose(done -> table.delete(old))
+                            .thenRun(() -> update(this::onKeyGone));
+        });
+    }
+
+    private void onKeyGone() {
+        key = null;
+        state = State.IDLE;
+    }
+
+    private void linger() {
+        if (watch == null || failure != null) {
+            retire();
+        } else if (!isLingering) {
+            isLingering = true;
+            long ticket = lastTicket;
+            Runnable end =
+                    () -> {
+                        isLingering = false;
+                        if (lastTicket == ticket) stopWatch();
+                    };
+            effects.add(() -> {
+                var unused = table.rpc().scheduleTask(true, () -> update(end), LINGER.toNanos());
+            });
+        }
+    }
+
+    private void retire() {
+        if (isRetired) return;
+        isRetired = true;
+        stopWatch();
+        table.onRetired(this);
+        Runnable leave = leaveSession;
+        if (leave != null) leave.run();
+    }
+
+    // ---- Waiters
+
+    /** Tells the latest waiters that they are behind a key. */
+    private void markQueued() {
+        List<LockWaiter> latest = new ArrayList<>();
+        for (LockWaiter waiter : waiters.reversed()) {
+            if (waiter.isQueued) break;
+            latest.add(waiter);
+        }
+        for (LockWaiter waiter : latest) {
+            // Set first, so that a waiter whose deadline passes now sees either it or the refusal.
+            waiter.isQueued = true;
+            if (waiter.isExpired()) refuse(waiter);
+            else if (waiter.onQueued != null) effects.add(waiter.onQueued);
+        }
+    }
+
+    private void refuse(LockWaiter waiter) {
+        finish(waiter, () -> waiter.turn.complete(Optional.empty()));
+    }
+
+    private void failWaiter(LockWaiter waiter, Throwable reason) {
+        finish(waiter, () -> waiter.turn.completeExceptionally(reason));
+    }
+
+    private void failWaiters(Throwable reason) {
+        while (!waiters.isEmpty()) failWaiter(waiters.getFirst(), reason);
+    }
+
+    private void finish(LockWaiter waiter, Runnable wakeUp) {
+        waiters.remove(waiter);
+        table.onWaiterRemoved();
+        effects.add(wakeUp);
+    }
+
+    // ---- Requests
+
+    private RetryingUnaryCall<TxnRequest, TxnResponse> newCall(
+            TxnRequest.Builder txn, RetryPolicy policy) {
+        return table.rpc().newCall(KVGrpc.getTxnMethod(), txn.build(), policy);
+    }
+
+    /** The handlers run under the monitor, unless the queue has moved on. */
+    private void send(
+            RetryingUnaryCall<TxnRequest, TxnResponse> call,
+            Consumer<TxnResponse> onResponse,
+            Consumer<Throwable> onFailure) {
+        request = call;
+        isRequestAbandoned = false;
+        // The response is linearizable, so it reflects the deletions that have arrived so far.
+        earlyDeletions.clear();
+        effects.add(() -> {
+            var unused =
+                    call.start()
+                            .whenComplete((response, reason) ->
+                                    update(() -> {
+                                        if (request != call) return;
+                                        request = null;
+                                        if (reason == null) onResponse.accept(response);
+                                        else onFailure.accept(reason);
+                                    }));
+        });
+    }
+
+    private void abandonRequest() {
+        if (request == null || isRequestAbandoned) return;
+        isRequestAbandoned = true;
+        effects.add(request::abandon);
+    }
+
+    // ---- Checks, which guarantee that a change is noticed
+
+    private void checkKey(LockKey own) {
+        // Like etcd's, the tools do not poll their own key.
+        if (!table.rpc().failsOver()) return;
+        if (keyCheck != null) keyCheck.cancel();
+        KeyMonitor.Check check = table.monitor().newCheck(own.name, own.modRevision);
+        keyCheck = check;
+        effects.add(() -> {
+            var unused =
+                    check.start()
+                            .whenComplete((found, denied) -> {
+                                if (denied == null) onRead(own, found);
+                                else onCheckDenied(own, denied);
+                            });
+        });
+    }
+
+    private void onCheckDenied(LockKey own, Throwable reason) {
+        update(() -> {
+            if (key != own) return;
+            failWaiters(reason);
+            if (state == State.HELD) reportLoss(reason);
+        });
+    }
+
+    private void awaitPredecessors() {
+        if (predecessorCheck != null && key().predecessors.contains(checkedPredecessor)) return;
+        stopPredecessorCheck();
+        KeyValue newest = key().predecessors.newest().orElseThrow();
+        KeyMonitor.Check check = table.monitor().newCheck(newest.getKey(), newest.getModRevision());
+        predecessorCheck = check;
+        checkedPredecessor = newest.getKey();
+        effects.add(() -> {
+            var unused =
+                    check.start()
+                            .whenComplete((found, denied) ->
+                                    update(() -> {
+                                        if (predecessorCheck == check) read(false);
+                                    }));
+        });
+    }
+
+    private void stopPredecessorCheck() {
+        if (predecessorCheck != null) predecessorCheck.cancel();
+        predecessorCheck = null;
+    }
+
+    private void stopChecks() {
+        stopPredecessorCheck();
+        if (keyCheck != null) keyCheck.cancel();
+        keyCheck = null;
+    }
+
+    // ---- The watch, which makes it fast
+
+    private void startWatch(ResponseHeader read) {
+        if (table.watches().size() >= MAX_WATCHES) return;
+        var started = new DeletionWatch(read);
+        watch = started;
+        effects.add(started::start);
+    }
+
+    private void stopWatch() {
+        if (watch != null) effects.add(watch.subscription::cancel);
+        watch = null;
+    }
+
+    /** Delivers every deletion under the prefix after a read, without a gap. */
+    private final class DeletionWatch implements SharedWatchStream.Listener {
+        final SharedWatchStream.Subscription subscription;
+
+        DeletionWatch(ResponseHeader read) {
+            var history = new History();
+            history.observe(read);
+            WatchCreateRequest deletions =
+                    Watch.prefixRequest(prefix, read.getRevision() + 1).toBuilder()
+                            .addFilters(WatchCreateRequest.FilterType.NOPUT)
+                            .build();
+            subscription = table.watches().newSubscription(deletions, history, this);
         }
 
-        /** Waits for one older key after the other, newest first, until there is none. */
-        private void waitInQueue(@Nullable KeyValue knownOlderKey, long knownRevision) {
-            List<KeyValue> older = knownOlderKey == null ? List.of() : List.of(knownOlderKey);
-            long revision = knownRevision;
-            long unchecked = createRevision - 1;
-            while (true) {
-                Optional<KeyValue> predecessor =
-                        older.stream()
-                                .filter(kv -> waitsForAnyKey || isQueueKey(prefix, kv))
-                                .findFirst();
-                if (predecessor.isPresent()) {
-                    placed.complete(null);
-                    awaitDeletion(predecessor.get(), revision);
-                } else if (!older.isEmpty()) {
-                    unchecked = older.getLast().getCreateRevision() - 1;
+        void start() {
+            var unused =
+                    subscription
+                            .start()
+                            .whenComplete((never, reason) ->
+                                    update(() -> {
+                                        if (watch == this) watch = null;
+                                    }));
+        }
+
+        @Override
+        public void onEvents(List<Event> events, long revision, ResponseHeader header) {
+            update(() -> {
+                if (watch != this) return;
+                if (state == State.WAITING) key().header = header;
+                for (Event event : events) {
+                    KeyValue kv = event.getKv();
+                    if (request == null) onDeleted(kv.getKey(), kv.getModRevision());
+                    else earlyDeletions.put(kv.getKey(), kv.getModRevision());
                 }
-                boolean skips = unchecked < createRevision - 1;
-                TxnResponse position =
-                        readIfPresent(newestKeys(skips ? SKIP_PAGE_KEYS : 1, unchecked));
-                older = position.getResponses(0).getResponseRange().getKvsList();
-                revision = position.getHeader().getRevision();
-                if (older.isEmpty()) {
-                    turn.complete(position.getHeader());
-                    return;
+                if (earlyDeletions.size() > MAX_EARLY_DELETIONS) {
+                    earlyDeletions.clear();
+                    stopWatch();
                 }
-            }
-        }
-
-        /**
-         * Waits for the predecessor. A member that has no memory for more watches still serves
-         * reads, so a waiter reads while its watch fails. Otherwise the first waiter could wait
-         * forever for the memory that later waiters hold. Only the client's oldest entry in a queue
-         * reads, because thousands of polling waiters would add to the overload.
-         */
-        private void awaitDeletion(KeyValue predecessor, long revision) {
-            awaitEvent(
-                    predecessor.getKey(),
-                    Event.EventType.DELETE,
-                    revision,
-                    () ->
-                            entriesByKey.values().stream().noneMatch(this::follows)
-                                    && !exists(predecessor));
-        }
-
-        /** Returns whether another entry is known to be ahead of this one in its queue. */
-        private boolean follows(Entry other) {
-            return other.createRevision != 0
-                    && other.createRevision < createRevision
-                    && other.prefix.equals(prefix)
-                    && !other.hasLeft()
-                    && !other.lost.isDone();
-        }
-
-        private boolean exists(KeyValue kv) {
-            return persistently(ifCreatedAt(kv.getKey(), kv.getCreateRevision()))
-                    .execute()
-                    .getSucceeded();
-        }
-
-        private void monitorKey() {
-            while (true) {
-                awaitEvent(
-                        key,
-                        Event.EventType.DELETE,
-                        readIfPresent(get(key)).getHeader().getRevision());
-            }
-        }
-
-        /** Reads at a revision at which the entry's key exists, or throws why it does not. */
-        private TxnResponse readIfPresent(RequestOp.Builder read) {
-            TxnResponse response = persistently(ifOwned().addSuccess(read)).execute();
-            if (response.getSucceeded()) return response;
-            var query = LeaseTimeToLiveRequest.newBuilder().setID(lease).build();
-            var call =
-                    rpc.newCall(
-                            LeaseGrpc.getLeaseTimeToLiveMethod(), query, RetryPolicy.PERSISTENT);
-            if (call.execute().getTTL() < 0) throw new LeaseNotFoundException();
-            throw keyDeleted();
-        }
-
-        RequestFailedException keyDeleted() {
-            return new RequestFailedException(
-                    Status.ABORTED.withDescription(
-                            "the key " + key.toStringUtf8() + " has been deleted; queue again"));
-        }
-
-        /**
-         * Ends a wait, or reports a loss. A holder keeps its key, because it may not know yet that
-         * it must stop.
-         */
-        void fail(Throwable failure) {
-            if (hasLeft()) return;
-            lost.complete(failure);
-            boolean isGone =
-                    failure instanceof RequestFailedException e
-                            && (e instanceof LeaseNotFoundException
-                                    || e.getStatus().getCode() == Status.Code.ABORTED);
-            if (turn.completeExceptionally(failure) || isGone) {
-                var unused = leave();
-            }
-        }
-
-        /**
-         * Blocks until the entry is first in the queue. After a failure, the entry leaves.
-         *
-         * @return the header of the response that showed it
-         */
-        ResponseHeader awaitTurn() {
-            try {
-                return RpcClient.await(turn);
-            } catch (StatusRuntimeException e) {
-                withdraw();
-                throw Failures.of(e);
-            }
-        }
-
-        /** Returns whether {@link #awaitTurn} would not block, after waiting until a deadline. */
-        boolean awaitDecision(@Nullable Deadline deadline) {
-            return Futures.awaitDone(turn, deadline);
-        }
-
-        /** Leaves, and waits briefly, because the application may exit next. */
-        void withdraw() {
-            Futures.awaitUninterruptibly(leave(), WITHDRAWAL_WAIT);
-        }
-
-        private boolean hasLeft() {
-            return left.isDone();
-        }
-
-        /** Deletes the key, with retries for as long as the client is open. Idempotent. */
-        CompletableFuture<ResponseHeader> leave() {
-            return leave(rpc.executor());
-        }
-
-        /**
-         * Like {@link #leave()}, but an in-process client sends the deletion from this thread. A
-         * remote client does not, because a write to a socket can block past the session's end.
-         */
-        CompletableFuture<ResponseHeader> release() {
-            return leave(rpc.isInProcess() && written.isDone() ? Runnable::run : rpc.executor());
-        }
-
-        private CompletableFuture<ResponseHeader> leave(Executor sender) {
-            if (left.complete(null)) {
-                turn.cancel(false);
-                write.abandon();
-                var unused =
-                        written.thenComposeAsync(ignored -> deleteKey(), sender)
-                                .whenComplete(this::onDeleted);
-            }
-            return deleted;
-        }
-
-        private CompletableFuture<ResponseHeader> deleteKey() {
-            if (createRevision == 0) {
-                return write.mayHaveBeenApplied()
-                        ? deleteCurrent(key)
-                        : CompletableFuture.completedFuture(ResponseHeader.getDefaultInstance());
-            }
-            var call = deletion(key, createRevision);
-            return call.start()
-                    .thenApply(response -> {
-                        if (!response.getSucceeded() && !call.hasLostAttempt()) {
-                            lost.complete(keyDeleted());
-                        }
-                        return response.getHeader();
-                    });
-        }
-
-        private void onDeleted(ResponseHeader header, @Nullable Throwable failure) {
-            if (failure != null) {
-                // The key stays reserved, because a deletion may still arrive.
-                deleted.completeExceptionally(failure);
-                return;
-            }
-            if (write.hasLostAttempt()) THREADS.newThread(this::deleteLateWrites).start();
-            else entriesByKey.remove(key);
-            deleted.complete(header);
-        }
-
-        private void deleteLateWrites() {
-            Thread thread = Thread.currentThread();
-            Future<?> end = rpc.schedule(thread::interrupt, LATE_WRITE_WINDOW.toNanos());
-            CompletableFuture<ResponseHeader> deletion = deleteCurrent(key);
-            try {
-                while (true) {
-                    awaitEvent(
-                            key,
-                            Event.EventType.PUT,
-                            RpcClient.await(deletion.copy()).getRevision());
-                    deletion = deleteCurrent(key);
-                }
-            } catch (StatusRuntimeException e) {
-                // The window has ended, or the client is closed.
-                end.cancel(false);
-                var unused = deletion.thenRun(() -> entriesByKey.remove(key));
-            }
+            });
         }
     }
 }

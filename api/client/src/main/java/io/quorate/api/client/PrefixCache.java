@@ -7,9 +7,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.quorate.api.client.rpc.RetryPolicy;
-import io.quorate.api.client.rpc.RpcClient;
-import io.quorate.api.proto.WatchCreateRequest;
+import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.mvcc.Event;
 import io.quorate.api.proto.mvcc.KeyValue;
 
@@ -24,13 +22,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedMap;
-import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 
 /**
  * A copy of the keys with a prefix, which a watch keeps up to date. It always equals the store at
@@ -63,9 +57,9 @@ public final class PrefixCache implements AutoCloseable {
     /** The keys of the prefix at one revision. Immutable. */
     public static final class Snapshot {
         private final long revision;
-        private final SortedMap<ByteString, KeyValue> keys;
+        private final KeyTree keys;
 
-        private Snapshot(long revision, SortedMap<ByteString, KeyValue> keys) {
+        private Snapshot(long revision, KeyTree keys) {
             this.revision = revision;
             this.keys = keys;
         }
@@ -82,13 +76,13 @@ public final class PrefixCache implements AutoCloseable {
 
         /** Returns all keys, in key order. */
         public Collection<KeyValue> entries() {
-            return Collections.unmodifiableCollection(keys.values());
+            return Collections.unmodifiableCollection(keys);
         }
 
         /** Returns a new map of the whole keys and their values, decoded as UTF-8, in key order. */
         public Map<String, String> toMap() {
             Map<String, String> map = new LinkedHashMap<>();
-            keys.forEach((key, kv) -> map.put(key.toStringUtf8(), kv.getValue().toStringUtf8()));
+            keys.forEach(kv -> map.put(kv.getKey().toStringUtf8(), kv.getValue().toStringUtf8()));
             return map;
         }
     }
@@ -98,31 +92,22 @@ public final class PrefixCache implements AutoCloseable {
     /** The heap that a key takes beside its content. */
     private static final int ENTRY_OVERHEAD_BYTES = 200;
 
-    /** A member ignores a request for progress while the watch catches up. */
-    private static final long PROGRESS_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-
     private final Client client;
     private final String prefix;
     private final long maxBytes;
     private final Worker worker;
-    private final ReentrantLock lock = new ReentrantLock();
-    private final Condition advanced = lock.newCondition();
 
-    // Guarded by the lock.
+    // Guarded by this.
     private final List<ChangeQueue> listeners = new ArrayList<>();
-    private SortedMap<ByteString, KeyValue> keys = newMap();
     private long bytes;
 
-    /** Whether a snapshot refers to {@link #keys}, which must then be copied before a change. */
-    private boolean shared;
+    /** Its revision is 0 until the first load. Written under this monitor. */
+    private volatile Snapshot state = new Snapshot(0, KeyTree.EMPTY);
 
-    /** 0 until the first load. */
-    private volatile long revision;
+    /** Completes, and is replaced, when the state changes. */
+    private volatile CompletableFuture<Void> advanced = new CompletableFuture<>();
 
-    /** The member's revision when the watch last connected; 0 while it is disconnected. */
-    private volatile long connectedRevision;
-
-    private volatile @Nullable Watch watch;
+    private volatile SharedWatchStream.@Nullable Subscription watch;
 
     PrefixCache(Client client, String prefix, long maxBytes) {
         if (maxBytes <= 0) throw new IllegalArgumentException("maxBytes must be positive");
@@ -133,17 +118,13 @@ public final class PrefixCache implements AutoCloseable {
         worker.start();
     }
 
-    private static SortedMap<ByteString, KeyValue> newMap() {
-        return new TreeMap<>(ByteString.unsignedLexicographicalComparator());
-    }
-
     static long sizeOf(@Nullable KeyValue kv) {
         return kv == null ? 0 : kv.getSerializedSize() + ENTRY_OVERHEAD_BYTES;
     }
 
     /** Returns whether the keys have been loaded at least once. Does not block. */
     public boolean isLoaded() {
-        return revision > 0;
+        return state.revision > 0;
     }
 
     /**
@@ -152,19 +133,19 @@ public final class PrefixCache implements AutoCloseable {
      * a particular write, use {@link #awaitRevision}.
      */
     public boolean isCurrent() {
-        long target = connectedRevision;
-        return target > 0 && revision >= target && worker.lastingFailure().isEmpty();
+        SharedWatchStream.Subscription current = watch;
+        long target = current == null ? 0 : current.connectedRevision();
+        return target > 0 && state.revision >= target && worker.lastingFailure().isEmpty();
     }
 
     /** Returns a key, which is given in full. Blocks and fails like {@link #snapshot}. */
     public Optional<KeyValue> get(String key) {
-        return read(
-                1, client.rpc().giveUpTimeout(), () -> Optional.ofNullable(keys.get(Keys.of(key))));
+        return snapshot().get(key);
     }
 
     /**
      * Returns the latest known state. Blocks only until the first load, so an empty snapshot always
-     * means an empty prefix. The first change after a snapshot copies the index of the keys.
+     * means an empty prefix. It copies nothing.
      *
      * @throws RequestFailedException DEADLINE_EXCEEDED if the first load takes longer than a read
      *     may
@@ -181,42 +162,20 @@ public final class PrefixCache implements AutoCloseable {
      * @throws RequestFailedException DEADLINE_EXCEEDED after the timeout
      */
     public Snapshot awaitRevision(long minRevision, Duration timeout) {
-        return read(
-                Math.max(1, minRevision),
-                timeout,
-                () -> {
-                    shared = true;
-                    return new Snapshot(revision, keys);
-                });
-    }
-
-    private <T> T read(long minRevision, Duration timeout, Supplier<T> reader) {
         Deadline deadline = Futures.deadlineAfter(timeout);
-        for (long waitNanos = 0;
-                ;
-                waitNanos =
-                        Math.min(
-                                PROGRESS_POLL_NANOS,
-                                deadline.timeRemaining(TimeUnit.NANOSECONDS))) {
-            lock.lock();
-            try {
-                while (revision < minRevision && waitNanos > 0) {
-                    waitNanos = advanced.awaitNanos(waitNanos);
-                }
-                Optional<StatusRuntimeException> failure = worker.lastingFailure();
-                if (failure.isPresent()) {
-                    throw new RequestFailedException(failure.get().getStatus());
-                }
-                if (revision >= minRevision) return reader.get();
-            } catch (InterruptedException e) {
-                throw Failures.interrupted(e);
-            } finally {
-                lock.unlock();
-            }
-            if (deadline.isExpired()) {
+        while (true) {
+            CompletableFuture<Void> change = advanced;
+            Optional<StatusRuntimeException> failure = worker.lastingFailure();
+            if (failure.isPresent()) throw new RequestFailedException(failure.get().getStatus());
+            Snapshot current = state;
+            if (current.revision >= Math.max(1, minRevision)) return current;
+            if (deadline.isExpired())
                 throw new RequestFailedException(client.rpc().timeoutStatus());
-            }
-            requestProgress();
+            // Without events under the prefix, only a progress notification advances the revision.
+            if (current.revision > 0) client.cacheWatches().requestProgress();
+            Deadline retry =
+                    Futures.deadlineAfter(SharedWatchStream.PROGRESS_RETRY).minimum(deadline);
+            Futures.awaitDone(change, retry);
         }
     }
 
@@ -228,102 +187,98 @@ public final class PrefixCache implements AutoCloseable {
      */
     public void addListener(Consumer<Change> listener) {
         var queue = new ChangeQueue(client, requireNonNull(listener, "listener"), maxBytes);
-        lock.lock();
-        try {
+        synchronized (this) {
             listeners.add(queue);
-            keys.values().forEach(kv -> queue.add(new Change(Optional.empty(), Optional.of(kv))));
-        } finally {
-            lock.unlock();
+            state.keys.forEach(kv -> queue.add(new Change(Optional.empty(), Optional.of(kv))));
         }
     }
 
-    private void loadAndFollow() {
-        Scan scan = client.kv().scan(prefix);
-        load(scan);
-        WatchCreateRequest request = Watch.prefixRequest(Keys.of(prefix), scan.revision() + 1);
-        try (var opened =
-                new Watch(
-                        client,
-                        request,
-                        RetryPolicy.PERSISTENT,
-                        scan.history(),
-                        this::onConnection)) {
-            watch = opened;
-            worker.markWorking();
-            while (true) {
-                List<Event> events = opened.next().orElseThrow().getEventsList();
-                apply(events, opened.nextRevision() - 1);
-            }
-        } finally {
-            connectedRevision = 0;
-        }
-    }
-
-    private void onConnection(long memberRevision) {
-        connectedRevision = memberRevision;
-        catchUp(memberRevision);
-    }
-
-    /** Without events under the prefix, only a progress notification advances the revision. */
-    private void catchUp(long target) {
-        if (connectedRevision != target || revision >= target || client.isClosed()) return;
-        requestProgress();
-        RpcClient rpc = client.rpc();
-        var unused =
-                rpc.schedule(
-                        () -> rpc.executor().execute(() -> catchUp(target)), PROGRESS_POLL_NANOS);
-    }
-
-    private void requestProgress() {
-        Watch current = watch;
-        if (current != null) current.requestProgress();
+    private CompletableFuture<Void> loadAndFollow(CompletableFuture<Void> stop) {
+        return CompletableFuture.supplyAsync(() -> load(stop), client.loaders())
+                .thenCompose(scan -> follow(scan, stop));
     }
 
     /** Reads the keys, and applies their differences from the cached ones as events. */
-    private void load(Scan scan) {
-        SortedMap<ByteString, KeyValue> loaded = newMap();
+    private Scan load(CompletableFuture<Void> stop) {
+        if (stop.isDone()) throw new CancellationException();
+        Scan scan = client.kv().scan(prefix);
+        Map<ByteString, KeyValue> loaded = new LinkedHashMap<>();
         long loadedBytes = 0;
         for (KeyValue kv : scan) {
+            if (stop.isDone()) throw new CancellationException();
             loaded.put(kv.getKey(), kv);
             loadedBytes = checkSize(loadedBytes + sizeOf(kv));
         }
-        // Only this thread changes the keys, so it reads them without the lock.
+        KeyTree cached = state.keys;
         List<Event> events = new ArrayList<>();
-        for (KeyValue cached : keys.values()) {
-            if (!loaded.containsKey(cached.getKey())) {
-                events.add(
-                        Event.newBuilder().setType(Event.EventType.DELETE).setKv(cached).build());
+        for (KeyValue kv : cached) {
+            if (!loaded.containsKey(kv.getKey())) {
+                events.add(Event.newBuilder().setType(Event.EventType.DELETE).setKv(kv).build());
             }
         }
         loaded.values().stream()
-                .filter(kv -> !kv.equals(keys.get(kv.getKey())))
+                .filter(kv -> !kv.equals(cached.get(kv.getKey())))
                 .sorted(Comparator.comparingLong(KeyValue::getModRevision))
                 .forEach(kv -> events.add(Event.newBuilder().setKv(kv).build()));
-        apply(events, scan.revision());
+        apply(events, scan.revision(), stop);
+        return scan;
     }
 
-    private void apply(List<Event> events, long newRevision) {
-        lock.lock();
-        try {
-            if (shared && !events.isEmpty()) {
-                keys = new TreeMap<>(keys);
-                shared = false;
-            }
+    private CompletableFuture<Void> follow(Scan scan, CompletableFuture<Void> stop) {
+        var ended = new CompletableFuture<Void>();
+        var unusedStop = stop.thenRun(() -> ended.complete(null));
+        SharedWatchStream.Subscription started =
+                client.cacheWatches()
+                        .newSubscription(
+                                Watch.prefixRequest(Keys.of(prefix), scan.revision() + 1),
+                                scan.history(),
+                                new SharedWatchStream.Listener() {
+                                    @Override
+                                    public void onConnected() {
+                                        worker.markWorking();
+                                    }
+
+                                    @Override
+                                    public void onEvents(
+                                            List<Event> events,
+                                            long revision,
+                                            ResponseHeader header) {
+                                        apply(events, revision, ended);
+                                    }
+                                });
+        watch = started;
+        var unused =
+                started.start()
+                        .whenComplete((never, failure) -> ended.completeExceptionally(failure));
+        return ended.whenComplete((done, failure) -> started.cancel());
+    }
+
+    /** Applies events, unless their source has ended and may have been replaced. */
+    private void apply(List<Event> events, long newRevision, CompletableFuture<Void> sourceEnded) {
+        CompletableFuture<Void> change;
+        long size;
+        synchronized (this) {
+            if (sourceEnded.isDone()) return;
+            KeyTree keys = state.keys;
+            List<Change> changes = new ArrayList<>();
             for (Event event : events) {
                 ByteString key = event.getKv().getKey();
                 KeyValue current = event.getType() == Event.EventType.PUT ? event.getKv() : null;
-                KeyValue previous = current == null ? keys.remove(key) : keys.put(key, current);
+                KeyValue previous = keys.get(key);
+                keys = current == null ? keys.without(key) : keys.with(current);
                 bytes += sizeOf(current) - sizeOf(previous);
-                var change =
-                        new Change(Optional.ofNullable(previous), Optional.ofNullable(current));
-                listeners.forEach(listener -> listener.add(change));
+                changes.add(
+                        new Change(Optional.ofNullable(previous), Optional.ofNullable(current)));
             }
-            revision = newRevision;
-            advanced.signalAll();
-            checkSize(bytes);
-        } finally {
-            lock.unlock();
+            // First, because a listener may read the cache.
+            state = new Snapshot(newRevision, keys);
+            listeners.forEach(listener -> changes.forEach(listener::add));
+            change = advanced;
+            advanced = new CompletableFuture<>();
+            size = bytes;
         }
+        change.complete(null);
+        checkSize(size);
     }
 
     private long checkSize(long size) {
@@ -340,12 +295,9 @@ public final class PrefixCache implements AutoCloseable {
     @Override
     public void close() {
         var unused = worker.stop();
-        lock.lock();
-        try {
+        synchronized (this) {
             listeners.forEach(ChangeQueue::clear);
             listeners.clear();
-        } finally {
-            lock.unlock();
         }
     }
 }

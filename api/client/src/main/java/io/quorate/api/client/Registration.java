@@ -1,21 +1,30 @@
 package io.quorate.api.client;
 
-import io.quorate.api.client.rpc.Backoff;
 import io.quorate.api.client.rpc.RetryPolicy;
+import io.quorate.api.client.rpc.RetryingUnaryCall;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.PutRequest;
-import io.quorate.api.proto.ResponseHeader;
-import io.quorate.api.proto.mvcc.Event;
+import io.quorate.api.proto.TxnRequest;
+import io.quorate.api.proto.TxnResponse;
+import io.quorate.api.proto.mvcc.KeyValue;
 
 import org.jspecify.annotations.Nullable;
 
 import java.time.Duration;
-import java.util.concurrent.locks.LockSupport;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * A key that exists while this process lives. If its lease is lost in an outage or a pause, or if
  * another client deletes the key, it is written again. After a crash, it disappears within the TTL.
  * Thread-safe.
+ *
+ * <p>A put without a lease changes the value, but does not make the key permanent. A put through
+ * the registration's own client gets the lease at once. After a put through another client, the
+ * registration attaches the key to its lease again within about a second.
  *
  * <p>A registration is not exclusive. If two processes register one key, the later value stays
  * until its owner ends, and the other process then writes its own again.
@@ -39,32 +48,122 @@ public final class Registration implements AutoCloseable {
     }
 
     /** The session is not shared, so that revoking it also defeats a put that arrives late. */
-    private void register() {
-        try (var session = new Session(client, ttl)) {
-            Runnable leaveSession = session.whenEnded(reason -> worker.restart());
-            try {
-                keepPresent(session);
-            } finally {
-                leaveSession.run();
-                owner = null;
-            }
-        }
+    private CompletableFuture<Void> register(CompletableFuture<Void> stop) {
+        return CompletableFuture.supplyAsync(
+                        () -> {
+                            if (stop.isDone()) throw new CancellationException();
+                            return new Session(client, ttl);
+                        },
+                        client.loaders())
+                .thenCompose(session -> new Presence(session).keepUntil(stop));
     }
 
-    private void keepPresent(Session session) {
-        PutRequest request = put.toBuilder().setLease(session.leaseId()).build();
-        Backoff backoff = client.rpc().newBackoff();
-        while (true) {
-            var call = client.rpc().newCall(KVGrpc.getPutMethod(), request, RetryPolicy.PERSISTENT);
-            ResponseHeader header = call.execute().getHeader();
-            session.observe(put.getKey(), header);
-            owner = session;
-            worker.markWorking();
-            client.lockQueue()
-                    .awaitEvent(put.getKey(), Event.EventType.DELETE, header.getRevision());
+    /** Keeps the key present under one session. Its steps run one after the other. */
+    private final class Presence {
+        private final Session session;
+        private final CompletableFuture<Void> ended = new CompletableFuture<>();
+
+        /** Ends the current step. */
+        private volatile Runnable canceller = () -> {};
+
+        Presence(Session session) {
+            this.session = session;
+        }
+
+        CompletableFuture<Void> keepUntil(CompletableFuture<Void> stop) {
+            var unused = stop.thenRun(() -> ended.complete(null));
+            session.whenEnded(reason -> ended.complete(null));
+            client.registeredKeys().add(put.getKey(), session);
+            write();
+            return ended.handle((done, failure) -> end(stop.isDone()))
+                    .thenCompose(cleanUp -> Futures.atMost(cleanUp, ttl, client.rpc()))
+                    .thenCompose(cleanedUp -> ended);
+        }
+
+        private void write() {
             owner = null;
-            // Another client may delete the key each time that it appears.
-            LockSupport.parkNanos(backoff.nextDelayNanos(System.nanoTime()));
+            send(
+                    TxnRequest.newBuilder()
+                            .addSuccess(Txn.write(put.toBuilder().setLease(session.leaseId()))),
+                    response -> {
+                        session.observe(put.getKey(), response.getHeader());
+                        owner = session;
+                        worker.markWorking();
+                        awaitChange(response.getHeader().getRevision());
+                    });
+        }
+
+        private void awaitChange(long modRevision) {
+            KeyMonitor.Check check = client.keyMonitor().newCheck(put.getKey(), modRevision);
+            step(check::cancel, check::start, this::onChange);
+        }
+
+        private void onChange(Optional<KeyValue> found) {
+            if (found.isEmpty()) {
+                write();
+                return;
+            }
+            long modRevision = found.get().getModRevision();
+            if (found.get().getLease() != 0) {
+                awaitChange(modRevision);
+                return;
+            }
+            var attach = PutRequest.newBuilder().setKey(put.getKey()).setIgnoreValue(true);
+            send(
+                    TxnRequest.newBuilder()
+                            .addCompare(Txn.modifiedAt(put.getKey(), modRevision))
+                            .addSuccess(Txn.write(attach.setLease(session.leaseId()))),
+                    response -> awaitChange(modRevision));
+        }
+
+        private void send(TxnRequest.Builder txn, Consumer<TxnResponse> next) {
+            var call = newCall(txn);
+            step(call::abandon, call::start, next);
+        }
+
+        private <T> void step(
+                Runnable cancel, Supplier<CompletableFuture<T>> start, Consumer<T> next) {
+            canceller = cancel;
+            if (ended.isDone()) return;
+            var unused =
+                    start.get()
+                            .thenAccept(next)
+                            .whenComplete((done, failure) -> {
+                                if (failure != null) ended.completeExceptionally(failure);
+                            });
+        }
+
+        private CompletableFuture<?> end(boolean isFinal) {
+            canceller.run();
+            client.registeredKeys().remove(put.getKey(), session);
+            boolean wasWritten = owner != null;
+            owner = null;
+            CompletableFuture<?> revoked = session.startClose();
+            return isFinal && wasWritten
+                    ? revoked.thenCompose(done -> deleteIfDetached())
+                    : revoked;
+        }
+
+        /** Another client may have put the key since the last check. */
+        private CompletableFuture<TxnResponse> deleteIfDetached() {
+            return newCall(TxnRequest.newBuilder().addSuccess(Txn.read(put.getKey())))
+                    .start()
+                    .thenCompose(read ->
+                            Txn.keyIn(read, 0)
+                                    .filter(kv -> kv.getLease() == 0)
+                                    .map(kv ->
+                                            TxnRequest.newBuilder()
+                                                    .addCompare(
+                                                            Txn.modifiedAt(
+                                                                    kv.getKey(),
+                                                                    kv.getModRevision()))
+                                                    .addSuccess(Txn.deletion(kv.getKey())))
+                                    .map(deletion -> newCall(deletion).start())
+                                    .orElseGet(() -> CompletableFuture.completedFuture(read)));
+        }
+
+        private RetryingUnaryCall<TxnRequest, TxnResponse> newCall(TxnRequest.Builder txn) {
+            return client.rpc().newCall(KVGrpc.getTxnMethod(), txn.build(), RetryPolicy.PERSISTENT);
         }
     }
 

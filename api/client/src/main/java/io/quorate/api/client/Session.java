@@ -46,7 +46,9 @@ public final class Session implements AutoCloseable {
         this.client = client;
         this.ttl = Duration.ofSeconds(grant.getTTL());
         history.observe(grant.getHeader());
-        this.keepAlive = client.leases().keepAlive(grant.getID(), this::checkHistory);
+        this.keepAlive =
+                client.leaseRenewer()
+                        .register(grant.getID(), this::checkHistory, client.rpc().tasks(true));
         var unused = keepAlive.completion().whenComplete((result, failure) -> end(failure));
         var alsoUnused =
                 ended.thenAccept(reason -> {
@@ -57,13 +59,13 @@ public final class Session implements AutoCloseable {
 
     /** A restored cluster still has the lease, but may have lost or revived its keys. */
     private void checkHistory(LeaseKeepAliveResponse renewal) {
-        try {
-            history.verify(renewal.getHeader(), client, knownKey);
-        } catch (HistoryChangedException e) {
-            end(e);
-        } catch (RequestFailedException e) {
-            // The next renewal repeats the check.
-        }
+        var unused =
+                history.verify(renewal.getHeader(), client.rpc(), knownKey)
+                        .exceptionally(failure -> {
+                            // After any other failure, the next renewal repeats the check.
+                            if (Failures.of(failure) instanceof HistoryChangedException e) end(e);
+                            return null;
+                        });
     }
 
     /** Records the response to a write of one of this session's keys. */
@@ -119,6 +121,10 @@ public final class Session implements AutoCloseable {
         return Math.max(1, history.highestRevision());
     }
 
+    LockQueue.Id queueId(String name, ByteString value) {
+        return new LockQueue.Id(Keys.of(name), leaseId(), value, this);
+    }
+
     Duration ttl() {
         return ttl;
     }
@@ -136,9 +142,8 @@ public final class Session implements AutoCloseable {
 
     /** Returns why a session that is not alive has ended. */
     StatusRuntimeException endReason() {
-        if (!ended.isDone()) {
+        if (!ended.isDone())
             end(keepAlive.completion().handle((result, failure) -> failure).join());
-        }
         return Failures.of(
                 ended.join()
                         .orElseGet(() ->
@@ -158,8 +163,13 @@ public final class Session implements AutoCloseable {
      */
     @Override
     public void close() {
-        if (isAlive() && end(null)) {
-            Futures.awaitUninterruptibly(client.leases().startRevoke(leaseId()), ttl);
-        }
+        Futures.awaitUninterruptibly(startClose(), ttl);
+    }
+
+    /** Like {@link #close}, but returns a future for the revocation. */
+    CompletableFuture<?> startClose() {
+        return isAlive() && end(null)
+                ? client.leases().startRevoke(leaseId())
+                : CompletableFuture.completedFuture(null);
     }
 }

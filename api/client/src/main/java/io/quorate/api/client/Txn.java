@@ -11,6 +11,8 @@ import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.TxnResponse;
 import io.quorate.api.proto.mvcc.KeyValue;
 
+import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 
 /**
@@ -58,10 +60,7 @@ public final class Txn {
 
     /** Requires that a key has been neither written nor deleted since it was read. */
     public Txn ifUnchanged(KeyValue read) {
-        return when(
-                compare(read.getKey(), Compare.CompareTarget.MOD)
-                        .setModRevision(read.getModRevision())
-                        .build());
+        return when(modifiedAt(read.getKey(), read.getModRevision()));
     }
 
     /** Requires any condition of etcd's API. */
@@ -90,21 +89,17 @@ public final class Txn {
     }
 
     Txn put(PutRequest.Builder put) {
-        return then(RequestOp.newBuilder().setRequestPut(put).build());
+        return then(write(put));
     }
 
     /** Deletes a key, if it exists. */
     public Txn delete(String key) {
-        var delete = DeleteRangeRequest.newBuilder().setKey(Keys.of(key));
-        return then(RequestOp.newBuilder().setRequestDeleteRange(delete).build());
+        return then(deletion(Keys.of(key)));
     }
 
     /** Reads a key. The response has one result for each applied operation, in their order. */
     public Txn get(String key) {
-        return then(
-                RequestOp.newBuilder()
-                        .setRequestRange(RangeRequest.newBuilder().setKey(Keys.of(key)))
-                        .build());
+        return then(read(Keys.of(key)));
     }
 
     /** Adds any operation of etcd's API. */
@@ -133,6 +128,31 @@ public final class Txn {
 
     static Compare createdAt(ByteString key, long revision) {
         return compare(key, Compare.CompareTarget.CREATE).setCreateRevision(revision).build();
+    }
+
+    static Compare modifiedAt(ByteString key, long revision) {
+        return compare(key, Compare.CompareTarget.MOD).setModRevision(revision).build();
+    }
+
+    static RequestOp read(ByteString key) {
+        return RequestOp.newBuilder()
+                .setRequestRange(RangeRequest.newBuilder().setKey(key))
+                .build();
+    }
+
+    static RequestOp write(PutRequest.Builder put) {
+        return RequestOp.newBuilder().setRequestPut(put).build();
+    }
+
+    static RequestOp deletion(ByteString key) {
+        var delete = DeleteRangeRequest.newBuilder().setKey(key);
+        return RequestOp.newBuilder().setRequestDeleteRange(delete).build();
+    }
+
+    /** Returns the result of the {@link #read} at an index of the applied operations. */
+    static Optional<KeyValue> keyIn(TxnResponse response, int index) {
+        List<KeyValue> found = response.getResponses(index).getResponseRange().getKvsList();
+        return found.isEmpty() ? Optional.empty() : Optional.of(found.getFirst());
     }
 
     /** Starts a test for equality. */

@@ -18,7 +18,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.LongConsumer;
 
 /**
  * A watch on a key range. If its member fails, freezes or loses the leader, the watch resumes on
@@ -38,9 +37,9 @@ public final class Watch implements AutoCloseable {
     private static final long ALL_WATCHES = -1;
 
     /** Keeps the revision of an idle watch ahead of compactions, so that it can still resume. */
-    private static final Duration PROGRESS_PERIOD = Duration.ofSeconds(5);
+    static final Duration PROGRESS_PERIOD = Duration.ofSeconds(5);
 
-    private static final WatchRequest PROGRESS_REQUEST =
+    static final WatchRequest PROGRESS_REQUEST =
             WatchRequest.newBuilder()
                     .setProgressRequest(WatchProgressRequest.getDefaultInstance())
                     .build();
@@ -57,7 +56,7 @@ public final class Watch implements AutoCloseable {
     private final WatchCreateRequest request;
     private final AtomicBoolean progressRequested = new AtomicBoolean();
     private final History history;
-    private final LongConsumer connectionListener;
+
     private final StreamOpener<WatchRequest, WatchResponse> opener;
     private volatile BidiStream<WatchRequest, WatchResponse> stream;
 
@@ -72,24 +71,12 @@ public final class Watch implements AutoCloseable {
      * @param policy applies until then; afterwards, the watch is always persistent
      */
     Watch(Client client, WatchCreateRequest request, RetryPolicy policy) {
-        this(client, request, policy, new History(), revision -> {});
+        this(client, request, policy, new History());
     }
 
-    /**
-     * Opens a watch that continues an earlier read.
-     *
-     * @param connectionListener receives the member's revision each time that the watch is created,
-     *     and 0 each time that it is disconnected or cannot be created. It may end the watch by
-     *     throwing
-     */
-    Watch(
-            Client client,
-            WatchCreateRequest request,
-            RetryPolicy policy,
-            History history,
-            LongConsumer connectionListener) {
+    /** Opens a watch that continues an earlier read. */
+    Watch(Client client, WatchCreateRequest request, RetryPolicy policy, History history) {
         this.history = history;
-        this.connectionListener = connectionListener;
         this.client = client;
         this.request = request.toBuilder().clearWatchId().build();
         this.opener = new StreamOpener<>(client.rpc(), WatchGrpc.getWatchMethod(), true, null);
@@ -148,7 +135,6 @@ public final class Watch implements AutoCloseable {
             try {
                 return receive(stream);
             } catch (StatusRuntimeException e) {
-                connectionListener.accept(0);
                 opener.backOff(e, RetryPolicy.PERSISTENT);
                 partialResponse = Optional.empty();
                 stream = create(RetryPolicy.PERSISTENT);
@@ -165,15 +151,23 @@ public final class Watch implements AutoCloseable {
                                                 "the server ended the watch")));
         if (client.rpc().failsOver()) history.observe(response.getHeader());
         if (!response.getCanceled()) return response;
-        if (response.getCompactRevision() > 0) throw new CompactedException(response);
+        RequestFailedException failure = failureOf(response);
+        if (failure instanceof CompactedException) throw failure;
+        if (!isRetryable(failure.getStatus())) throw new WatchCanceledException(response);
+        source.reportFailure(failure.getStatus());
+        throw failure;
+    }
+
+    /** Returns the reason for which a response cancels or rejects its watch. */
+    static RequestFailedException failureOf(WatchResponse response) {
+        if (response.getCompactRevision() > 0) return new CompactedException(response);
         for (String reason : RETRYABLE_REASONS) {
-            Status status = Status.FAILED_PRECONDITION.withDescription(reason);
-            if (response.getCancelReason().endsWith(reason) && isRetryable(status)) {
-                source.reportFailure(status);
-                throw new RequestFailedException(status);
+            if (response.getCancelReason().endsWith(reason)) {
+                return new RequestFailedException(
+                        Status.FAILED_PRECONDITION.withDescription(reason));
             }
         }
-        throw new WatchCanceledException(response);
+        return new WatchCanceledException(response);
     }
 
     /** Like etcd's, Quorate's tools report an overloaded member. */
@@ -190,16 +184,15 @@ public final class Watch implements AutoCloseable {
                 var opened = opener.open();
                 opened.send(WatchRequest.newBuilder().setCreateRequest(create).build());
                 ResponseHeader header = receive(opened).getHeader();
-                if (client.rpc().failsOver()) history.verify(header, client, request.getKey());
+                if (client.rpc().failsOver())
+                    Futures.await(history.verify(header, client.rpc(), request.getKey()));
                 if (nextRevision == 0) nextRevision = header.getRevision() + 1;
-                connectionListener.accept(Math.max(1, header.getRevision()));
                 if (client.rpc().failsOver()) {
                     opened.whileIdle(PROGRESS_PERIOD, () -> opened.send(PROGRESS_REQUEST));
                 }
                 return opened;
             } catch (StatusRuntimeException e) {
                 opener.backOff(e, policy);
-                connectionListener.accept(0);
             }
         }
     }

@@ -13,11 +13,21 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The thread of a recipe. It runs a step again and again, with backoff, until the recipe or the
- * client is closed. No failure ends it, because even a missing permission can be granted later.
- * Thread-safe.
+ * Runs the rounds of a recipe, one after the other and with backoff, until the recipe or the client
+ * is closed. No failure ends it, because even a missing permission can be granted later. It has no
+ * thread of its own. Thread-safe.
  */
 final class Worker {
+    /** One attempt to make a recipe work, which lasts for as long as it does. */
+    interface Round {
+        /**
+         * Starts the round, and returns a future for its end. Must not block.
+         *
+         * @param stop completes if the round must end promptly
+         */
+        CompletableFuture<?> start(CompletableFuture<Void> stop);
+    }
+
     private static final System.Logger LOG = System.getLogger("io.quorate.api.client");
 
     /** The delay after a failure that will probably need an operator. */
@@ -25,28 +35,29 @@ final class Worker {
 
     private final Client client;
     private final String description;
-    private final Thread thread;
+    private final Round round;
 
     /** Completes when the recipe first works, or fails with its first lasting failure. */
     private final CompletableFuture<Void> started = new CompletableFuture<>();
 
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
+
+    /** Ends the current round or pause. */
+    private volatile CompletableFuture<Void> signal = new CompletableFuture<>();
+
     private volatile @Nullable StatusRuntimeException lastingFailure;
     private volatile boolean stopped;
 
-    /**
-     * Creates a worker that has not started.
-     *
-     * @param step blocks while the recipe works, and ends promptly after an interrupt
-     */
-    Worker(Client client, String description, Runnable step) {
+    // Used between the rounds.
+    private final Backoff backoff;
+    private String lastMessage = "";
+
+    /** Creates a worker that has not started. */
+    Worker(Client client, String description, Round round) {
         this.client = client;
         this.description = description;
-        this.thread =
-                Thread.ofPlatform()
-                        .daemon()
-                        .name("quorate " + description)
-                        .unstarted(() -> run(step));
+        this.round = round;
+        this.backoff = client.rpc().newBackoff();
     }
 
     /** Returns whether a failure is a normal part of an outage, a compaction or a restore. */
@@ -61,12 +72,12 @@ final class Worker {
     }
 
     /**
-     * Starts the thread, and waits until the recipe works. During an outage, it returns after the
-     * connect timeout. After a lasting failure or an interrupt, it stops the worker and throws.
+     * Starts the first round, and waits until the recipe works. During an outage, it returns after
+     * the connect timeout. After a lasting failure or an interrupt, it stops the worker and throws.
      */
     void start() {
         client.addWorker(this);
-        thread.start();
+        startRound();
         try {
             Deadline deadline = Futures.deadlineAfter(client.config().connectTimeout());
             // From now on, failures are logged instead of thrown.
@@ -78,7 +89,7 @@ final class Worker {
         }
     }
 
-    /** Called by the step once the recipe works. */
+    /** Called by the round once the recipe works. */
     void markWorking() {
         lastingFailure = null;
         started.complete(null);
@@ -86,63 +97,64 @@ final class Worker {
 
     /** Returns why the recipe is not working and may never work again, if that is so. */
     Optional<StatusRuntimeException> lastingFailure() {
-        if (!stopped && !client.isClosed()) return Optional.ofNullable(lastingFailure);
+        if (!mustEnd()) return Optional.ofNullable(lastingFailure);
         return Optional.of(
                 new RequestFailedException(
                         Status.CANCELLED.withDescription(
                                 description + ", or its client, is closed")));
     }
 
-    private void run(Runnable step) {
-        Backoff backoff = client.rpc().newBackoff();
-        String lastMessage = "";
-        long delayNanos = 0;
-        while (pause(delayNanos)) {
-            try {
-                step.run();
-            } catch (RuntimeException | Error e) {
-                if (stopped || client.isClosed() || Thread.interrupted()) continue;
-                StatusRuntimeException failure = Failures.of(e);
-                lastingFailure = isTransient(client, failure) ? null : failure;
-                if (lastingFailure != null) started.completeExceptionally(failure);
-                String message =
-                        description + " has failed, and will start again: " + failure.getMessage();
-                if (!message.equals(lastMessage) && !started.isCompletedExceptionally()) {
-                    LOG.log(System.Logger.Level.WARNING, message);
-                }
-                lastMessage = message;
-            } finally {
-                delayNanos =
-                        lastingFailure == null
-                                ? backoff.nextDelayNanos(System.nanoTime())
-                                : LASTING_FAILURE_DELAY.toNanos();
-            }
-        }
-        started.completeExceptionally(lastingFailure().orElseThrow());
-        client.removeWorker(this);
-        ended.complete(null);
+    private boolean mustEnd() {
+        return stopped || client.isClosed();
     }
 
-    /** Returns false if the worker must end. */
-    private boolean pause(long nanos) {
-        try {
-            // Also clears an interrupt that was meant for the previous step.
-            if (!stopped && !client.isClosed()) Thread.sleep(Duration.ofNanos(nanos));
-        } catch (InterruptedException e) {
-            // Either that, or the worker was stopped.
-        }
-        return !stopped && !client.isClosed();
+    private CompletableFuture<Void> newSignal() {
+        var next = new CompletableFuture<Void>();
+        signal = next;
+        if (mustEnd()) next.complete(null);
+        return next;
     }
 
-    /** Ends the current step, so that the next one starts. */
-    void restart() {
-        thread.interrupt();
+    private void startRound() {
+        CompletableFuture<Void> stop = newSignal();
+        if (stop.isDone()) {
+            started.completeExceptionally(lastingFailure().orElseThrow());
+            client.removeWorker(this);
+            ended.complete(null);
+            return;
+        }
+        var unused =
+                CompletableFuture.completedFuture(stop)
+                        .thenCompose(round::start)
+                        .whenCompleteAsync(
+                                (result, failure) -> pause(failure), client.rpc().tasks(false));
+    }
+
+    private void pause(@Nullable Throwable failure) {
+        if (failure != null && !mustEnd()) report(Failures.of(failure));
+        long delayNanos =
+                lastingFailure == null
+                        ? backoff.nextDelayNanos(System.nanoTime())
+                        : LASTING_FAILURE_DELAY.toNanos();
+        CompletableFuture<Void> pause = newSignal();
+        var unusedTimer = client.rpc().schedule(() -> pause.complete(null), delayNanos);
+        var unused = pause.thenRunAsync(this::startRound, client.rpc().tasks(false));
+    }
+
+    private void report(StatusRuntimeException failure) {
+        lastingFailure = isTransient(client, failure) ? null : failure;
+        if (lastingFailure != null) started.completeExceptionally(failure);
+        String message = description + " has failed, and will start again: " + failure.getMessage();
+        if (!message.equals(lastMessage) && !started.isCompletedExceptionally()) {
+            LOG.log(System.Logger.Level.WARNING, message);
+        }
+        lastMessage = message;
     }
 
     /** Starts to end the worker, and returns a future for its end. Idempotent. */
     CompletableFuture<Void> stop() {
         stopped = true;
-        thread.interrupt();
+        signal.complete(null);
         return ended;
     }
 }

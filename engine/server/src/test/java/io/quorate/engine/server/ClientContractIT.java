@@ -10,6 +10,7 @@ import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.contract.ClientContract;
 import io.quorate.api.client.contract.CoordinationContract;
 import io.quorate.api.client.contract.KeyValueContract;
+import io.quorate.api.client.contract.LoadContract;
 import io.quorate.api.client.contract.TestServer;
 import io.quorate.api.client.internal.Clients;
 import io.quorate.api.client.rpc.RpcClient;
@@ -51,6 +52,22 @@ final class ClientContractIT {
     @Tag("ci")
     final class InProcessKeyValues extends KeyValueContract {
         InProcessKeyValues() throws IOException {
+            super(new Member(true));
+        }
+    }
+
+    @Nested
+    @Tag("ci")
+    final class SocketLoad extends LoadContract {
+        SocketLoad() throws IOException {
+            super(new Member(false));
+        }
+    }
+
+    @Nested
+    @Tag("ci")
+    final class InProcessLoad extends LoadContract {
+        InProcessLoad() throws IOException {
             super(new Member(true));
         }
     }

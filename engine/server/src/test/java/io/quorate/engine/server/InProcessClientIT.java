@@ -1,6 +1,5 @@
 package io.quorate.engine.server;
 
-import static io.quorate.engine.node.settings.PolicySettings.AUDIT_LOG;
 import static io.quorate.engine.node.settings.SecuritySettings.ROOT_PASSWORD_FILE;
 import static io.quorate.engine.server.JavaClientIT.assertFails;
 import static io.quorate.engine.server.JavaClientIT.serializable;
@@ -25,16 +24,11 @@ import io.quorate.api.client.Watch;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.internal.Clients;
 import io.quorate.api.client.rpc.RpcClient;
-import io.quorate.api.proto.AuthGrpc;
-import io.quorate.api.proto.AuthUserAddRequest;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.WatchCreateRequest;
-import io.quorate.api.proto.WatchGrpc;
-import io.quorate.api.proto.WatchRequest;
-import io.quorate.api.proto.WatchResponse;
 import io.quorate.api.proto.lock.LockGrpc;
 import io.quorate.api.proto.lock.LockRequest;
 import io.quorate.engine.server.config.ServerConfig;
@@ -234,22 +228,16 @@ final class InProcessClientIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "tenant/"})
-    void lockWaitsWithoutAStreamAndLeavesNoWatcher(String namespace) throws Exception {
+    void waitersShareOneWatcherAndLeaveNone(String namespace) throws Exception {
         start("memory");
-        var rpc =
-                new RpcClient(
-                        ClientConfig.builder().namespace(namespace).build(), server.channel());
-        Client client = Clients.over(rpc);
-        resources.add(client);
-        var holder = client.lock("lock");
+        var config = ClientConfig.builder().namespace(namespace).build();
+        Client client = connect(config);
+        var holder = connect(config).lock("lock");
         var interrupted = new FutureTask<>(() -> client.lock("lock"));
         Thread interruptedThread = Thread.ofPlatform().start(interrupted);
         var waiter = new FutureTask<>(() -> client.lock("lock"));
         Thread.ofPlatform().start(waiter);
-        // Each waiter watches its predecessor, and all three watch their own keys.
-        Wait.until(() -> server.node().watches().watcherCount() == 5);
-        // The only stream renews the lease.
-        assertTrue(RpcClient.await(rpc.connect(null)).activeCallCount() <= 1);
+        Wait.until(() -> server.node().watches().watcherCount() == 1);
 
         interruptedThread.interrupt();
         assertThrows(ExecutionException.class, interrupted::get);
@@ -275,46 +263,6 @@ final class InProcessClientIT {
             default -> server.node().fail(new IllegalStateException("an injected failure"));
         }
         assertThrows(ExecutionException.class, waiter::get);
-    }
-
-    @Test
-    void directWatchIsAuthorizedAndAuditedLikeAStream() throws Exception {
-        Path password = Files.writeString(directory.resolve("root"), "secret");
-        Path audit = directory.resolve("audit.log");
-        start(config("memory").with(ROOT_PASSWORD_FILE, password).with(AUDIT_LOG, audit));
-        Client root = connect(ClientConfig.builder().credentials("root", "secret").build());
-        root.call(
-                AuthGrpc.getUserAddMethod(),
-                AuthUserAddRequest.newBuilder().setName("guest").setPassword("secret").build());
-        root.kv().put("private", "v");
-        var rpc =
-                new RpcClient(
-                        ClientConfig.builder().credentials("guest", "secret").build(),
-                        server.channel());
-        Client guest = Clients.over(rpc);
-        resources.add(guest);
-        var create =
-                WatchCreateRequest.newBuilder()
-                        .setKey(Keys.of("private"))
-                        .setStartRevision(1)
-                        .build();
-
-        assertFails("permission denied", () -> guest.watch(create));
-        WatchResponse response =
-                rpc.tryAwaitDirectly(
-                                WatchGrpc.getWatchMethod(),
-                                WatchRequest.newBuilder().setCreateRequest(create).build(),
-                                _ -> true)
-                        .orElseThrow();
-
-        assertTrue(response.getCancelReason().endsWith("permission denied"), response::toString);
-        server.close();
-        List<String> records = Files.readAllLines(audit);
-        String denied = ".*guest.*Watch.*private.*PERMISSION_DENIED.*";
-        assertEquals(
-                2,
-                records.stream().filter(line -> line.matches(denied)).count(),
-                records::toString);
     }
 
     @Test

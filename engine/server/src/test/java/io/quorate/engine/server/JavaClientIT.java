@@ -1,6 +1,7 @@
 package io.quorate.engine.server;
 
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.MAX_CONCURRENT_STREAMS;
 import static io.quorate.engine.node.settings.PluginSettings.ADMISSION_PLUGIN;
 import static io.quorate.engine.node.settings.PluginSettings.PLUGINS_DIR;
 import static io.quorate.engine.node.settings.PolicySettings.AUDIT_LOG;
@@ -34,6 +35,8 @@ import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RequestOp;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.WatchCreateRequest;
+import io.quorate.api.proto.WatchGrpc;
+import io.quorate.api.proto.WatchRequest;
 import io.quorate.api.proto.lock.LockGrpc;
 import io.quorate.api.proto.lock.LockRequest;
 import io.quorate.api.proto.mvcc.Event;
@@ -291,8 +294,10 @@ final class JavaClientIT {
     @Test
     void waiterGetsTheLockWhileTheMemberRefusesWatches() throws Exception {
         try (EtcdServer server = start();
-                Client client = connect(server)) {
-            var holder = client.lock("lock");
+                Client client = connect(server);
+                Client rival = connect(server)) {
+            var holder = rival.lock("lock");
+            client.lock("warm-up").close();
             var connections = server.node().api().memory().connections();
             long bytes = connections.capacityBytes();
             connections.forceAcquire(bytes);
@@ -304,6 +309,50 @@ final class JavaClientIT {
 
             waiter.get().close();
             connections.release(bytes);
+        }
+    }
+
+    @Test
+    void streamsOfTheApplicationDelayNoRenewalAndNoRelease() throws Exception {
+        try (EtcdServer server = start(config().with(MAX_CONCURRENT_STREAMS, "4"));
+                Client client = connect(server);
+                Client rival = connect(server)) {
+            var lock = client.lock("lock");
+            long lease = client.leases().grant(600).getID();
+            for (int i = 0; i < 4; i++) client.watch("k");
+
+            client.leases().keepAlive(lease).close();
+            lock.close();
+
+            assertEquals(List.of(), rival.kv().prefix("lock/"));
+        }
+    }
+
+    @Test
+    void releasesAreNotRateLimited() throws Exception {
+        try (EtcdServer server = start(config().with(LIMITS, "all bytes=1"));
+                Client client = connect(server)) {
+            var key = client.locks().lock(Keys.of("lock"), client.leases().grant(600).getID());
+            assertFails("too many requests", () -> client.kv().get("k"));
+
+            long revision = client.locks().unlock(key.getKey()).getHeader().getRevision();
+
+            assertEquals(key.getHeader().getRevision() + 1, revision);
+        }
+    }
+
+    @Test
+    void cancelledCallsDoNotEndTheConnection() throws Exception {
+        try (EtcdServer server = start();
+                Client client = connect(server);
+                var bystander = client.open(WatchGrpc.getWatchMethod(), Duration.ZERO)) {
+            // A stream without a request has no response, so each close is an early reset.
+            for (int i = 0; i < 5_000; i++)
+                client.open(WatchGrpc.getWatchMethod(), Duration.ZERO).close();
+
+            var create = WatchCreateRequest.newBuilder().setKey(Keys.of("k"));
+            bystander.send(WatchRequest.newBuilder().setCreateRequest(create).build());
+            assertTrue(bystander.next().orElseThrow().getCreated());
         }
     }
 

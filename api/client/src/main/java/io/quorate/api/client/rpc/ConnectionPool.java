@@ -17,6 +17,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -319,11 +320,24 @@ final class ConnectionPool implements Connections {
     }
 
     @Override
-    public void avoid(GrpcClientConnection connection) {
+    public Optional<ClientEndpoint> endpointOf(GrpcClientConnection connection) {
+        lock.lock();
+        try {
+            return endpoints.stream()
+                    .filter(endpoint -> endpoint.connection == connection)
+                    .map(endpoint -> endpoint.address)
+                    .findFirst();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    @Override
+    public void avoid(ClientEndpoint address) {
         lock.lock();
         try {
             for (Endpoint endpoint : endpoints) {
-                if (endpoint.connection == connection) endpoint.suspect = true;
+                if (endpoint.address.equals(address)) endpoint.suspect = true;
             }
         } finally {
             lock.unlock();

@@ -1,9 +1,11 @@
 package io.quorate.api.client.rpc;
 
 import io.quorate.api.client.connection.ConnectionException;
+import io.quorate.api.client.endpoint.ClientEndpoint;
 import io.quorate.api.http.grpc.client.GrpcClientConnection;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** The connections of a client, over sockets or within the process. Thread-safe; never blocks. */
@@ -17,8 +19,11 @@ interface Connections extends AutoCloseable {
      */
     CompletableFuture<GrpcClientConnection> acquire();
 
-    /** Sends later RPCs elsewhere, because the member behind a connection may be bad. */
-    void avoid(GrpcClientConnection connection);
+    /** Returns the endpoint whose current connection this is, if there is one. */
+    Optional<ClientEndpoint> endpointOf(GrpcClientConnection connection);
+
+    /** Sends later RPCs elsewhere, because the member behind an endpoint may be bad. */
+    void avoid(ClientEndpoint address);
 
     /** Returns the failure of each endpoint whose latest connection attempt failed. */
     List<ConnectionException> latestFailures();

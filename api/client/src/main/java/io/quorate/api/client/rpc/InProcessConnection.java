@@ -3,6 +3,7 @@ package io.quorate.api.client.rpc;
 import io.grpc.Deadline;
 import io.grpc.Status;
 import io.quorate.api.client.connection.ConnectionException;
+import io.quorate.api.client.endpoint.ClientEndpoint;
 import io.quorate.api.http.grpc.client.GrpcClientConnection;
 import io.quorate.api.http.grpc.client.GrpcClientSettings;
 import io.quorate.api.http.grpc.server.InProcessChannel;
@@ -106,7 +107,12 @@ final class InProcessConnection implements Connections {
     }
 
     @Override
-    public void avoid(GrpcClientConnection connection) {
+    public Optional<ClientEndpoint> endpointOf(GrpcClientConnection connection) {
+        return Optional.empty();
+    }
+
+    @Override
+    public void avoid(ClientEndpoint address) {
         // There is no other member to use.
     }
 

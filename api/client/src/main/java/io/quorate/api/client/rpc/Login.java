@@ -1,6 +1,5 @@
 package io.quorate.api.client.rpc;
 
-import io.grpc.CallOptions;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.quorate.api.client.connection.ClientConfig;
@@ -64,10 +63,7 @@ final class Login {
                         .setName(credentials.user())
                         .setPassword(credentials.password())
                         .build();
-        var options =
-                CallOptions.DEFAULT
-                        .withExecutor(Runnable::run)
-                        .withDeadlineAfter(client.config().connectTimeout());
+        var options = client.streamOptions().withDeadlineAfter(client.config().connectTimeout());
         var headers = new Metadata();
         if (client.failsOver()) RpcClient.requireLeader(headers);
         RetryingUnaryCall.startAttempt(

@@ -81,6 +81,12 @@ public final class Methods {
                 : RetryPolicy.NON_IDEMPOTENT;
     }
 
+    /** Returns whether a member answers a unary method within its request timeout. */
+    static boolean isShort(MethodDescriptor<?, ?> method) {
+        String service = method.getServiceName();
+        return KVGrpc.SERVICE_NAME.equals(service) || LeaseGrpc.SERVICE_NAME.equals(service);
+    }
+
     /** Returns false for a request that a member answers from its own state. */
     public static boolean needsLeader(MethodDescriptor<?, ?> method, @Nullable Object request) {
         return switch (request) {

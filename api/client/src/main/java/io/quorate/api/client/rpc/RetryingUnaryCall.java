@@ -14,10 +14,12 @@ import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
@@ -25,9 +27,9 @@ import java.util.function.Consumer;
  * A unary RPC with retries:
  *
  * <pre>
- *   connect -> (log in) -> send -> response
- *      ^                     |
- *      +----- back off ------+  retryable; see {@link RpcClient#isRetryable}
+ *   permit -> connect -> (log in) -> send -> response
+ *      ^                               |
+ *      +---------- back off -----------+  retryable; see {@link RpcClient#isRetryable}
  * </pre>
  *
  * <p>The attempts run one after the other. The public methods are thread-safe.
@@ -57,7 +59,10 @@ public final class RetryingUnaryCall<ReqT, RespT> {
     private volatile boolean sent;
 
     private volatile boolean hasLostAttempt;
+    private volatile boolean mayBeAppliedLater;
     private volatile boolean abandoned;
+    private volatile boolean isUrgent;
+    private final AtomicBoolean hasPermit = new AtomicBoolean();
 
     /** Null before the first failure. */
     private @Nullable Backoff backoff;
@@ -87,7 +92,14 @@ public final class RetryingUnaryCall<ReqT, RespT> {
                     this.request = null;
                     Future<?> step = pendingStep;
                     if (step != null) step.cancel(false);
+                    releasePermit();
                 });
+    }
+
+    /** Sends this call in the urgent lane; see {@link RpcClient}. Must precede the start. */
+    public RetryingUnaryCall<ReqT, RespT> urgent() {
+        isUrgent = true;
+        return this;
     }
 
     /**
@@ -119,11 +131,19 @@ public final class RetryingUnaryCall<ReqT, RespT> {
     }
 
     /**
-     * Returns whether an attempt has ended without showing its outcome. A member may apply such an
-     * attempt at any later time, even after a retry. Final once the call has completed.
+     * Returns whether an attempt has ended without showing its outcome. Final once the call has
+     * completed.
      */
     public boolean hasLostAttempt() {
         return hasLostAttempt;
+    }
+
+    /**
+     * Returns whether a member may apply a lost attempt at any later time, even after a retry.
+     * Final once the call has completed.
+     */
+    public boolean mayBeAppliedLater() {
+        return mayBeAppliedLater;
     }
 
     /** Returns whether a call that has failed or was cancelled may have changed something. */
@@ -133,8 +153,26 @@ public final class RetryingUnaryCall<ReqT, RespT> {
 
     private void attempt() {
         if (result.isDone()) return;
+        if (!Methods.isShort(method)) {
+            connect();
+            return;
+        }
         continueWith(
-                client.connect(deadline),
+                client.limit(client.lane(isUrgent).acquirePermit(), deadline),
+                granted -> {
+                    hasPermit.set(true);
+                    if (result.isDone()) releasePermit();
+                    else connect();
+                });
+    }
+
+    private void releasePermit() {
+        if (hasPermit.getAndSet(false)) client.lane(isUrgent).releasePermit();
+    }
+
+    private void connect() {
+        continueWith(
+                client.connect(isUrgent, deadline),
                 connection ->
                         continueWith(
                                 client.headers(connection, needsLeader, deadline),
@@ -181,7 +219,15 @@ public final class RetryingUnaryCall<ReqT, RespT> {
         }
         headers.merge(extraMetadata);
         if (tryDirectly(connection, message, headers)) return;
-        ClientCall<ReqT, RespT> call = connection.newCall(method, options);
+        boolean mayWrite =
+                !client.failsOver()
+                        || (Thread.currentThread().equals(caller) && client.survivesInterrupts());
+        ClientCall<ReqT, RespT> call =
+                connection.newCall(
+                        method,
+                        mayWrite
+                                ? options
+                                : options.withOption(GrpcClientConnection.ASYNC_WRITES, true));
         startAttempt(
                 call,
                 headers,
@@ -228,7 +274,9 @@ public final class RetryingUnaryCall<ReqT, RespT> {
 
     private RespT readResponse(InputStream serialized) throws IOException {
         int size = serialized.available();
-        int limit = client.config().maxReceiveBytes();
+        int limit =
+                Objects.requireNonNullElse(
+                        options.getMaxInboundMessageSize(), client.config().maxReceiveBytes());
         if (Thread.currentThread().isInterrupted()) {
             throw Statuses.INTERRUPTED.asRuntimeException();
         }
@@ -245,6 +293,7 @@ public final class RetryingUnaryCall<ReqT, RespT> {
     private void onAttemptFailure(
             GrpcClientConnection connection, Metadata headers, Status status, Metadata trailers) {
         if (!Statuses.hadNoEffect(status)) hasLostAttempt = true;
+        if (!Statuses.isSettled(status)) mayBeAppliedLater = true;
         sent = false;
         client.onFailure(connection, headers, status);
         // A token that a proxy forwards cannot be renewed, and would be rejected again.
@@ -256,6 +305,7 @@ public final class RetryingUnaryCall<ReqT, RespT> {
     }
 
     private void retry(Status status, Metadata trailers) {
+        releasePermit();
         long now = System.nanoTime();
         if (backoff == null) {
             backoff = client.newBackoff();
@@ -281,7 +331,9 @@ public final class RetryingUnaryCall<ReqT, RespT> {
     private void schedule(Runnable task, long delayNanos) {
         var unused =
                 client.schedule(
-                        () -> runOrFail(() -> client.executor().execute(() -> runOrFail(task))),
+                        () ->
+                                runOrFail(() ->
+                                        client.tasks(isUrgent).execute(() -> runOrFail(task))),
                         delayNanos);
     }
 

@@ -17,7 +17,6 @@ import io.quorate.api.http.grpc.client.GrpcClientConnection;
 import io.quorate.api.http.grpc.client.GrpcClientSettings;
 import io.quorate.api.http.grpc.server.InProcessChannel;
 import io.quorate.api.http.grpc.server.InProcessServer;
-import io.quorate.api.http.grpc.server.LocalCall;
 
 import org.jspecify.annotations.Nullable;
 
@@ -40,7 +39,6 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 
 /**
  * Sends RPCs to the members of a cluster: it selects a connection, logs in, and decides which
@@ -48,6 +46,9 @@ import java.util.function.Predicate;
  *
  * <p>Its threads never run code of the application. They are platform threads, because an
  * application can starve virtual threads: it only has to keep their carriers busy or pinned.
+ *
+ * <p>An application's client has a second {@link Lane} for <em>urgent</em> calls: those that keep a
+ * lock, check it or release it. The application's load therefore cannot delay them.
  */
 public final class RpcClient implements AutoCloseable {
     /** Where Quorate's programs must behave like etcd's, and not like the Java client. */
@@ -67,6 +68,15 @@ public final class RpcClient implements AutoCloseable {
 
     /** The minimum of grpc-go. Servers close connections that ping much more often. */
     private static final Duration MIN_KEEP_ALIVE_INTERVAL = Duration.ofSeconds(10);
+
+    private static final int MAX_ORDINARY_CALLS = 512;
+    private static final int MAX_URGENT_CALLS = 128;
+
+    /** A member allows 2,000 in ten seconds. The calls in flight can still add theirs. */
+    private static final int MAX_EARLY_RESETS = 1_000;
+
+    private static final CallOptions INLINE_CALLBACKS =
+            CallOptions.DEFAULT.withExecutor(Runnable::run);
 
     private static final Set<ConnectionException.Reason> MISCONFIGURATIONS =
             EnumSet.of(
@@ -88,9 +98,12 @@ public final class RpcClient implements AutoCloseable {
     private final ScheduledThreadPoolExecutor timer =
             new ScheduledThreadPoolExecutor(
                     1, Thread.ofPlatform().daemon().name("quorate-client-timer").factory());
-    private final Connections connections;
+    private final Lane ordinary;
+    private final Lane urgent;
+    private final List<Lane> lanes;
     private final @Nullable Login login;
-    private volatile List<String> endpoints;
+    private volatile List<String> endpoints = List.of();
+    private volatile boolean hasUnixEndpoint;
     private volatile Consumer<List<ConnectionException>> failureListener = failures -> {};
 
     /**
@@ -124,22 +137,34 @@ public final class RpcClient implements AutoCloseable {
         this.profile = profile;
         this.namespace = new KeyPrefix(ByteString.copyFromUtf8(config.namespace()));
         this.channel = channel;
-        this.endpoints = config.endpoints();
+        rememberEndpoints(config.endpoints());
         this.executor = newThreadPool(Integer.MAX_VALUE, threads);
         timer.setRemoveOnCancelPolicy(true);
+        if (profile == Profile.APPLICATION) {
+            this.ordinary =
+                    new Lane(newConnections(), MAX_ORDINARY_CALLS, newThreadPool(1, threads));
+            this.urgent = new Lane(newConnections(), MAX_URGENT_CALLS, newThreadPool(1, threads));
+            this.lanes = List.of(ordinary, urgent);
+        } else {
+            this.ordinary = new Lane(newConnections(), Integer.MAX_VALUE, executor);
+            this.urgent = ordinary;
+            this.lanes = List.of(ordinary);
+        }
+        this.login = config.credentials().map(user -> new Login(this, user)).orElse(null);
+    }
+
+    private Connections newConnections() {
         GrpcClientSettings settings =
                 GrpcClientSettings.DEFAULTS.withMaxMessageBytes(
                         config.maxReceiveBytes(), config.maxSendBytes());
-        this.connections =
-                channel != null
-                        ? new InProcessConnection(channel, settings, executor, timer)
-                        : new ConnectionPool(
-                                config,
-                                withKeepAlive(settings, config),
-                                executor,
-                                timer,
-                                failures -> failureListener.accept(failures));
-        this.login = config.credentials().map(user -> new Login(this, user)).orElse(null);
+        return channel != null
+                ? new InProcessConnection(channel, settings, executor, timer)
+                : new ConnectionPool(
+                        config,
+                        withKeepAlive(settings, config),
+                        executor,
+                        timer,
+                        failures -> failureListener.accept(failures));
     }
 
     private static GrpcClientSettings withKeepAlive(
@@ -190,12 +215,16 @@ public final class RpcClient implements AutoCloseable {
 
     /** Replaces the endpoints, or throws and keeps the current ones. */
     public void setEndpoints(List<String> newEndpoints) {
-        if (!(connections instanceof ConnectionPool pool)) {
-            throw new IllegalStateException("the client is in-process");
-        }
+        if (channel != null) throw new IllegalStateException("the client is in-process");
         if (newEndpoints.isEmpty()) throw new IllegalArgumentException("no endpoints");
-        pool.replaceEndpoints(newEndpoints);
-        endpoints = List.copyOf(newEndpoints);
+        for (Lane lane : lanes)
+            ((ConnectionPool) lane.connections()).replaceEndpoints(newEndpoints);
+        rememberEndpoints(newEndpoints);
+    }
+
+    private void rememberEndpoints(List<String> current) {
+        endpoints = List.copyOf(current);
+        hasUnixEndpoint |= current.stream().anyMatch(url -> url.strip().startsWith("unix"));
     }
 
     /**
@@ -232,48 +261,20 @@ public final class RpcClient implements AutoCloseable {
     }
 
     /**
-     * Sends one request on a stream to the member in this process, without a connection, and blocks
-     * until a response arrives that the caller waits for. Makes a single attempt, which needs a
-     * leader. The responses must be small, because they have no flow control.
-     *
-     * @param isAwaited runs on a thread of the member, so it must not block
-     * @return empty if the attempt has failed, or if the caller has to open a stream instead
-     * @throws StatusRuntimeException CANCELLED after an interrupt
+     * Returns the options for a stream, whose listener runs on the connection's reader thread. In
+     * an application's client, sending then never writes to the socket.
      */
-    public <ReqT, RespT> Optional<RespT> tryAwaitDirectly(
-            MethodDescriptor<ReqT, RespT> method, ReqT request, Predicate<RespT> isAwaited) {
-        InProcessServer server = inProcessServer().orElse(null);
-        if (server == null) return Optional.empty();
-        Metadata headers;
-        try {
-            headers = await(headers(await(connect(null)), true, null));
-        } catch (StatusRuntimeException e) {
-            return Optional.empty();
-        }
-        MethodDescriptor<ReqT, RespT> translated = inNamespace(method);
-        var awaited = new CompletableFuture<Optional<RespT>>();
-        LocalCall.Responses responses =
-                serialized -> {
-                    RespT response = translated.parseResponse(serialized);
-                    if (isAwaited.test(response)) awaited.complete(Optional.of(response));
-                };
-        CompletableFuture<Status> outcome =
-                server.tryCall(
-                                translated,
-                                request,
-                                headers,
-                                false,
-                                config.maxSendBytes(),
-                                responses)
-                        .orElse(null);
-        if (outcome == null) return Optional.empty();
-        supervise(outcome, null);
-        var unused = outcome.thenRun(() -> awaited.complete(Optional.empty()));
-        try {
-            return await(awaited);
-        } finally {
-            outcome.complete(Status.CANCELLED);
-        }
+    public CallOptions streamOptions() {
+        return INLINE_CALLBACKS.withOption(GrpcClientConnection.ASYNC_WRITES, failsOver());
+    }
+
+    /** Returns whether an interrupt of the current thread cannot close a socket that it writes. */
+    boolean survivesInterrupts() {
+        return !Thread.currentThread().isVirtual() && !hasUnixEndpoint;
+    }
+
+    Lane lane(boolean isUrgent) {
+        return isUrgent ? urgent : ordinary;
     }
 
     /** Returns a method that applies the namespace of the configuration to its messages. */
@@ -294,7 +295,13 @@ public final class RpcClient implements AutoCloseable {
      * has failed. A caller that stops waiting must cancel it.
      */
     public CompletableFuture<GrpcClientConnection> connect(@Nullable Deadline deadline) {
-        return limit(connections.acquire(), deadline);
+        return connect(false, deadline);
+    }
+
+    /** Like {@link #connect(Deadline)}, in either lane. */
+    public CompletableFuture<GrpcClientConnection> connect(
+            boolean isUrgent, @Nullable Deadline deadline) {
+        return limit(lane(isUrgent).connections().acquire(), deadline);
     }
 
     /**
@@ -334,7 +341,7 @@ public final class RpcClient implements AutoCloseable {
                 : config.callTimeout();
     }
 
-    private <T> CompletableFuture<T> limit(CompletableFuture<T> step, @Nullable Deadline deadline) {
+    <T> CompletableFuture<T> limit(CompletableFuture<T> step, @Nullable Deadline deadline) {
         if (deadline == null || step.isDone()) return step;
         Future<?> timeout =
                 schedule(
@@ -347,7 +354,7 @@ public final class RpcClient implements AutoCloseable {
     /** Returns DEADLINE_EXCEEDED, with the latest failure to connect as its cause. */
     public Status timeoutStatus() {
         if (timer.isShutdown()) return Statuses.CLIENT_CLOSED;
-        List<ConnectionException> failures = connections.latestFailures();
+        List<ConnectionException> failures = ordinary.connections().latestFailures();
         return Statuses.DEADLINE_EXCEEDED.withCause(failures.isEmpty() ? null : failures.getLast());
     }
 
@@ -380,18 +387,29 @@ public final class RpcClient implements AutoCloseable {
     /** Learns from a failed attempt, so that the next one has a better member or a new token. */
     public void onFailure(GrpcClientConnection connection, Metadata headers, Status status) {
         boolean isLearner = failsOver() && Statuses.text(status).equals(Statuses.LEARNER);
-        if (status.getCode() == Status.Code.UNAVAILABLE || isLearner) avoid(connection);
+        if (status.getCode() == Status.Code.UNAVAILABLE
+                || isLearner
+                || Statuses.isFromProxy(status)) {
+            avoid(connection);
+        }
+        // The calls in flight continue, and later ones get a new connection.
+        if (connection.earlyResetCount() >= MAX_EARLY_RESETS && connection.isUsable()) {
+            connection.shutdown();
+        }
         if (login != null && isAuthRenewable(status)) login.discard(headers.get(TOKEN_KEY));
     }
 
     /** Sends later RPCs elsewhere, because the member behind a connection may be bad. */
     public void avoid(GrpcClientConnection connection) {
-        connections.avoid(connection);
+        ordinary.connections()
+                .endpointOf(connection)
+                .or(() -> urgent.connections().endpointOf(connection))
+                .ifPresent(address -> lanes.forEach(lane -> lane.connections().avoid(address)));
     }
 
     /** Returns whether another attempt can succeed, and is safe under the policy. */
     public boolean isRetryable(Status status, RetryPolicy policy) {
-        if (connections.isClosed()) return false;
+        if (isClosed()) return false;
         if (isAuthRenewable(status)) return true;
         if (policy != RetryPolicy.PERSISTENT && isMisconfigured(status)) return false;
         String text = Statuses.text(status);
@@ -402,7 +420,9 @@ public final class RpcClient implements AutoCloseable {
             return failsOver();
         }
         if (status.getCode() != Status.Code.UNAVAILABLE) {
-            return policy == RetryPolicy.PERSISTENT && Statuses.isTemporary(status);
+            return policy == RetryPolicy.PERSISTENT
+                    && (Statuses.isTemporary(status)
+                            || (failsOver() && Statuses.isFromProxy(status)));
         }
         // A proxy's client requires a leader in order to get this error.
         return policy != RetryPolicy.NON_IDEMPOTENT
@@ -415,17 +435,19 @@ public final class RpcClient implements AutoCloseable {
      */
     public boolean isMisconfigured(Status status) {
         if (!failsOver() || !(status.getCause() instanceof ConnectionException)) return false;
-        List<ConnectionException> failures = connections.latestFailures();
+        List<ConnectionException> failures = ordinary.connections().latestFailures();
         return !failures.isEmpty()
                 && failures.stream()
                         .allMatch(failure -> MISCONFIGURATIONS.contains(failure.reason()));
     }
 
     /**
-     * Tokens expire, and a member that has joined from a snapshot lacks earlier ones. A change to
-     * users or roles also fails the requests of clients that authenticate with a certificate.
+     * Returns whether a failure passes with a new token.
+     *
+     * <p>Tokens expire, and a member that has joined from a snapshot lacks earlier ones. A change
+     * to users or roles also fails the requests of clients that authenticate with a certificate.
      */
-    private boolean isAuthRenewable(Status status) {
+    public boolean isAuthRenewable(Status status) {
         return switch (Statuses.text(status)) {
             case Statuses.INVALID_AUTH_TOKEN, Statuses.USER_NAME_EMPTY -> login != null;
             case Statuses.AUTH_REVISION_OLD -> config.authToken().isEmpty();
@@ -443,6 +465,16 @@ public final class RpcClient implements AutoCloseable {
     /** Returns the executor for tasks of the client, which may block. */
     public Executor executor() {
         return executor;
+    }
+
+    /** Returns the executor of a lane, for short tasks that do not block. */
+    public Executor tasks(boolean isUrgent) {
+        return lane(isUrgent).tasks();
+    }
+
+    /** Runs a task on {@link #tasks} after a delay, or at once if the client is closed. */
+    public Future<?> scheduleTask(boolean isUrgent, Runnable task, long delayNanos) {
+        return schedule(() -> tasks(isUrgent).execute(task), delayNanos);
     }
 
     /**
@@ -480,11 +512,6 @@ public final class RpcClient implements AutoCloseable {
         if (timer.isShutdown()) outcome.complete(Statuses.CLIENT_CLOSED);
     }
 
-    /** Returns whether this client belongs to a member in this process. */
-    public boolean isInProcess() {
-        return channel != null;
-    }
-
     /** Returns whether this client's member in this process has stopped or was removed. */
     public boolean isRefused() {
         return channel != null && channel.refusal().get().isPresent();
@@ -492,13 +519,13 @@ public final class RpcClient implements AutoCloseable {
 
     /** Returns whether this client is closed, or its member in this process has stopped. */
     public boolean isClosed() {
-        return connections.isClosed();
+        return ordinary.connections().isClosed();
     }
 
     /** Cancels all RPCs with CANCELLED and closes the connections. Idempotent. */
     @Override
     public void close() {
-        connections.close();
+        lanes.forEach(Lane::close);
         timer.shutdown();
         directCalls.forEach(outcome -> outcome.complete(Statuses.CLIENT_CLOSED));
         // The delayed tasks close sockets and fail waiting calls. They need not keep the thread.
@@ -506,6 +533,7 @@ public final class RpcClient implements AutoCloseable {
             task.run();
             timer.remove(task);
         }
+        lanes.forEach(Lane::shutDownTasks);
         executor.shutdown();
     }
 }

@@ -1,6 +1,7 @@
 package io.quorate.api.client.rpc;
 
 import io.grpc.Status;
+import io.quorate.api.http.grpc.client.HttpStatusException;
 import io.quorate.api.http.grpc.client.NotProcessedException;
 
 import java.util.EnumSet;
@@ -24,6 +25,8 @@ public final class Statuses {
     public static final String INVALID_AUTH_TOKEN = "etcdserver: invalid auth token";
     public static final String AUTH_REVISION_OLD = "etcdserver: revision of auth store is old";
     public static final String TOO_MANY_REQUESTS = "etcdserver: too many requests";
+
+    public static final String PERMISSION_DENIED = "etcdserver: permission denied";
 
     /** Occurs if authentication was enabled after the client had found it disabled. */
     public static final String USER_NAME_EMPTY = "etcdserver: user name is empty";
@@ -56,6 +59,12 @@ public final class Statuses {
                     "context deadline exceeded",
                     "etcdserver: request canceled");
 
+    private static final Set<String> SETTLED_ERRORS =
+            Set.of(
+                    TOO_MANY_REQUESTS,
+                    "etcdserver: mvcc: database space exceeded",
+                    "etcdserver: corrupt cluster");
+
     /** Begins the error for a write that was applied, but whose response cannot be sent. */
     private static final String APPLIED_PREFIX = "etcdserver: request was applied";
 
@@ -81,6 +90,31 @@ public final class Statuses {
                 || text.equals("election: not leader")
                 || text.equals(PROPOSAL_DROPPED)
                 || text.startsWith("trying to send message larger than max");
+    }
+
+    /**
+     * Returns whether a member has finished with a request that failed with this status. Whether or
+     * not it was applied, it will not be applied later.
+     */
+    static boolean isSettled(Status status) {
+        return hadNoEffect(status) || SETTLED_ERRORS.contains(text(status));
+    }
+
+    /**
+     * Returns whether a proxy has answered instead of a member, for example while it has no route.
+     * Envoy reports that in gRPC's own format, with no message.
+     */
+    public static boolean isFromProxy(Status status) {
+        return status.getCause() instanceof HttpStatusException
+                || (status.getCode() == Status.Code.UNIMPLEMENTED && text(status).isEmpty());
+    }
+
+    /** Returns whether a request or its response has exceeded a limit on its size. */
+    public static boolean isTooLarge(Status status) {
+        String text = text(status);
+        return text.contains("message larger than max")
+                || text.equals("etcdserver: request is too large")
+                || text.equals("etcdserver: too many operations in txn request");
     }
 
     /** Returns whether a failure can pass with time, although a member was available. */

@@ -262,8 +262,7 @@ public abstract class ClientContract extends ContractBase {
     void secondLockWithTheSameLeaseWaitsForTheFirst() throws Exception {
         long lease = grant();
         ByteString first = lock(client, lease);
-        var second = fork(() -> lock(client, lease));
-        awaitQueue(2);
+        var second = forkWaiter(() -> lock(client, lease));
         assertFalse(second.result().isDone());
         client.locks().unlock(first);
         assertEquals(second.get(), awaitQueue(1).getFirst().getKey());

@@ -37,6 +37,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.stream.Stream;
 
 /** Gives the tests of a class one member, and gives each test two clients and a unique name. */
 @Timeout(120)
@@ -115,6 +116,8 @@ public abstract class ContractBase {
     Client connect(TcpProxy proxy, ClientConfig.Builder config) {
         Client connected = closeLater(Client.connect(config.endpoints(proxy.endpoint()).build()));
         connected.kv().get(name);
+        // Releases and renewals have a connection of their own.
+        connected.locks().unlock(Keys.of(name + "-absent"));
         return connected;
     }
 
@@ -196,6 +199,21 @@ public abstract class ContractBase {
     static <T> Task<T> fork(Callable<T> call) {
         var result = new FutureTask<>(call);
         return new Task<>(Thread.startVirtualThread(result), result);
+    }
+
+    /** Forks a call that waits for a lock, and returns once it is in its client's queue. */
+    static <T> Task<T> forkWaiter(Callable<T> call) {
+        Task<T> task = fork(call);
+        Wait.until(() ->
+                Stream.of(task.thread().getStackTrace())
+                        .anyMatch(frame ->
+                                frame.getClassName().endsWith(".LockWaiter")
+                                        && frame.getMethodName().equals("await")));
+        return task;
+    }
+
+    long revision() {
+        return other.kv().scan(name + "-absent").revision();
     }
 
     record Task<T>(Thread thread, Future<T> result) {

@@ -17,6 +17,7 @@ import io.quorate.api.client.LeaderObserver;
 import io.quorate.api.client.LeaseNotFoundException;
 import io.quorate.api.client.LockLostException;
 import io.quorate.api.client.LockTimeoutException;
+import io.quorate.api.client.OutcomeUnknownException;
 import io.quorate.api.client.Registration;
 import io.quorate.api.client.RequestFailedException;
 import io.quorate.api.client.Session;
@@ -36,6 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
@@ -86,15 +88,15 @@ public abstract class CoordinationContract extends ContractBase {
         for (int i = 0; i < 5; i++) {
             int position = i;
             waiters.add(
-                    fork(() -> {
+                    forkWaiter(() -> {
                         try (FencedLock lock = client.lock(name)) {
                             order.add(position);
                             return lock.fencingToken();
                         }
                     }));
-            awaitQueue(i + 2);
         }
         assertEquals(List.of(), List.copyOf(order));
+        awaitQueue(1);
 
         first.close();
 
@@ -105,6 +107,110 @@ public abstract class CoordinationContract extends ContractBase {
         }
         assertEquals(List.of(0, 1, 2, 3, 4), List.copyOf(order));
         awaitQueue(0);
+    }
+
+    @Test
+    void clientsTakeTurnsWithOneRevisionForEachHandOver() throws Exception {
+        var order = new LinkedBlockingQueue<Client>();
+        List<Task<Long>> waiters = new ArrayList<>();
+        FencedLock first = client.lock(name);
+        for (Client caller : List.of(other, other, other, client, client)) {
+            waiters.add(
+                    forkWaiter(() -> {
+                        try (FencedLock lock = caller.lock(name)) {
+                            order.add(caller);
+                            return lock.fencingToken();
+                        }
+                    }));
+        }
+        awaitQueue(2);
+        long before = revision();
+
+        first.close();
+
+        for (Task<Long> waiter : waiters) waiter.get();
+        assertEquals(List.of(other, client, other, client, other), List.copyOf(order));
+        assertEquals(before + 6, revision());
+    }
+
+    @Test
+    void threadThatWouldWaitForItselfFails() throws Exception {
+        Session session = client.session(Duration.ofSeconds(LONG_TTL));
+        try (FencedLock lock = client.lock(name)) {
+            assertThrows(IllegalStateException.class, () -> client.lock(name));
+            assertThrows(IllegalStateException.class, () -> session.lock(name));
+            assertEquals(Optional.empty(), client.tryLock(name, Duration.ofMillis(10)));
+            assertTrue(lock.isHeld());
+        }
+        client.lock(name).close();
+    }
+
+    @Test
+    void borrowedLockFencesButDoesNotRelease() {
+        FencedLock lock = client.lock(name);
+        FencedLock borrowed = lock.borrow();
+        borrowed.close();
+        assertTrue(borrowed.txn().put(name, "v").commit().getSucceeded());
+        lock.close();
+        assertFalse(borrowed.isHeld());
+    }
+
+    @Test
+    void refusedTryLockTakesNoPlaceInTheQueue() {
+        try (FencedLock lock = other.lock(name)) {
+            assertEquals(Optional.empty(), client.tryLock(name, Duration.ZERO));
+            assertEquals(Optional.empty(), other.tryLock(name, Duration.ZERO));
+            assertEquals(lock.fencingToken(), revision());
+        }
+    }
+
+    @Test
+    void waiterKeepsWaitingForTheKeysOfALaterPage() throws Exception {
+        List<Session> sessions = new ArrayList<>();
+        for (int i = 0; i < 70; i++) sessions.add(other.session(Duration.ofSeconds(LONG_TTL)));
+        sessions.sort(Comparator.comparing(session -> Long.toHexString(session.leaseId())));
+        for (Session session : sessions) {
+            other.kv().put(name + "/" + Long.toHexString(session.leaseId()), "", session.leaseId());
+        }
+        var waiter = fork(() -> client.lock(name));
+        awaitQueue(71);
+
+        Session last = sessions.removeLast();
+        sessions.forEach(Session::close);
+        assertFalse(Wait.holdsWithin(Duration.ofMillis(500), waiter.result()::isDone));
+        last.close();
+
+        waiter.get().close();
+    }
+
+    @Test
+    void fencedWriteAfterAnUnknownOutcomeDefeatsTheEarlierOne() {
+        TcpProxy proxy = newProxy();
+        FencedLock lock = connect(proxy, config()).lock(name);
+        KeyValue key = awaitQueue(1).getFirst();
+        proxy.requests().block();
+        var first = fork(() -> lock.txn().put(name, "old").commit());
+        Wait.until(() -> first.thread().getState() == Thread.State.WAITING);
+        first.thread().interrupt();
+        first.failure(OutcomeUnknownException.class);
+        proxy.resetConnections();
+        proxy.requests().heal();
+
+        Wait.until(() -> isAcknowledged(lock.txn().put(name, "new")));
+
+        // This is what a frozen member does with the first transaction when it wakes up.
+        assertFalse(other.kv().txn().ifUnchanged(key).put(name, "old").commit().getSucceeded());
+        assertTrue(lock.txn().ifValue(name, "new").commit().getSucceeded());
+        lock.close();
+        awaitQueue(0);
+    }
+
+    private static boolean isAcknowledged(Txn txn) {
+        try {
+            return txn.commit().getSucceeded();
+        } catch (OutcomeUnknownException e) {
+            return false;
+        }
     }
 
     @Test
@@ -275,10 +381,13 @@ public abstract class CoordinationContract extends ContractBase {
     void closingTheClientWithdrawsItsWaitersButLetsItsLocksExpire() throws Exception {
         FencedLock lock = client.lock(name);
         CountDownLatch lost = lossOf(lock);
-        var waiter = fork(() -> client.lock(name));
+        var waiter = forkWaiter(() -> client.lock(name));
+        Session session = client.session(Duration.ofSeconds(LONG_TTL));
+        var waiterWithAKey = fork(() -> session.lock(name));
         awaitQueue(2);
         client.close();
         lost.await();
+        waiterWithAKey.failure(RequestFailedException.class);
         assertEquals(
                 Status.Code.CANCELLED,
                 waiter.failure(RequestFailedException.class).getStatus().getCode());
@@ -541,6 +650,24 @@ public abstract class CoordinationContract extends ContractBase {
         proxy.listen();
 
         Wait.until(() -> registration.isRegistered() && other.kv().get(name).isPresent());
+    }
+
+    @Test
+    void putDoesNotMakeARegistrationPermanent() {
+        Registration registration = client.register(name, "v");
+        long lease = other.kv().get(name).orElseThrow().getLease();
+        client.kv().put(name, "own");
+        assertEquals(lease, other.kv().get(name).orElseThrow().getLease());
+        client.kv().txn().put(name, "own").commit();
+        assertEquals(lease, other.kv().get(name).orElseThrow().getLease());
+
+        other.kv().put(name, "foreign");
+        Wait.until(() -> other.kv().get(name).orElseThrow().getLease() == lease);
+        assertEquals(Keys.of("foreign"), other.kv().get(name).orElseThrow().getValue());
+
+        other.kv().put(name, "last");
+        registration.close();
+        assertEquals(Optional.empty(), other.kv().get(name));
     }
 
     @Test

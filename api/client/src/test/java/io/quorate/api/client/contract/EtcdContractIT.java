@@ -49,8 +49,7 @@ final class EtcdContractIT {
         void lockAndTheMutexOfGoExcludeEachOther() throws Exception {
             FencedLock first = client.lock(name);
             // The second key of one lease has a suffix.
-            var second = fork(() -> client.lock(name));
-            awaitQueue(2);
+            var second = forkWaiter(() -> client.lock(name));
             first.close();
             FencedLock held = second.get();
             String endpoints = "--endpoints=" + client.endpoints().getFirst();
@@ -69,6 +68,13 @@ final class EtcdContractIT {
             assertEquals(Optional.empty(), client.tryLock(name, Duration.ofMillis(100)));
             go.destroy();
             client.lock(name).close();
+        }
+    }
+
+    @Nested
+    final class Load extends LoadContract {
+        Load() {
+            super(new Etcd());
         }
     }
 

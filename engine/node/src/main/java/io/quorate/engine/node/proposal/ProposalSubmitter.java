@@ -194,7 +194,8 @@ public final class ProposalSubmitter {
     /** Returns false for the commands that make up the bulk of the write load. */
     static boolean hasPriority(Command command) {
         return switch (command) {
-            case Command.Put _, Command.Txn _ -> false;
+            case Command.Put _ -> false;
+            case Command.Txn txn -> txn.releasesLock();
             case Command.V2Write(V2Command change) ->
                     change instanceof V2Command.Delete || change instanceof V2Command.Expire;
             default -> true;

@@ -31,7 +31,6 @@ import io.quorate.api.http.server.filter.OriginPolicy;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.RangeRequest;
-import io.quorate.api.proto.WatchGrpc;
 import io.quorate.engine.node.NodeApi;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.service.discovery.DiscoveryHttpService;
@@ -66,8 +65,7 @@ public final class ClientServices {
                     KVGrpc.getRangeMethod().getFullMethodName(),
                     KVGrpc.getPutMethod().getFullMethodName(),
                     KVGrpc.getDeleteRangeMethod().getFullMethodName(),
-                    KVGrpc.getTxnMethod().getFullMethodName(),
-                    WatchGrpc.getWatchMethod().getFullMethodName());
+                    KVGrpc.getTxnMethod().getFullMethodName());
 
     private final ServerConfig config;
     private final NodeApi node;
@@ -116,8 +114,7 @@ public final class ClientServices {
 
     /**
      * Returns how a call of the application reaches its handler. The reads and writes of keys need
-     * no connection, because the request timeout ends them. Neither does a watch, which ends when
-     * it is cancelled.
+     * no connection, because the request timeout ends them.
      *
      * <p>The application can interrupt its own thread, so only a serializable read of one key runs
      * there. It never runs the Raft loop, and the storage SPI requires reads to survive interrupts.

@@ -100,6 +100,18 @@ public sealed interface Command
             return ops;
         }
 
+        /**
+         * Returns whether this transaction only releases a lock: it deletes one key that is named
+         * after a lease, if that key has a given create revision.
+         */
+        public boolean releasesLock() {
+            return compares.size() == 1
+                    && failure.isEmpty()
+                    && success.size() == 1
+                    && success.getFirst() instanceof DeleteRange delete
+                    && LockReleases.matches(compares.getFirst(), delete.request());
+        }
+
         /** Returns the operations that run for an outcome of the compares. */
         public List<Op> branch(boolean succeeded) {
             return succeeded ? success : failure;

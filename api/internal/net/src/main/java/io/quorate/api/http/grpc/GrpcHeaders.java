@@ -3,6 +3,7 @@ package io.quorate.api.http.grpc;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.quorate.api.http.GrpcTimeout;
+import io.quorate.api.http.grpc.client.HttpStatusException;
 import io.quorate.api.http.hpack.HeaderBlockBuilder;
 import io.quorate.api.http.hpack.ReceivedHeaders;
 
@@ -258,7 +259,8 @@ public final class GrpcHeaders {
                     case "429", "502", "503", "504" -> Status.UNAVAILABLE;
                     default -> Status.UNKNOWN;
                 };
-        return status.withDescription(
-                "unexpected HTTP status " + code + ", content-type \"" + contentType + '"');
+        return status.withCause(new HttpStatusException(code))
+                .withDescription(
+                        "unexpected HTTP status " + code + ", content-type \"" + contentType + '"');
     }
 }

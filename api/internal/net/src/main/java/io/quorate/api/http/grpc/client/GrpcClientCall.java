@@ -182,9 +182,14 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
         }
         timeout.ifPresent(this::startDeadlineTimer);
         if (!singleRequest) {
-            connection.flush();
+            flush();
         }
         scheduleCallbacks();
+    }
+
+    private void flush() {
+        if (options.getOption(GrpcClientConnection.ASYNC_WRITES)) connection.flushAsync();
+        else connection.flush();
     }
 
     private void startDeadlineTimer(long nanos) {
@@ -266,7 +271,7 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
         }
         connection.writer().offer(outboundStream, null, framedMessage, null);
         if (!singleRequest) {
-            connection.flush();
+            flush();
         }
     }
 
@@ -277,7 +282,7 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
         }
         halfClosed = true;
         connection.writer().endAfterMessages(outboundStream);
-        connection.flush();
+        flush();
     }
 
     @Override
@@ -458,6 +463,7 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
             trailers = metadata;
             closedByServer = serverEnded;
             timer = deadlineTimer;
+            if (!serverEnded && !headersSeen) connection.onEarlyReset();
         }
         if (timer != null) {
             timer.cancel(false);

@@ -77,6 +77,13 @@ public final class GrpcClientConnection extends Channel {
         default void onClosed(Status reason) {}
     }
 
+    /**
+     * Set to true for a call whose threads must not write to the socket. A write can block, and an
+     * interrupt of a virtual thread or of a channel's thread then closes the connection.
+     */
+    public static final CallOptions.Key<Boolean> ASYNC_WRITES =
+            CallOptions.Key.createWithDefault("async-writes", false);
+
     private static final int MAX_STREAM_ID = Integer.MAX_VALUE;
     private static final int HEADER_TABLE_BYTES = 4096;
     private static final long KEEPALIVE_PING_PAYLOAD = 0x716b_6565_7061_6c76L;
@@ -103,6 +110,7 @@ public final class GrpcClientConnection extends Channel {
 
     private final AtomicBoolean closed = new AtomicBoolean();
     private final AtomicBoolean goingAway = new AtomicBoolean();
+    private final AtomicLong earlyResetCount = new AtomicLong();
     private final KeepAliveManager keepAlive;
 
     /** Set when the last stream ID is assigned, and cleared by the thread that starts draining. */
@@ -190,7 +198,7 @@ public final class GrpcClientConnection extends Channel {
      * message size limits. Pass credentials as metadata.
      *
      * <p>{@code sendMessage} blocks while the call's queue exceeds its limit. {@code sendMessage},
-     * {@code start} and {@code halfClose} may also block on the socket.
+     * {@code start} and {@code halfClose} may also block on the socket; see {@link #ASYNC_WRITES}.
      *
      * <p>A direct executor avoids a thread handoff, but the listener then runs on the reader thread
      * and must not block.
@@ -213,6 +221,22 @@ public final class GrpcClientConnection extends Channel {
         if (readerThread != Thread.currentThread()) {
             writer.flush();
         }
+    }
+
+    void flushAsync() {
+        if (readerThread != Thread.currentThread()) writer.flushAsync();
+    }
+
+    /**
+     * Returns how many calls the client has ended before their first response. A server takes many
+     * of them for a Rapid Reset attack (CVE-2023-44487), and closes the connection.
+     */
+    public long earlyResetCount() {
+        return earlyResetCount.get();
+    }
+
+    void onEarlyReset() {
+        earlyResetCount.incrementAndGet();
     }
 
     /** Returns whether new calls can be started. */

@@ -72,6 +72,7 @@ public final class Rpc<ReqT, RespT> {
     private Access access = Access.ROOT_LINEARIZABLE;
     private @Nullable BiPredicate<ReqT, byte[]> touchesPrefix;
     private boolean hasPriority;
+    private Predicate<ReqT> isExempt = _ -> false;
     private boolean isReadOnly;
     private Predicate<ReqT> isReadOnlyRequest = _ -> false;
     private BiConsumer<ReqT, AuditTargets> requestTargets = (_, _) -> {};
@@ -106,6 +107,12 @@ public final class Rpc<ReqT, RespT> {
      */
     public Rpc<ReqT, RespT> rateLimited(BiPredicate<ReqT, byte[]> hasKeyWithPrefix) {
         touchesPrefix = hasKeyWithPrefix;
+        return this;
+    }
+
+    /** Exempts some requests of a rate-limited method from all limits. */
+    public Rpc<ReqT, RespT> exemptIf(Predicate<ReqT> condition) {
+        isExempt = condition;
         return this;
     }
 
@@ -277,7 +284,9 @@ public final class Rpc<ReqT, RespT> {
      * half-closed, so that a slow client does not hold a concurrency slot.
      */
     private <T> T accept(ReqT request, Function<ReqT, T> validator, RequestContext context) {
-        if (isRateLimited() && !context.tryPassRateLimits(() -> cost(request))) {
+        if (isRateLimited()
+                && !isExempt.test(request)
+                && !context.tryPassRateLimits(() -> cost(request))) {
             throw TOO_MANY_REQUESTS.asRuntimeException();
         }
         T valid = validator.apply(request);

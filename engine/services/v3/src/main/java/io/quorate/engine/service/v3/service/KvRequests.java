@@ -8,6 +8,7 @@ import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RequestOp;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.engine.service.policy.AuditTargets;
+import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.ZeroCopyBytes;
 
 import java.util.Comparator;
@@ -21,6 +22,13 @@ final class KvRequests {
     /** Returns whether no branch of a transaction writes, at any level. */
     static boolean isReadOnly(TxnRequest txn) {
         return flattenOps(txn).allMatch(RequestOp::hasRequestRange);
+    }
+
+    static boolean releasesLock(TxnRequest txn) {
+        return txn.getSuccessCount() == 1
+                && txn.getFailureCount() == 0
+                && txn.getSuccess(0).hasRequestDeleteRange()
+                && new Command.Txn(txn).releasesLock();
     }
 
     /**

@@ -1,0 +1,74 @@
+package io.quorate.api.client;
+
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RequestOp;
+import io.quorate.api.proto.TxnRequest;
+import io.quorate.api.proto.TxnResponse;
+import io.quorate.api.proto.mvcc.KeyValue;
+
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Commits the transactions of a lock's holder. Each applies only while the lock's key is unchanged.
+ * Thread-safe.
+ *
+ * <p>A transaction whose outcome is unknown can still be applied later. The next one therefore also
+ * writes the lock's key, after which the earlier one no longer applies.
+ */
+final class FencedWrites {
+    private final KvClient kv;
+    private final LockKey key;
+
+    /** The latest known revision of the key. */
+    private final AtomicLong modRevision;
+
+    /** The latest revision of the key that an unanswered transaction expects. */
+    private final AtomicLong unansweredRevision = new AtomicLong();
+
+    FencedWrites(KvClient kv, LockKey key) {
+        this.kv = kv;
+        this.key = key;
+        this.modRevision = new AtomicLong(key.modRevision);
+    }
+
+    /** Returns empty, and changes nothing, if the key is gone. */
+    Optional<TxnResponse> commit(TxnRequest request) {
+        while (true) {
+            long expected = modRevision.get();
+            boolean writesKey = unansweredRevision.get() >= expected;
+            var fenced =
+                    TxnRequest.newBuilder()
+                            .addCompare(Txn.modifiedAt(key.name, expected))
+                            .addSuccess(RequestOp.newBuilder().setRequestTxn(request))
+                            .addFailure(Txn.read(key.name));
+            if (writesKey) {
+                var touch = PutRequest.newBuilder().setIgnoreValue(true).setIgnoreLease(true);
+                fenced.addSuccess(Txn.write(touch.setKey(key.name)));
+            }
+            TxnResponse response = send(fenced.build(), expected);
+            if (response.getSucceeded()) {
+                if (writesKey)
+                    modRevision.accumulateAndGet(response.getHeader().getRevision(), Math::max);
+                TxnResponse nested = response.getResponses(0).getResponseTxn();
+                return Optional.of(nested.toBuilder().setHeader(response.getHeader()).build());
+            }
+            Optional<KeyValue> found = Txn.keyIn(response, 0);
+            if (found.filter(key::matches).isEmpty()) {
+                key.lost.complete(key.deletedException());
+                key.queue.onRead(key, found);
+                return Optional.empty();
+            }
+            modRevision.accumulateAndGet(found.get().getModRevision(), Math::max);
+        }
+    }
+
+    private TxnResponse send(TxnRequest fenced, long expected) {
+        try {
+            return kv.txn(fenced);
+        } catch (OutcomeUnknownException e) {
+            unansweredRevision.accumulateAndGet(expected, Math::max);
+            throw e;
+        }
+    }
+}

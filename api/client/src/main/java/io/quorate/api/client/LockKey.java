@@ -1,0 +1,91 @@
+package io.quorate.api.client;
+
+import com.google.protobuf.ByteString;
+
+import io.grpc.Status;
+import io.quorate.api.client.rpc.RetryingUnaryCall;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RequestOp;
+import io.quorate.api.proto.ResponseHeader;
+import io.quorate.api.proto.mvcc.KeyValue;
+
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * One key of a {@link LockQueue}, from its reservation until it is gone. Its queue changes it,
+ * under the queue's monitor. The stages of its futures must not block.
+ */
+final class LockKey {
+    final LockQueue queue;
+    final ByteString name;
+    final Predecessors predecessors;
+
+    /** An existing key that is not newer than this revision was revived by a restore. */
+    final long revivedRevision;
+
+    /** Completes with the reason if the key's holder must stop. */
+    final CompletableFuture<Throwable> lost = new CompletableFuture<>();
+
+    /** Completes once the key is gone. Fails if that is refused, but the deletion continues. */
+    final CompletableFuture<ResponseHeader> released = new CompletableFuture<>();
+
+    /** 0 unless the key is known to have been created. */
+    volatile long createRevision;
+
+    volatile long modRevision;
+
+    /** Of the latest response that has shown the key's place in the queue. */
+    volatile ResponseHeader header = ResponseHeader.getDefaultInstance();
+
+    /** Whether the key exists, or a request whose outcome is unknown may have created it. */
+    volatile boolean mayExist;
+
+    /** Whether such a request can still create the key after its deletion. */
+    volatile boolean mayReappear;
+
+    /** Whether such a request may have deleted the key. */
+    volatile boolean mayBeDeleted;
+
+    LockKey(LockQueue queue, ByteString name) {
+        Session session = queue.id().session();
+        this.queue = queue;
+        this.name = name;
+        this.predecessors = new Predecessors(queue.prefix(), session == null);
+        this.revivedRevision = session == null ? 0 : session.highestRevision();
+    }
+
+    RequestOp put() {
+        LockQueue.Id id = queue.id();
+        return Txn.write(
+                PutRequest.newBuilder().setKey(name).setValue(id.value()).setLease(id.lease()));
+    }
+
+    /** Records what a completed call that writes the key may have done without showing it. */
+    void onWriteEnded(RetryingUnaryCall<?, ?> call, boolean failed) {
+        mayExist = mayExist || (failed ? call.mayHaveBeenApplied() : call.hasLostAttempt());
+        mayReappear = mayReappear || call.mayBeAppliedLater();
+    }
+
+    void onCreated(long createdAt, long modifiedAt) {
+        createRevision = createdAt;
+        modRevision = modifiedAt;
+        mayExist = true;
+    }
+
+    /** Returns whether the key's lease is known to be no longer renewed. */
+    boolean expiresByItself() {
+        Session session = queue.id().session();
+        return session != null && !session.isAlive();
+    }
+
+    /** Returns whether a key that was read is still this one, with its lease. */
+    boolean matches(KeyValue kv) {
+        return kv.getCreateRevision() == createRevision && kv.getLease() == queue.id().lease();
+    }
+
+    RequestFailedException deletedException() {
+        return new RequestFailedException(
+                Status.ABORTED.withDescription(
+                        "the key " + name.toStringUtf8() + " has been deleted; queue again"));
+    }
+}

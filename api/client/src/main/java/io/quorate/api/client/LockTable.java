@@ -1,0 +1,189 @@
+package io.quorate.api.client;
+
+import com.google.protobuf.ByteString;
+
+import io.grpc.Deadline;
+import io.grpc.Status;
+import io.quorate.api.client.rpc.RpcClient;
+import io.quorate.api.client.rpc.Statuses;
+import io.quorate.api.proto.ResponseHeader;
+import io.quorate.api.proto.mvcc.KeyValue;
+
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * The {@link LockQueue}s of a client, and the names of their keys. Thread-safe; never blocks.
+ *
+ * <p>A name stays reserved until its key is confirmed to be gone, so no two {@link LockKey}s share
+ * a key in the cluster. If a write of the key was not answered, it can create the key again after
+ * the release. The name then stays reserved for {@link #LATE_WRITE_WINDOW}, and the key is deleted
+ * if it reappears. Only liveness depends on that window.
+ */
+final class LockTable {
+    /** The limit on the waiters and the keys together. */
+    static final int MAX_ENTRIES = 250_000;
+
+    private static final Duration LATE_WRITE_WINDOW = Duration.ofHours(1);
+
+    private final RpcClient rpc;
+    private final KeyMonitor monitor;
+    private final SharedWatchStream watches;
+    private final Map<LockQueue.Id, LockQueue> queues = new ConcurrentHashMap<>();
+    private final Map<ByteString, LockKey> keys = new ConcurrentHashMap<>();
+    private final AtomicInteger waiterCount = new AtomicInteger();
+    private volatile boolean closed;
+
+    LockTable(RpcClient rpc, KeyMonitor monitor) {
+        this.rpc = rpc;
+        this.monitor = monitor;
+        this.watches = SharedWatchStream.forLocks(rpc);
+    }
+
+    RpcClient rpc() {
+        return rpc;
+    }
+
+    KeyMonitor monitor() {
+        return monitor;
+    }
+
+    SharedWatchStream watches() {
+        return watches;
+    }
+
+    /**
+     * Adds a waiter to a queue.
+     *
+     * @throws RequestFailedException RESOURCE_EXHAUSTED at the limit
+     */
+    void enqueue(LockQueue.Id id, LockWaiter waiter) {
+        if (waiterCount.incrementAndGet() + keys.size() > MAX_ENTRIES) {
+            waiterCount.decrementAndGet();
+            throw new RequestFailedException(
+                    Status.RESOURCE_EXHAUSTED.withDescription(
+                            "this client has "
+                                    + MAX_ENTRIES
+                                    + " locks and waiters; release some, or wait with a timeout"));
+        }
+        LockQueue queue;
+        do {
+            queue = queues.computeIfAbsent(id, absent -> new LockQueue(this, id));
+        } while (!queue.add(waiter));
+        if (closed) queue.fail(new RequestFailedException(Statuses.CLIENT_CLOSED));
+    }
+
+    void onWaiterRemoved() {
+        waiterCount.decrementAndGet();
+    }
+
+    void onRetired(LockQueue queue) {
+        queues.remove(queue.id(), queue);
+    }
+
+    /**
+     * Reserves the first free name among {@code PREFIX + LEASE}, {@code PREFIX + LEASE-1} and so
+     * on.
+     */
+    LockKey reserve(LockQueue queue) {
+        String lease = Long.toString(queue.id().lease(), 16);
+        for (int i = 0; ; i++) {
+            ByteString name = queue.prefix().concat(Keys.of(i == 0 ? lease : lease + "-" + i));
+            if (keys.containsKey(name)) continue;
+            var key = new LockKey(queue, name);
+            if (keys.putIfAbsent(name, key) == null) return key;
+        }
+    }
+
+    /** Deletes a key if it may exist. The future completes once that has ended, and never fails. */
+    CompletableFuture<Void> delete(LockKey key) {
+        if (!key.mayExist) {
+            onGone(key);
+            key.released.complete(key.header);
+            return CompletableFuture.completedFuture(null);
+        }
+        var deletion = new KeyDeletion(rpc, key.name, key.createRevision, key::expiresByItself);
+        CompletableFuture<Void> ended =
+                deletion.start()
+                        .thenRun(() -> {
+                            if (deletion.wasMissing() && !key.mayBeDeleted) {
+                                key.lost.complete(key.deletedException());
+                            }
+                            onGone(key);
+                        });
+        var unused =
+                deletion.answered()
+                        .whenComplete((header, refusal) -> {
+                            if (refusal == null) key.released.complete(header);
+                            else key.released.completeExceptionally(refusal);
+                        });
+        return ended;
+    }
+
+    /** Ends the reservation of a key that does not exist. */
+    void onGone(LockKey key) {
+        if (key.mayReappear) deleteLateWrites(key, Futures.deadlineAfter(LATE_WRITE_WINDOW));
+        else keys.remove(key.name);
+    }
+
+    private void deleteLateWrites(LockKey key, Deadline window) {
+        Session session = key.queue.id().session();
+        KeyMonitor.Check check = monitor.newCheck(key.name, 0);
+        CompletableFuture<Optional<KeyValue>> reappeared = check.start();
+        Runnable stop = () -> reappeared.complete(Optional.empty());
+        Future<?> timer = rpc.schedule(stop, window.timeRemaining(TimeUnit.NANOSECONDS));
+        Runnable leaveSession =
+                session == null ? () -> {} : session.whenEnded(reason -> stop.run());
+        var unused =
+                reappeared.whenComplete((found, denied) -> {
+                    check.cancel();
+                    timer.cancel(false);
+                    leaveSession.run();
+                    if (denied != null || found.isEmpty()) {
+                        keys.remove(key.name);
+                        return;
+                    }
+                    var deletion =
+                            new KeyDeletion(
+                                    rpc,
+                                    key.name,
+                                    found.get().getCreateRevision(),
+                                    key::expiresByItself);
+                    var unusedNext = deletion.start().thenRun(() -> deleteLateWrites(key, window));
+                });
+    }
+
+    /**
+     * Deletes a key of a queue, which may belong to another client.
+     *
+     * @param createRevision the key is deleted only if it has this one; 0 for whichever it has now
+     */
+    CompletableFuture<ResponseHeader> release(ByteString name, long createRevision) {
+        LockKey key = keys.get(name);
+        if (key != null
+                && (createRevision == 0 || createRevision == key.createRevision)
+                && key.queue.release(key)) {
+            return key.released;
+        }
+        var deletion = new KeyDeletion(rpc, name, createRevision, () -> true);
+        var unused = deletion.start();
+        return deletion.answered();
+    }
+
+    /** Fails all waiters. The future completes once all keys but those of holders are gone. */
+    CompletableFuture<Void> close() {
+        closed = true;
+        var failure = new RequestFailedException(Statuses.CLIENT_CLOSED);
+        queues.values().forEach(queue -> queue.fail(failure));
+        return CompletableFuture.allOf(
+                queues.values().stream()
+                        .map(LockQueue::unusedKeyGone)
+                        .toArray(CompletableFuture<?>[]::new));
+    }
+}

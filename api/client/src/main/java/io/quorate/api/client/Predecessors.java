@@ -1,0 +1,111 @@
+package io.quorate.api.client;
+
+import com.google.protobuf.ByteString;
+
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.RangeResponse;
+import io.quorate.api.proto.RequestOp;
+import io.quorate.api.proto.mvcc.KeyValue;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * The keys that are ahead of one key in a lock's queue. They are read one page at a time, in key
+ * order. The pages may have different revisions, because no key is ever inserted ahead of an
+ * existing one. Not thread-safe.
+ */
+final class Predecessors {
+    private static final int PAGE_KEYS = 64;
+    private static final Pattern SUFFIX = Pattern.compile("(-[0-9]+)?");
+
+    private final ByteString prefix;
+    private final boolean countsAnyKey;
+
+    /** Those of the current page that are not known to be deleted. */
+    private final Map<ByteString, KeyValue> remaining = new HashMap<>();
+
+    private ByteString pageStart;
+    private @Nullable ByteString nextPageStart;
+
+    /**
+     * Starts at the first page.
+     *
+     * @param countsAnyKey whether to follow etcd's rule that every key under the prefix is part of
+     *     the queue, including data and the keys of the lock {@code NAME/OTHER}
+     */
+    Predecessors(ByteString prefix, boolean countsAnyKey) {
+        this.prefix = prefix;
+        this.countsAnyKey = countsAnyKey;
+        this.pageStart = prefix;
+    }
+
+    /** Returns whether a key is {@code PREFIX + LEASE}, with or without this client's suffix. */
+    static boolean isQueueKey(ByteString prefix, KeyValue kv) {
+        String expected = Long.toString(kv.getLease(), 16);
+        String actual = kv.getKey().substring(prefix.size()).toStringUtf8();
+        return kv.getLease() != 0
+                && actual.startsWith(expected)
+                && SUFFIX.matcher(actual.substring(expected.length())).matches();
+    }
+
+    /**
+     * Returns the operation that reads the current page.
+     *
+     * @param maxCreateRevision 0 in the transaction that creates the key, where no key is newer
+     */
+    RequestOp readPage(long maxCreateRevision) {
+        return RequestOp.newBuilder()
+                .setRequestRange(
+                        RangeRequest.newBuilder()
+                                .setKey(pageStart)
+                                .setRangeEnd(Keys.prefixEnd(prefix))
+                                .setMaxCreateRevision(maxCreateRevision)
+                                .setLimit(PAGE_KEYS)
+                                .setKeysOnly(countsAnyKey))
+                .build();
+    }
+
+    /** Takes the result of {@link #readPage}. */
+    void load(RangeResponse page, ByteString ownKey) {
+        remaining.clear();
+        for (KeyValue kv : page.getKvsList()) {
+            if (!kv.getKey().equals(ownKey) && (countsAnyKey || isQueueKey(prefix, kv))) {
+                remaining.put(kv.getKey(), kv);
+            }
+        }
+        nextPageStart = page.getMore() ? Keys.after(page.getKvsList().getLast().getKey()) : null;
+    }
+
+    /** Ignores the deletion of an earlier key with the same name. */
+    void onDeleted(ByteString key, long revision) {
+        KeyValue known = remaining.get(key);
+        if (known != null && revision > known.getCreateRevision()) remaining.remove(key);
+    }
+
+    /** Returns the key of the current page that will normally be deleted last. */
+    Optional<KeyValue> newest() {
+        return remaining.values().stream()
+                .max(Comparator.comparingLong(KeyValue::getCreateRevision));
+    }
+
+    boolean contains(ByteString key) {
+        return remaining.containsKey(key);
+    }
+
+    boolean isPageEmpty() {
+        return remaining.isEmpty();
+    }
+
+    /** Moves to the next page, and returns false if there is none. */
+    boolean nextPage() {
+        if (nextPageStart == null) return false;
+        pageStart = nextPageStart;
+        return true;
+    }
+}
