@@ -99,7 +99,12 @@ public final class Election implements AutoCloseable {
         FencedLock term = FencedLock.acquired(client, name, key, thread);
         currentTerm = term;
         taskThread = thread;
-        thread.start();
+        try {
+            thread.start();
+        } catch (OutOfMemoryError e) {
+            var unused = term.release();
+            throw e;
+        }
         term.onLoss(thread::interrupt);
         Duration ttl = client.config().sessionTtl();
         return CompletableFuture.anyOf(ended, stop)
@@ -111,11 +116,12 @@ public final class Election implements AutoCloseable {
                 })
                 .thenCompose(waited -> {
                     if (!ended.isDone()) {
-                        LOG.log(
-                                System.Logger.Level.WARNING,
-                                "the task of the election \""
-                                        + name
-                                        + "\" has ignored its interrupt; handing over anyway");
+                        client.rpc()
+                                .log(
+                                        System.Logger.Level.WARNING,
+                                        "the task of the election \""
+                                                + name
+                                                + "\" has ignored its interrupt; handing over anyway");
                     }
                     return Futures.atMost(term.release(), ttl, client.rpc());
                 });

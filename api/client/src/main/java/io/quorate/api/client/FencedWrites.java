@@ -1,5 +1,6 @@
 package io.quorate.api.client;
 
+import io.quorate.api.client.rpc.Statuses;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RequestOp;
 import io.quorate.api.proto.TxnRequest;
@@ -67,7 +68,9 @@ final class FencedWrites {
         try {
             return kv.txn(fenced);
         } catch (OutcomeUnknownException e) {
-            unansweredRevision.accumulateAndGet(expected, Math::max);
+            if (!Statuses.isSettled(e.getStatus())) {
+                unansweredRevision.accumulateAndGet(expected, Math::max);
+            }
             throw e;
         }
     }

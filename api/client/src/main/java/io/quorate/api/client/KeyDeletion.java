@@ -23,7 +23,6 @@ import java.util.function.BooleanSupplier;
  * request cannot affect a later key with the same name. Thread-safe; never blocks.
  */
 final class KeyDeletion {
-    private static final System.Logger LOG = System.getLogger("io.quorate.api.client");
 
     private final RpcClient rpc;
     private final ByteString key;
@@ -103,7 +102,7 @@ final class KeyDeletion {
         }
         if (backoff == null) {
             backoff = rpc.newBackoff();
-            LOG.log(
+            rpc.log(
                     rpc.failsOver() ? System.Logger.Level.WARNING : System.Logger.Level.DEBUG,
                     "the release of the key \"%s\" was refused, and will be repeated: %s"
                             .formatted(key.toStringUtf8(), failure.getMessage()));

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 
 import io.grpc.CallOptions;
 import io.grpc.Metadata;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.rpc.RetryPolicy;
 import io.quorate.api.client.rpc.RpcClient;
@@ -12,6 +13,8 @@ import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.TxnResponse;
 import io.quorate.api.proto.mvcc.KeyValue;
+
+import org.jspecify.annotations.Nullable;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -72,6 +75,17 @@ final class KeyMonitor {
         void cancel() {
             cancelled = true;
             checks.remove(this);
+        }
+
+        /** Orders the checks in the same way in each run of a simulation. */
+        @Override
+        public int hashCode() {
+            return key.hashCode();
+        }
+
+        @Override
+        public boolean equals(@Nullable Object other) {
+            return this == other;
         }
     }
 
@@ -158,7 +172,39 @@ final class KeyMonitor {
                                 }
                             }
                         },
+                        rpc.tasks(true))
+                .exceptionallyComposeAsync(
+                        failure ->
+                                Statuses.text(Status.fromThrowable(failure))
+                                                .equals(Statuses.TOO_MANY_REQUESTS)
+                                        ? findDeletions(batch)
+                                        : CompletableFuture.failedFuture(failure),
                         rpc.tasks(true));
+    }
+
+    /** Uses only comparisons, which are exempt from rate limits. */
+    private CompletableFuture<Void> findDeletions(List<Check> batch) {
+        if (batch.size() > 1) return compareHalves(batch);
+        Check check = batch.getFirst();
+        return send(TxnRequest.newBuilder().addCompare(Txn.modifiedAt(check.key, 0)))
+                .thenAcceptAsync(
+                        response -> {
+                            // A member that lags may not have the key yet.
+                            boolean isDeleted =
+                                    response.getSucceeded()
+                                            && check.modRevision != 0
+                                            && response.getHeader().getRevision()
+                                                    > check.modRevision;
+                            if (isDeleted && checks.remove(check))
+                                check.changed.complete(Optional.empty());
+                        },
+                        rpc.tasks(true));
+    }
+
+    private CompletableFuture<Void> compareHalves(List<Check> batch) {
+        int middle = batch.size() / 2;
+        return compare(batch.subList(0, middle))
+                .thenCompose(done -> compare(batch.subList(middle, batch.size())));
     }
 
     /**
@@ -168,9 +214,7 @@ final class KeyMonitor {
         String text = Statuses.text(failure.getStatus());
         boolean isDenied = text.equals(Statuses.PERMISSION_DENIED);
         if (batch.size() > 1 && (isDenied || Statuses.isTooLarge(failure.getStatus()))) {
-            int middle = batch.size() / 2;
-            return compare(batch.subList(0, middle))
-                    .thenCompose(done -> compare(batch.subList(middle, batch.size())));
+            return compareHalves(batch);
         }
         if (isDenied && checks.remove(batch.getFirst())) {
             batch.getFirst().changed.completeExceptionally(failure);

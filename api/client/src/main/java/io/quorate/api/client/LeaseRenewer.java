@@ -3,6 +3,7 @@ package io.quorate.api.client;
 import static java.util.Objects.requireNonNull;
 
 import io.grpc.CallOptions;
+import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -237,7 +238,7 @@ final class LeaseRenewer implements AutoCloseable {
         private final BlockingQueue<OptionalLong> unsent = new LinkedBlockingQueue<>();
 
         private volatile long silentSinceNanos;
-        private volatile @Nullable GrpcClientConnection connection;
+        private volatile @Nullable Channel connection;
         private volatile Metadata headers = new Metadata();
 
         /** Ends the wait for a connection, or the RPC. It does not block. */
@@ -273,9 +274,9 @@ final class LeaseRenewer implements AutoCloseable {
         }
 
         private ClientCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> open() {
-            CompletableFuture<GrpcClientConnection> connecting = rpc.connect(true, null);
+            CompletableFuture<Channel> connecting = rpc.connect(true, null);
             setCanceller(() -> connecting.cancel(false));
-            GrpcClientConnection target = RpcClient.await(connecting);
+            Channel target = RpcClient.await(connecting);
             silentSinceNanos = System.nanoTime();
             connection = target;
             headers = RpcClient.await(rpc.headers(target, true, null));

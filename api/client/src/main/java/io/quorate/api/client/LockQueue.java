@@ -79,6 +79,8 @@ final class LockQueue {
     /** How long an unused queue keeps its watch for the next waiter. */
     private static final Duration LINGER = Duration.ofSeconds(2);
 
+    private static final Duration HAND_OVER_WAIT = Duration.ofMillis(100);
+
     /** Further queues depend on the {@link KeyMonitor} alone. */
     private static final int MAX_WATCHES = 4_096;
 
@@ -110,6 +112,11 @@ final class LockQueue {
     private ByteString checkedPredecessor = ByteString.EMPTY;
     private @Nullable DeletionWatch watch;
     private boolean isLingering;
+
+    /** The key that the latest hand-over releases. */
+    private @Nullable LockKey handedOver;
+
+    private boolean isTimingHandOver;
 
     /** Why the queue will never grant the lock again. */
     private @Nullable Throwable failure;
@@ -338,7 +345,9 @@ final class LockQueue {
                 creation(next)
                         .addCompare(Txn.createdAt(held.name, held.createRevision))
                         .addSuccess(0, Txn.deletion(held.name));
-        var call = newCall(txn, RetryPolicy.NON_IDEMPOTENT).urgent();
+        var call = newCall(txn, RetryPolicy.NON_IDEMPOTENT);
+        handedOver = held;
+        if (!isTimingHandOver) timeHandOver(held);
         send(
                 call,
                 response -> {
@@ -354,10 +363,30 @@ final class LockQueue {
                     }
                 },
                 reason -> {
-                    held.mayBeDeleted = call.mayHaveBeenApplied();
-                    next.mayExist = held.mayBeDeleted;
+                    next.mayExist = call.mayHaveBeenApplied();
+                    if (next.mayExist) held.mayBeDeleted = true;
                     deleteKey(() -> table.delete(held));
                 });
+    }
+
+    /**
+     * A hand-over also creates a key, so it can wait behind other work. The release must not, and
+     * is therefore also sent by itself. One timer serves a series of quick hand-overs.
+     */
+    private void timeHandOver(LockKey held) {
+        isTimingHandOver = true;
+        Runnable check =
+                () -> {
+                    isTimingHandOver = false;
+                    LockKey latest = handedOver;
+                    if (latest == null || latest.released.isDone()) return;
+                    if (latest == held) effects.add(() -> table.hastenRelease(held));
+                    else timeHandOver(latest);
+                };
+        effects.add(() -> {
+            var unused =
+                    table.rpc().scheduleTask(true, () -> update(check), HAND_OVER_WAIT.toNanos());
+        });
     }
 
     private void onCreated(TxnResponse response) {
@@ -425,6 +454,7 @@ final class LockQueue {
         RequestFailedException reason = key().deletedException();
         if (state == State.HELD) {
             reportLoss(reason);
+            if (id.session() == null) table.onHolderNotTold(key().name);
         } else if (id.session() == null && !waiters.isEmpty()) {
             failWaiter(waiters.getFirst(), reason);
         }

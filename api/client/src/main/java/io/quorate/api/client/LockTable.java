@@ -10,8 +10,10 @@ import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.mvcc.KeyValue;
 
 import java.time.Duration;
+import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
@@ -30,6 +32,7 @@ final class LockTable {
     /** The limit on the waiters and the keys together. */
     static final int MAX_ENTRIES = 250_000;
 
+    private static final int MAX_LOST_NAMES = 65_536;
     private static final Duration LATE_WRITE_WINDOW = Duration.ofHours(1);
 
     private final RpcClient rpc;
@@ -38,6 +41,10 @@ final class LockTable {
     private final Map<LockQueue.Id, LockQueue> queues = new ConcurrentHashMap<>();
     private final Map<ByteString, LockKey> keys = new ConcurrentHashMap<>();
     private final AtomicInteger waiterCount = new AtomicInteger();
+
+    /** Deleted keys that their holders may still unlock by name, oldest first. Guarded by this. */
+    private final SequencedSet<ByteString> lostNames = new LinkedHashSet<>();
+
     private volatile boolean closed;
 
     LockTable(RpcClient rpc, KeyMonitor monitor) {
@@ -95,10 +102,32 @@ final class LockTable {
         String lease = Long.toString(queue.id().lease(), 16);
         for (int i = 0; ; i++) {
             ByteString name = queue.prefix().concat(Keys.of(i == 0 ? lease : lease + "-" + i));
-            if (keys.containsKey(name)) continue;
+            if (keys.containsKey(name) || isLost(name)) continue;
             var key = new LockKey(queue, name);
             if (keys.putIfAbsent(name, key) == null) return key;
         }
+    }
+
+    /** Keeps a name from being reused, so that a late unlock cannot release a later holder. */
+    synchronized void onHolderNotTold(ByteString name) {
+        lostNames.add(name);
+        if (lostNames.size() > MAX_LOST_NAMES) lostNames.removeFirst();
+    }
+
+    private synchronized boolean isLost(ByteString name) {
+        return lostNames.contains(name);
+    }
+
+    private synchronized void onUnlocked(ByteString name) {
+        lostNames.remove(name);
+    }
+
+    /** Sends the deletion of a key that an unanswered hand-over deletes too. */
+    void hastenRelease(LockKey key) {
+        key.mayBeDeleted = true;
+        var deletion = new KeyDeletion(rpc, key.name, key.createRevision, key::expiresByItself);
+        var unused = deletion.start();
+        var alsoUnused = deletion.answered().thenAccept(key.released::complete);
     }
 
     /** Deletes a key if it may exist. The future completes once that has ended, and never fails. */
@@ -172,7 +201,7 @@ final class LockTable {
             return key.released;
         }
         var deletion = new KeyDeletion(rpc, name, createRevision, () -> true);
-        var unused = deletion.start();
+        var unused = deletion.start().thenRun(() -> onUnlocked(name));
         return deletion.answered();
     }
 

@@ -1,5 +1,8 @@
 package io.quorate.api.client;
 
+import io.grpc.CallOptions;
+import io.grpc.Deadline;
+import io.grpc.Metadata;
 import io.quorate.api.client.rpc.RetryPolicy;
 import io.quorate.api.client.rpc.RetryingUnaryCall;
 import io.quorate.api.proto.KVGrpc;
@@ -52,7 +55,7 @@ public final class Registration implements AutoCloseable {
         return CompletableFuture.supplyAsync(
                         () -> {
                             if (stop.isDone()) throw new CancellationException();
-                            return new Session(client, ttl);
+                            return Session.open(client, ttl);
                         },
                         client.loaders())
                 .thenCompose(session -> new Presence(session).keepUntil(stop));
@@ -127,7 +130,9 @@ public final class Registration implements AutoCloseable {
             if (ended.isDone()) return;
             var unused =
                     start.get()
-                            .thenAccept(next)
+                            .thenAccept(result -> {
+                                if (!ended.isDone()) next.accept(result);
+                            })
                             .whenComplete((done, failure) -> {
                                 if (failure != null) ended.completeExceptionally(failure);
                             });
@@ -138,15 +143,25 @@ public final class Registration implements AutoCloseable {
             client.registeredKeys().remove(put.getKey(), session);
             boolean wasWritten = owner != null;
             owner = null;
+            // A key that is put after close() has returned must stay.
+            Deadline readDeadline = Futures.deadlineAfter(ttl.dividedBy(2));
             CompletableFuture<?> revoked = session.startClose();
             return isFinal && wasWritten
-                    ? revoked.thenCompose(done -> deleteIfDetached())
+                    ? revoked.thenCompose(done -> deleteIfDetached(readDeadline))
                     : revoked;
         }
 
         /** Another client may have put the key since the last check. */
-        private CompletableFuture<TxnResponse> deleteIfDetached() {
-            return newCall(TxnRequest.newBuilder().addSuccess(Txn.read(put.getKey())))
+        private CompletableFuture<TxnResponse> deleteIfDetached(Deadline readDeadline) {
+            TxnRequest query = TxnRequest.newBuilder().addSuccess(Txn.read(put.getKey())).build();
+            var options = CallOptions.DEFAULT.withDeadline(readDeadline);
+            return client.rpc()
+                    .newCall(
+                            KVGrpc.getTxnMethod(),
+                            query,
+                            RetryPolicy.PERSISTENT,
+                            new Metadata(),
+                            options)
                     .start()
                     .thenCompose(read ->
                             Txn.keyIn(read, 0)

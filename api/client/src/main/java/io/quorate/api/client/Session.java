@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * A lease that is renewed until it is closed or lost. The locks and keys of a session disappear
@@ -40,15 +41,26 @@ public final class Session implements AutoCloseable {
     /** A key that this client may read, for checking the revision. */
     private volatile ByteString knownKey = ByteString.EMPTY;
 
-    Session(Client client, Duration ttl) {
+    /** Grants a lease, and blocks until it has been renewed once. */
+    static Session open(Client client, Duration ttl) {
         if (!ttl.isPositive()) throw new IllegalArgumentException("the TTL must be positive");
         LeaseGrantResponse grant = client.leases().grant(ttl.minusNanos(1).toSeconds() + 1);
+        return new Session(
+                client,
+                grant,
+                onRenewal ->
+                        client.leaseRenewer()
+                                .register(grant.getID(), onRenewal, client.rpc().tasks(true)));
+    }
+
+    Session(
+            Client client,
+            LeaseGrantResponse grant,
+            Function<Consumer<LeaseKeepAliveResponse>, LeaseKeepAlive> renew) {
         this.client = client;
         this.ttl = Duration.ofSeconds(grant.getTTL());
         history.observe(grant.getHeader());
-        this.keepAlive =
-                client.leaseRenewer()
-                        .register(grant.getID(), this::checkHistory, client.rpc().tasks(true));
+        this.keepAlive = renew.apply(this::checkHistory);
         var unused = keepAlive.completion().whenComplete((result, failure) -> end(failure));
         var alsoUnused =
                 ended.thenAccept(reason -> {

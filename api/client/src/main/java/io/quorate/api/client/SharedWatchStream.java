@@ -1,12 +1,12 @@
 package io.quorate.api.client;
 
+import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.quorate.api.client.rpc.Backoff;
 import io.quorate.api.client.rpc.RetryPolicy;
 import io.quorate.api.client.rpc.RpcClient;
-import io.quorate.api.http.grpc.client.GrpcClientConnection;
 import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.WatchCancelRequest;
 import io.quorate.api.proto.WatchCreateRequest;
@@ -243,7 +243,7 @@ final class SharedWatchStream {
                             });
         }
 
-        private void start(GrpcClientConnection connection, Metadata headers) {
+        private void start(Channel connection, Metadata headers) {
             reportFailure = status -> rpc.onFailure(connection, headers, status);
             var started =
                     connection.newCall(

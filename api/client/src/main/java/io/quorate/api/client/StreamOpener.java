@@ -1,5 +1,6 @@
 package io.quorate.api.client;
 
+import io.grpc.Channel;
 import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -8,7 +9,6 @@ import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.rpc.Backoff;
 import io.quorate.api.client.rpc.RetryPolicy;
 import io.quorate.api.client.rpc.RpcClient;
-import io.quorate.api.http.grpc.client.GrpcClientConnection;
 
 import org.jspecify.annotations.Nullable;
 
@@ -51,7 +51,7 @@ final class StreamOpener<ReqT, RespT> implements AutoCloseable {
     /** Closes the previous stream, and makes one attempt to open the next. */
     BidiStream<ReqT, RespT> open() {
         canceller.run();
-        GrpcClientConnection connection = await(rpc.connect(deadline));
+        Channel connection = await(rpc.connect(deadline));
         Metadata headers = await(rpc.headers(connection, needsLeader, deadline));
         var stream = new BidiStream<>(rpc, connection, headers, method, deadline);
         onClose(stream::close);

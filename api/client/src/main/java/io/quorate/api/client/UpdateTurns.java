@@ -26,6 +26,8 @@ final class UpdateTurns {
         final ReentrantLock lock = new ReentrantLock(true);
         final AtomicLong startNanos = new AtomicLong(System.nanoTime());
 
+        volatile long successNanos = System.nanoTime();
+
         /** Guarded by the map's entry. */
         int users;
     }
@@ -40,8 +42,8 @@ final class UpdateTurns {
     /**
      * Waits for the key's turn, and runs an update.
      *
-     * @throws RequestFailedException DEADLINE_EXCEEDED if the wait exceeds the call timeout;
-     *     CANCELLED after an interrupt
+     * @throws RequestFailedException DEADLINE_EXCEEDED if the wait exceeds the call timeout, or if
+     *     no update succeeds for as long as a call is retried; CANCELLED after an interrupt
      */
     <T> T run(String key, Supplier<T> update) {
         Turn turn =
@@ -55,7 +57,9 @@ final class UpdateTurns {
         boolean isLocked = false;
         try {
             isLocked = await(turn);
-            return update.get();
+            T result = update.get();
+            turn.successNanos = System.nanoTime();
+            return result;
         } finally {
             if (isLocked) turn.lock.unlock();
             turns.computeIfPresent(key, (same, used) -> --used.users == 0 ? null : used);
@@ -65,6 +69,7 @@ final class UpdateTurns {
     /** Returns false if the caller goes ahead without the lock. */
     private boolean await(Turn turn) {
         Deadline deadline = RpcClient.deadlineAfter(rpc.config().callTimeout());
+        long arrivalNanos = System.nanoTime();
         try {
             while (true) {
                 long left =
@@ -75,11 +80,14 @@ final class UpdateTurns {
                     turn.startNanos.set(System.nanoTime());
                     return true;
                 }
-                if (deadline != null && deadline.isExpired()) {
+                long now = System.nanoTime();
+                boolean isStalled =
+                        Math.min(now - arrivalNanos, now - turn.successNanos)
+                                > TimeUnit.NANOSECONDS.convert(rpc.giveUpTimeout());
+                if (isStalled || (deadline != null && deadline.isExpired())) {
                     throw new RequestFailedException(rpc.timeoutStatus());
                 }
                 long start = turn.startNanos.get();
-                long now = System.nanoTime();
                 if (now - start >= MAX_TURN_NANOS && turn.startNanos.compareAndSet(start, now)) {
                     return false;
                 }

@@ -28,8 +28,6 @@ final class Worker {
         CompletableFuture<?> start(CompletableFuture<Void> stop);
     }
 
-    private static final System.Logger LOG = System.getLogger("io.quorate.api.client");
-
     /** The delay after a failure that will probably need an operator. */
     private static final Duration LASTING_FAILURE_DELAY = Duration.ofSeconds(5);
 
@@ -146,7 +144,7 @@ final class Worker {
         if (lastingFailure != null) started.completeExceptionally(failure);
         String message = description + " has failed, and will start again: " + failure.getMessage();
         if (!message.equals(lastMessage) && !started.isCompletedExceptionally()) {
-            LOG.log(System.Logger.Level.WARNING, message);
+            client.rpc().log(System.Logger.Level.WARNING, message);
         }
         lastMessage = message;
     }

@@ -158,11 +158,7 @@ public final class FakeCluster implements AutoCloseable {
                             Deadline.getSystemTicker());
             var local =
                     new InProcessServer(
-                            grpc,
-                            (method, request, headers) ->
-                                    request instanceof RangeRequest
-                                            ? InProcessServer.Route.CALLER_THREAD
-                                            : InProcessServer.Route.CONNECTION);
+                            grpc, (request, headers) -> request instanceof RangeRequest);
             channelsByEndpoint.put(
                     endpoint(),
                     new InProcessChannel(() -> Optional.of(local), () -> false, Optional::empty));
@@ -172,6 +168,10 @@ public final class FakeCluster implements AutoCloseable {
         void reject(Status error) {
             rejection = error;
             callsRequiringLeader.forEach(call -> call.close(error, new Metadata()));
+        }
+
+        void stopRejecting() {
+            rejection = null;
         }
 
         public int port() {

@@ -10,6 +10,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.FakeCluster.Transport;
+import io.quorate.api.client.rpc.Statuses;
+import io.quorate.api.http.grpc.GrpcHeaders;
 import io.quorate.api.proto.LeaseKeepAliveResponse;
 import io.quorate.testing.TcpProxy;
 import io.quorate.testing.Wait;
@@ -75,6 +77,31 @@ final class LeaseKeepAliveTest {
             }
             assertFalse(keepAlive.completion().isDone());
             assertTrue(proxy.acceptedConnections() >= 4);
+        }
+    }
+
+    @Test
+    void errorOfAProxyDoesNotEndTheLease() throws Exception {
+        cluster.ttlSeconds = 600;
+        cluster.createLease(7);
+        var member = cluster.startMember();
+        Client client = newClient(member.endpoint());
+        var events = new LinkedBlockingQueue<String>();
+        try (var keepAlive = client.leases().keepAlive(7, response -> events.add("renewed"))) {
+            var unused =
+                    keepAlive
+                            .completion()
+                            .whenComplete((result, loss) -> events.add("lost: " + loss));
+            assertEquals("renewed", events.take());
+
+            // Envoy's answer while it has no route.
+            member.reject(Status.UNIMPLEMENTED);
+            member.stopRejecting();
+
+            assertEquals("renewed", events.take());
+        }
+        for (String code : List.of("400", "401", "403", "404", "500")) {
+            assertTrue(Statuses.isFromProxy(GrpcHeaders.fromHttpStatus(code, "text/html")), code);
         }
     }
 

@@ -13,9 +13,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
 import io.grpc.Context;
 import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Client;
@@ -24,9 +25,12 @@ import io.quorate.api.client.Watch;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.internal.Clients;
 import io.quorate.api.client.rpc.RpcClient;
+import io.quorate.api.http.grpc.client.GrpcClientSettings;
+import io.quorate.api.http.grpc.server.InProcessServer;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.RequestOp;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.WatchCreateRequest;
 import io.quorate.api.proto.lock.LockGrpc;
@@ -54,7 +58,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.atomic.AtomicReference;
 
 /** Tests how an in-process client and its member are isolated, and how they start and stop. */
 @Timeout(120)
@@ -196,34 +199,56 @@ final class InProcessClientIT {
 
     private boolean isDirect(RangeRequest request, Metadata headers) {
         var local = server.channel().server().get().orElseThrow();
-        var thread = new AtomicReference<Thread>();
-        local.tryCall(
-                        KVGrpc.getRangeMethod(),
-                        request,
-                        headers,
-                        true,
-                        1000,
-                        _ -> thread.set(Thread.currentThread()))
-                .ifPresent(CompletableFuture::join);
-        return Thread.currentThread().equals(thread.get());
+        var call =
+                local.connect(GrpcClientSettings.DEFAULTS)
+                        .newCall(
+                                KVGrpc.getRangeMethod(),
+                                CallOptions.DEFAULT.withOption(InProcessServer.CALLER_WAITS, true));
+        var thread = new CompletableFuture<Thread>();
+        call.start(
+                new ClientCall.Listener<>() {
+                    @Override
+                    public void onClose(Status status, Metadata trailers) {
+                        thread.complete(Thread.currentThread());
+                    }
+                },
+                headers);
+        call.request(1);
+        call.sendMessage(request);
+        call.halfClose();
+        return Thread.currentThread().equals(thread.getNow(null));
     }
 
     @Test
-    void onlySmallRequestsForKeysBypassTheConnection() {
-        start("memory").kv().put("k", "v");
-        var put = PutRequest.newBuilder().setKey(Keys.of("k"));
-        assertTrue(bypassesConnection(KVGrpc.getPutMethod(), put.build()));
-        assertTrue(bypassesConnection(KVGrpc.getTxnMethod(), TxnRequest.getDefaultInstance()));
-        put.setValue(Keys.of("v".repeat(2_000)));
-        assertFalse(bypassesConnection(KVGrpc.getPutMethod(), put.build()));
-        assertFalse(bypassesConnection(LockGrpc.getLockMethod(), LockRequest.getDefaultInstance()));
+    void requestThatFollowersCouldNotParseIsRejected() {
+        Client client = start("memory");
+        TxnRequest txn = TxnRequest.getDefaultInstance();
+        for (int depth = 0; depth < 200; depth++) {
+            txn =
+                    TxnRequest.newBuilder()
+                            .addSuccess(RequestOp.newBuilder().setRequestTxn(txn))
+                            .build();
+        }
+        TxnRequest nested = txn;
+        assertThrows(StatusRuntimeException.class, () -> client.kv().txn(nested));
+        assertEquals(2, client.kv().put("k", "v").getHeader().getRevision());
     }
 
-    private <ReqT> boolean bypassesConnection(MethodDescriptor<ReqT, ?> method, ReqT request) {
-        var local = server.channel().server().get().orElseThrow();
-        return local.tryCall(method, request, new Metadata(), true, 1 << 20, _ -> {})
-                .map(outcome -> outcome.join().isOk())
-                .orElse(false);
+    @Test
+    void endedCallsOfEveryKindReturnTheirMemory() throws Exception {
+        Client client = start("memory");
+        var memory = server.node().api().memory();
+        long connectionBytes = memory.connections().usedBytes();
+        client.kv().put("k", "v".repeat(1 << 20));
+        client.kv().range(serializable("k"));
+        assertFails("larger than max", () -> client.kv().put("k", "v".repeat(3 << 20)));
+        client.lock("lock").close();
+        client.watch("k").close();
+        var unused = client.watch("k");
+        client.close();
+        Wait.until(() ->
+                memory.connections().usedBytes() == connectionBytes
+                        && memory.requests().usedBytes() == 0);
     }
 
     @ParameterizedTest

@@ -29,6 +29,7 @@ import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.grpc.server.InProcessChannel;
 import io.quorate.api.proto.Compare;
+import io.quorate.api.proto.DeleteRangeRequest;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
@@ -41,6 +42,7 @@ import io.quorate.api.proto.lock.LockGrpc;
 import io.quorate.api.proto.lock.LockRequest;
 import io.quorate.api.proto.mvcc.Event;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.state.command.Command;
 import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
@@ -338,6 +340,93 @@ final class JavaClientIT {
             long revision = client.locks().unlock(key.getKey()).getHeader().getRevision();
 
             assertEquals(key.getHeader().getRevision() + 1, revision);
+        }
+    }
+
+    @Test
+    void releaseIsNotRateLimitedWhileAThreadOfItsProcessWaits() throws Exception {
+        try (EtcdServer server = start(config().with(LIMITS, "all bytes=1"));
+                Client client = connect(server)) {
+            var holder = client.lock("lock");
+            var waiter = new FutureTask<>(() -> client.lock("lock"));
+            Thread thread = Thread.ofPlatform().start(waiter);
+            Wait.until(() -> thread.getState() == Thread.State.WAITING);
+
+            holder.close();
+
+            assertEquals(holder.fencingToken() + 1, server.node().state().revision());
+        }
+    }
+
+    @Test
+    void rateLimitDoesNotHideABrokenLock() throws Exception {
+        try (EtcdServer server = start(config().with(LIMITS, "all bytes=1"));
+                Client client = connect(server)) {
+            var lock = client.lock("lock");
+            assertFails("too many requests", () -> client.kv().get("k"));
+
+            var all =
+                    DeleteRangeRequest.newBuilder()
+                            .setKey(Keys.of("lock/"))
+                            .setRangeEnd(Keys.of("lock0"));
+            server.node().kv().propose(new Command.DeleteRange(all.build())).get();
+
+            Wait.until(() -> !lock.isHeld());
+        }
+    }
+
+    @Test
+    void requestsThatResembleAReleaseAreRateLimited() throws Exception {
+        try (EtcdServer server = start(config().with(LIMITS, "all bytes=1"));
+                Client client = connect(server)) {
+            client.kv().put("k", "v".repeat(1_000));
+            ByteString key = Keys.of("lock/694d8f1a2b3c4d05");
+            var created = Compare.newBuilder().setKey(key).setTarget(Compare.CompareTarget.CREATE);
+            var delete = DeleteRangeRequest.newBuilder().setKey(key);
+            var release =
+                    TxnRequest.newBuilder()
+                            .addCompare(created.setCreateRevision(5))
+                            .addSuccess(RequestOp.newBuilder().setRequestDeleteRange(delete))
+                            .build();
+            assertFalse(client.kv().txn(release).getSucceeded());
+
+            for (var lookalike :
+                    List.of(
+                            release.toBuilder()
+                                    .setCompare(
+                                            0,
+                                            created.clone().setValue(Keys.of("v".repeat(100_000)))),
+                            release.toBuilder()
+                                    .setSuccess(
+                                            0,
+                                            RequestOp.newBuilder()
+                                                    .setRequestDeleteRange(
+                                                            delete.clone().setPrevKv(true))),
+                            release.toBuilder()
+                                    .addSuccess(
+                                            RequestOp.newBuilder().setRequestDeleteRange(delete)),
+                            TxnRequest.newBuilder()
+                                    .addCompare(
+                                            created.clone()
+                                                    .setTarget(Compare.CompareTarget.MOD)
+                                                    .setRangeEnd(Keys.of("z"))))) {
+                assertFails("too many requests", () -> client.kv().txn(lookalike.build()));
+            }
+        }
+    }
+
+    @Test
+    void unlockOfADeletedKeyDoesNotReleaseTheNextHolder() throws Exception {
+        try (EtcdServer server = start();
+                Client client = connect(server)) {
+            long lease = client.leases().grant(600).getID();
+            ByteString broken = client.locks().lock(Keys.of("lock"), lease).getKey();
+            client.kv().delete(broken.toStringUtf8());
+            ByteString next = client.locks().lock(Keys.of("lock"), lease).getKey();
+
+            client.locks().unlock(broken);
+
+            assertTrue(client.kv().get(next.toStringUtf8()).isPresent());
         }
     }
 

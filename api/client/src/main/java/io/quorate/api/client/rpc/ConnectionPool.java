@@ -1,5 +1,6 @@
 package io.quorate.api.client.rpc;
 
+import io.grpc.Channel;
 import io.grpc.Status;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.connection.ConnectionException;
@@ -98,7 +99,7 @@ final class ConnectionPool implements Connections {
     private GrpcClientSettings settings;
     private List<Endpoint> endpoints;
     private int nextIndex;
-    private final Set<CompletableFuture<GrpcClientConnection>> waiters = new LinkedHashSet<>();
+    private final Set<CompletableFuture<Channel>> waiters = new LinkedHashSet<>();
     private final Set<Endpoint> failedWhileWaiting = new HashSet<>();
     private volatile boolean pollScheduled;
     private volatile boolean closed;
@@ -128,8 +129,8 @@ final class ConnectionPool implements Connections {
     }
 
     @Override
-    public CompletableFuture<GrpcClientConnection> acquire() {
-        var waiter = new CompletableFuture<GrpcClientConnection>();
+    public CompletableFuture<Channel> acquire() {
+        var waiter = new CompletableFuture<Channel>();
         lock.lock();
         try {
             Endpoint healthy = closed ? null : next(Endpoint::isHealthy);
@@ -163,7 +164,7 @@ final class ConnectionPool implements Connections {
 
     private void serveWaiters() {
         GrpcClientConnection connection;
-        List<CompletableFuture<GrpcClientConnection>> served;
+        List<CompletableFuture<Channel>> served;
         lock.lock();
         try {
             waiters.removeIf(CompletableFuture::isDone);
@@ -320,7 +321,7 @@ final class ConnectionPool implements Connections {
     }
 
     @Override
-    public Optional<ClientEndpoint> endpointOf(GrpcClientConnection connection) {
+    public Optional<ClientEndpoint> endpointOf(Channel connection) {
         lock.lock();
         try {
             return endpoints.stream()

@@ -1,8 +1,8 @@
 package io.quorate.api.client.rpc;
 
+import io.grpc.Channel;
 import io.quorate.api.client.connection.ConnectionException;
 import io.quorate.api.client.endpoint.ClientEndpoint;
-import io.quorate.api.http.grpc.client.GrpcClientConnection;
 
 import java.util.List;
 import java.util.Optional;
@@ -17,10 +17,10 @@ interface Connections extends AutoCloseable {
      * Returns a connection for one RPC. The future fails with a {@code StatusRuntimeException}. A
      * caller that stops waiting must cancel it.
      */
-    CompletableFuture<GrpcClientConnection> acquire();
+    CompletableFuture<Channel> acquire();
 
     /** Returns the endpoint whose current connection this is, if there is one. */
-    Optional<ClientEndpoint> endpointOf(GrpcClientConnection connection);
+    Optional<ClientEndpoint> endpointOf(Channel connection);
 
     /** Sends later RPCs elsewhere, because the member behind an endpoint may be bad. */
     void avoid(ClientEndpoint address);

@@ -1,24 +1,22 @@
 package io.quorate.api.client.rpc;
 
-import io.grpc.Deadline;
+import io.grpc.Channel;
 import io.grpc.Status;
 import io.quorate.api.client.connection.ConnectionException;
 import io.quorate.api.client.endpoint.ClientEndpoint;
-import io.quorate.api.http.grpc.client.GrpcClientConnection;
 import io.quorate.api.http.grpc.client.GrpcClientSettings;
 import io.quorate.api.http.grpc.server.InProcessChannel;
 import io.quorate.api.http.grpc.server.InProcessServer;
 
-import java.util.Deque;
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReentrantLock;
 
 /** The connection to a member in this process. Callers wait while the member is not ready. */
 final class InProcessConnection implements Connections {
@@ -27,10 +25,9 @@ final class InProcessConnection implements Connections {
     private final Executor executor;
     private final ScheduledExecutorService timer;
 
-    /** Includes replaced connections that still have calls. */
-    private final Deque<GrpcClientConnection> connections = new ConcurrentLinkedDeque<>();
+    /** To the latest server. The calls of an earlier one end with that server. */
+    private volatile InProcessServer.@Nullable Connection connection;
 
-    private final ReentrantLock connectLock = new ReentrantLock();
     private volatile boolean closed;
 
     InProcessConnection(
@@ -45,13 +42,13 @@ final class InProcessConnection implements Connections {
     }
 
     @Override
-    public CompletableFuture<GrpcClientConnection> acquire() {
-        var result = new CompletableFuture<GrpcClientConnection>();
+    public CompletableFuture<Channel> acquire() {
+        var result = new CompletableFuture<Channel>();
         serve(result);
         return result;
     }
 
-    private void serve(CompletableFuture<GrpcClientConnection> result) {
+    private void serve(CompletableFuture<Channel> result) {
         try {
             if (closed) throw Statuses.CLIENT_CLOSED.asRuntimeException();
             Optional<String> refusal = channel.refusal().get();
@@ -77,37 +74,25 @@ final class InProcessConnection implements Connections {
         }
     }
 
-    private GrpcClientConnection connect(InProcessServer server) {
-        GrpcClientConnection latest = connections.peekLast();
-        if (latest != null && latest.isUsable()) return latest;
-        connectLock.lock();
-        try {
-            connections.removeIf(old -> !old.isUsable() && old.activeCallCount() == 0);
-            latest = connections.peekLast();
-            if (latest != null && latest.isUsable()) return latest;
-            var ticker = Deadline.getSystemTicker();
-            var listener = new GrpcClientConnection.Listener() {};
-            latest =
-                    server.connect(sink ->
-                            new GrpcClientConnection(
-                                    sink,
-                                    settings,
-                                    "localhost",
-                                    false,
-                                    executor,
-                                    timer,
-                                    ticker,
-                                    listener));
-            connections.add(latest);
-        } finally {
-            connectLock.unlock();
+    private Channel connect(InProcessServer server) {
+        InProcessServer.Connection latest = connection;
+        return latest != null && latest.server().equals(server)
+                ? latest
+                : replaceConnection(server);
+    }
+
+    private synchronized Channel replaceConnection(InProcessServer server) {
+        InProcessServer.Connection latest = connection;
+        if (closed) throw Statuses.CLIENT_CLOSED.asRuntimeException();
+        if (latest == null || !latest.server().equals(server)) {
+            latest = server.connect(settings);
+            connection = latest;
         }
-        if (closed) latest.disconnected("the client was closed");
         return latest;
     }
 
     @Override
-    public Optional<ClientEndpoint> endpointOf(GrpcClientConnection connection) {
+    public Optional<ClientEndpoint> endpointOf(Channel connection) {
         return Optional.empty();
     }
 
@@ -128,7 +113,11 @@ final class InProcessConnection implements Connections {
 
     @Override
     public void close() {
-        closed = true;
-        connections.forEach(connection -> connection.shutdownNow(Statuses.CLIENT_CLOSED));
+        InProcessServer.Connection latest;
+        synchronized (this) {
+            closed = true;
+            latest = connection;
+        }
+        if (latest != null) latest.close(Statuses.CLIENT_CLOSED);
     }
 }

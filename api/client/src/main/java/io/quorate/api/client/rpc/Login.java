@@ -1,9 +1,9 @@
 package io.quorate.api.client.rpc;
 
+import io.grpc.Channel;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.quorate.api.client.connection.ClientConfig;
-import io.quorate.api.http.grpc.client.GrpcClientConnection;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.AuthenticateRequest;
 import io.quorate.api.proto.AuthenticateResponse;
@@ -27,7 +27,7 @@ final class Login {
     private final RpcClient client;
     private final ClientConfig.Credentials credentials;
     private final AtomicReference<@Nullable String> token = new AtomicReference<>();
-    private final Map<GrpcClientConnection, CompletableFuture<Optional<String>>> pending =
+    private final Map<Channel, CompletableFuture<Optional<String>>> pending =
             new ConcurrentHashMap<>();
 
     Login(RpcClient client, ClientConfig.Credentials credentials) {
@@ -36,7 +36,7 @@ final class Login {
     }
 
     /** Returns the token, which is empty if authentication is disabled in the cluster. */
-    CompletableFuture<Optional<String>> token(GrpcClientConnection connection) {
+    CompletableFuture<Optional<String>> token(Channel connection) {
         String cached = token.get();
         if (cached != null) return CompletableFuture.completedFuture(Optional.of(cached));
         var result = new CompletableFuture<Optional<String>>();
@@ -56,8 +56,7 @@ final class Login {
         token.updateAndGet(current -> Objects.equals(current, rejected) ? null : current);
     }
 
-    private void authenticate(
-            GrpcClientConnection connection, CompletableFuture<Optional<String>> result) {
+    private void authenticate(Channel connection, CompletableFuture<Optional<String>> result) {
         var request =
                 AuthenticateRequest.newBuilder()
                         .setName(credentials.user())

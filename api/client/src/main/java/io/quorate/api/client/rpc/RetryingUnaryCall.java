@@ -1,6 +1,7 @@
 package io.quorate.api.client.rpc;
 
 import io.grpc.CallOptions;
+import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.Deadline;
 import io.grpc.Metadata;
@@ -12,15 +13,11 @@ import io.quorate.api.http.grpc.server.InProcessServer;
 
 import org.jspecify.annotations.Nullable;
 
-import java.io.IOException;
-import java.io.InputStream;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
 /**
@@ -208,7 +205,7 @@ public final class RetryingUnaryCall<ReqT, RespT> {
         }
     }
 
-    private void send(GrpcClientConnection connection, Metadata headers) {
+    private void send(Channel connection, Metadata headers) {
         // Set first, so that a thread that cancels the call either sees it or prevents the send.
         sent = true;
         ReqT message = request;
@@ -218,16 +215,7 @@ public final class RetryingUnaryCall<ReqT, RespT> {
             return;
         }
         headers.merge(extraMetadata);
-        if (tryDirectly(connection, message, headers)) return;
-        boolean mayWrite =
-                !client.failsOver()
-                        || (Thread.currentThread().equals(caller) && client.survivesInterrupts());
-        ClientCall<ReqT, RespT> call =
-                connection.newCall(
-                        method,
-                        mayWrite
-                                ? options
-                                : options.withOption(GrpcClientConnection.ASYNC_WRITES, true));
+        ClientCall<ReqT, RespT> call = connection.newCall(method, optionsForThisThread());
         startAttempt(
                 call,
                 headers,
@@ -242,56 +230,17 @@ public final class RetryingUnaryCall<ReqT, RespT> {
                 });
     }
 
-    /** Makes an attempt without the connection, if a member in this process allows that. */
-    private boolean tryDirectly(GrpcClientConnection connection, ReqT message, Metadata headers) {
-        InProcessServer server = client.inProcessServer().orElse(null);
-        if (server == null || (deadline != null && deadline.isExpired())) return false;
-        var response = new AtomicReference<RespT>();
-        CompletableFuture<Status> outcome =
-                server.tryCall(
-                                method,
-                                message,
-                                headers,
-                                Thread.currentThread().equals(caller),
-                                client.config().maxSendBytes(),
-                                serialized -> response.set(readResponse(serialized)))
-                        .orElse(null);
-        if (outcome == null) return false;
-        client.supervise(outcome, deadline);
-        var unusedCancel =
-                result.whenComplete((value, failure) -> outcome.complete(Status.CANCELLED));
-        var unused =
-                outcome.thenAccept(status -> {
-                    if (status.isOk()) {
-                        result.complete(response.get());
-                    } else {
-                        runOrFail(() ->
-                                onAttemptFailure(connection, headers, status, new Metadata()));
-                    }
-                });
-        return true;
-    }
-
-    private RespT readResponse(InputStream serialized) throws IOException {
-        int size = serialized.available();
-        int limit =
-                Objects.requireNonNullElse(
-                        options.getMaxInboundMessageSize(), client.config().maxReceiveBytes());
-        if (Thread.currentThread().isInterrupted()) {
-            throw Statuses.INTERRUPTED.asRuntimeException();
+    private CallOptions optionsForThisThread() {
+        boolean isCaller = Thread.currentThread().equals(caller);
+        if (client.isInProcess()) {
+            return isCaller ? options.withOption(InProcessServer.CALLER_WAITS, true) : options;
         }
-        if (deadline != null && deadline.isExpired()) {
-            throw Statuses.DEADLINE_EXCEEDED.asRuntimeException();
-        }
-        if (size > limit) {
-            String text = "grpc: received message larger than max (" + size + " vs. " + limit + ")";
-            throw Status.RESOURCE_EXHAUSTED.withDescription(text).asRuntimeException();
-        }
-        return method.parseResponse(serialized);
+        boolean mayWrite = !client.failsOver() || (isCaller && client.survivesInterrupts());
+        return mayWrite ? options : options.withOption(GrpcClientConnection.ASYNC_WRITES, true);
     }
 
     private void onAttemptFailure(
-            GrpcClientConnection connection, Metadata headers, Status status, Metadata trailers) {
+            Channel connection, Metadata headers, Status status, Metadata trailers) {
         if (!Statuses.hadNoEffect(status)) hasLostAttempt = true;
         if (!Statuses.isSettled(status)) mayBeAppliedLater = true;
         sent = false;

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import com.google.protobuf.ByteString;
 
 import io.grpc.CallOptions;
+import io.grpc.Channel;
 import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -16,20 +17,18 @@ import io.quorate.api.common.ContextLoaders;
 import io.quorate.api.http.grpc.client.GrpcClientConnection;
 import io.quorate.api.http.grpc.client.GrpcClientSettings;
 import io.quorate.api.http.grpc.server.InProcessChannel;
-import io.quorate.api.http.grpc.server.InProcessServer;
 
 import org.jspecify.annotations.Nullable;
 
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
@@ -39,6 +38,7 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * Sends RPCs to the members of a cluster: it selects a connection, logs in, and decides which
@@ -61,6 +61,25 @@ public final class RpcClient implements AutoCloseable {
         TOOL_REQUIRING_LEADER
     }
 
+    /** Where the client's code runs. A simulation replaces them all. */
+    record Executors(
+            ExecutorService blocking,
+            ScheduledThreadPoolExecutor timer,
+            Supplier<ExecutorService> newSerial,
+            Executor logWriter) {
+        static Executors of(ThreadFactory threads) {
+            var timer =
+                    new ScheduledThreadPoolExecutor(
+                            1, Thread.ofPlatform().daemon().name("quorate-client-timer").factory());
+            timer.setRemoveOnCancelPolicy(true);
+            return new Executors(
+                    newThreadPool(Integer.MAX_VALUE, threads),
+                    timer,
+                    () -> newThreadPool(1, threads),
+                    newThreadPool(1, threads));
+        }
+    }
+
     static final Metadata.Key<String> TOKEN_KEY =
             Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
     private static final Metadata.Key<String> REQUIRE_LEADER_KEY =
@@ -68,6 +87,8 @@ public final class RpcClient implements AutoCloseable {
 
     /** The minimum of grpc-go. Servers close connections that ping much more often. */
     private static final Duration MIN_KEEP_ALIVE_INTERVAL = Duration.ofSeconds(10);
+
+    private static final System.Logger LOG = System.getLogger("io.quorate.api.client");
 
     private static final int MAX_ORDINARY_CALLS = 512;
     private static final int MAX_URGENT_CALLS = 128;
@@ -93,11 +114,9 @@ public final class RpcClient implements AutoCloseable {
     private final Profile profile;
     private final KeyPrefix namespace;
     private final @Nullable InProcessChannel channel;
-    private final Set<CompletableFuture<Status>> directCalls = ConcurrentHashMap.newKeySet();
-    private final ThreadPoolExecutor executor;
-    private final ScheduledThreadPoolExecutor timer =
-            new ScheduledThreadPoolExecutor(
-                    1, Thread.ofPlatform().daemon().name("quorate-client-timer").factory());
+    private final ExecutorService executor;
+    private final ScheduledThreadPoolExecutor timer;
+    private final Executor logWriter;
     private final Lane ordinary;
     private final Lane urgent;
     private final List<Lane> lanes;
@@ -117,18 +136,18 @@ public final class RpcClient implements AutoCloseable {
 
     /** Like {@link #RpcClient(ClientConfig, Profile)}, with other threads for connections. */
     public RpcClient(ClientConfig config, Profile profile, ThreadFactory threads) {
-        this(config, profile, threads, null);
+        this(config, profile, Executors.of(threads), null);
     }
 
     /** Creates a client of a member in this process. Endpoints, TLS and pings do not apply. */
     public RpcClient(ClientConfig config, InProcessChannel channel) {
-        this(config, Profile.APPLICATION, THREADS, channel);
+        this(config, Profile.APPLICATION, Executors.of(THREADS), channel);
     }
 
-    private RpcClient(
+    RpcClient(
             ClientConfig config,
             Profile profile,
-            ThreadFactory threads,
+            Executors executors,
             @Nullable InProcessChannel channel) {
         if (channel == null && config.endpoints().isEmpty()) {
             throw new IllegalArgumentException("no endpoints");
@@ -138,12 +157,13 @@ public final class RpcClient implements AutoCloseable {
         this.namespace = new KeyPrefix(ByteString.copyFromUtf8(config.namespace()));
         this.channel = channel;
         rememberEndpoints(config.endpoints());
-        this.executor = newThreadPool(Integer.MAX_VALUE, threads);
-        timer.setRemoveOnCancelPolicy(true);
+        this.executor = executors.blocking();
+        this.timer = executors.timer();
+        this.logWriter = executors.logWriter();
         if (profile == Profile.APPLICATION) {
             this.ordinary =
-                    new Lane(newConnections(), MAX_ORDINARY_CALLS, newThreadPool(1, threads));
-            this.urgent = new Lane(newConnections(), MAX_URGENT_CALLS, newThreadPool(1, threads));
+                    new Lane(newConnections(), MAX_ORDINARY_CALLS, executors.newSerial().get());
+            this.urgent = new Lane(newConnections(), MAX_URGENT_CALLS, executors.newSerial().get());
             this.lanes = List.of(ordinary, urgent);
         } else {
             this.ordinary = new Lane(newConnections(), Integer.MAX_VALUE, executor);
@@ -294,13 +314,12 @@ public final class RpcClient implements AutoCloseable {
      * Returns a connection for one attempt. The future fails with UNAVAILABLE once every endpoint
      * has failed. A caller that stops waiting must cancel it.
      */
-    public CompletableFuture<GrpcClientConnection> connect(@Nullable Deadline deadline) {
+    public CompletableFuture<Channel> connect(@Nullable Deadline deadline) {
         return connect(false, deadline);
     }
 
     /** Like {@link #connect(Deadline)}, in either lane. */
-    public CompletableFuture<GrpcClientConnection> connect(
-            boolean isUrgent, @Nullable Deadline deadline) {
+    public CompletableFuture<Channel> connect(boolean isUrgent, @Nullable Deadline deadline) {
         return limit(lane(isUrgent).connections().acquire(), deadline);
     }
 
@@ -310,7 +329,7 @@ public final class RpcClient implements AutoCloseable {
      * @param needsLeader whether the RPC is useless on a member that has no leader
      */
     public CompletableFuture<Metadata> headers(
-            GrpcClientConnection connection, boolean needsLeader, @Nullable Deadline deadline) {
+            Channel connection, boolean needsLeader, @Nullable Deadline deadline) {
         var headers = new Metadata();
         if (needsLeader && profile != Profile.TOOL) requireLeader(headers);
         config.authToken().ifPresent(token -> headers.put(TOKEN_KEY, token));
@@ -385,7 +404,7 @@ public final class RpcClient implements AutoCloseable {
     // ---- Failures
 
     /** Learns from a failed attempt, so that the next one has a better member or a new token. */
-    public void onFailure(GrpcClientConnection connection, Metadata headers, Status status) {
+    public void onFailure(Channel connection, Metadata headers, Status status) {
         boolean isLearner = failsOver() && Statuses.text(status).equals(Statuses.LEARNER);
         if (status.getCode() == Status.Code.UNAVAILABLE
                 || isLearner
@@ -393,14 +412,16 @@ public final class RpcClient implements AutoCloseable {
             avoid(connection);
         }
         // The calls in flight continue, and later ones get a new connection.
-        if (connection.earlyResetCount() >= MAX_EARLY_RESETS && connection.isUsable()) {
-            connection.shutdown();
+        if (connection instanceof GrpcClientConnection socket
+                && socket.earlyResetCount() >= MAX_EARLY_RESETS
+                && socket.isUsable()) {
+            socket.shutdown();
         }
         if (login != null && isAuthRenewable(status)) login.discard(headers.get(TOKEN_KEY));
     }
 
     /** Sends later RPCs elsewhere, because the member behind a connection may be bad. */
-    public void avoid(GrpcClientConnection connection) {
+    public void avoid(Channel connection) {
         ordinary.connections()
                 .endpointOf(connection)
                 .or(() -> urgent.connections().endpointOf(connection))
@@ -467,6 +488,11 @@ public final class RpcClient implements AutoCloseable {
         return executor;
     }
 
+    /** Logs on a thread of its own, because the application's log handlers may block. */
+    public void log(System.Logger.Level level, String message) {
+        logWriter.execute(() -> LOG.log(level, message));
+    }
+
     /** Returns the executor of a lane, for short tasks that do not block. */
     public Executor tasks(boolean isUrgent) {
         return lane(isUrgent).tasks();
@@ -489,27 +515,8 @@ public final class RpcClient implements AutoCloseable {
         }
     }
 
-    /** Returns the server in this process, if there is one and it is ready. */
-    Optional<InProcessServer> inProcessServer() {
-        return channel == null ? Optional.empty() : channel.server().get();
-    }
-
-    /** Ends a call that has no connection at its deadline, or when this client is closed. */
-    void supervise(CompletableFuture<Status> outcome, @Nullable Deadline deadline) {
-        if (outcome.isDone()) return;
-        directCalls.add(outcome);
-        Future<?> timeout =
-                deadline == null
-                        ? null
-                        : schedule(
-                                () -> outcome.complete(timeoutStatus()),
-                                deadline.timeRemaining(TimeUnit.NANOSECONDS));
-        var unused =
-                outcome.thenRun(() -> {
-                    directCalls.remove(outcome);
-                    if (timeout != null) timeout.cancel(false);
-                });
-        if (timer.isShutdown()) outcome.complete(Statuses.CLIENT_CLOSED);
+    boolean isInProcess() {
+        return channel != null;
     }
 
     /** Returns whether this client's member in this process has stopped or was removed. */
@@ -527,13 +534,14 @@ public final class RpcClient implements AutoCloseable {
     public void close() {
         lanes.forEach(Lane::close);
         timer.shutdown();
-        directCalls.forEach(outcome -> outcome.complete(Statuses.CLIENT_CLOSED));
+
         // The delayed tasks close sockets and fail waiting calls. They need not keep the thread.
         for (Runnable task : List.copyOf(timer.getQueue())) {
             task.run();
             timer.remove(task);
         }
         lanes.forEach(Lane::shutDownTasks);
+        if (logWriter instanceof ExecutorService pool) pool.shutdown();
         executor.shutdown();
     }
 }

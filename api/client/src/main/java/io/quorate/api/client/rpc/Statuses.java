@@ -96,7 +96,7 @@ public final class Statuses {
      * Returns whether a member has finished with a request that failed with this status. Whether or
      * not it was applied, it will not be applied later.
      */
-    static boolean isSettled(Status status) {
+    public static boolean isSettled(Status status) {
         return hadNoEffect(status) || SETTLED_ERRORS.contains(text(status));
     }
 

@@ -46,7 +46,7 @@ final class ConnectionPoolTest {
         try (var pool = newPool(ClientConfig.of("127.0.0.1:" + member.port()), settings)) {
             long start = System.nanoTime();
             for (int i = 0; i < 5; i++) {
-                GrpcClientConnection connection = pool.acquire().get();
+                var connection = (GrpcClientConnection) pool.acquire().get();
                 Wait.until(() -> !connection.isUsable());
             }
             // The server tolerates two pings on each connection.

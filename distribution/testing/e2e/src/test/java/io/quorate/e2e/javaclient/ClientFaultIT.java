@@ -49,6 +49,19 @@ final class ClientFaultIT {
         run(Binaries.quorate(), Tokens.JWT, 1);
     }
 
+    @Test
+    void locksSurviveLoadRejectionsAndAlarms() throws Exception {
+        try (var cluster =
+                        FaultInjectingCluster.startMixed(
+                                members,
+                                Collections.nCopies(3, Binaries.quorate()),
+                                "--max-concurrent-streams=100");
+                Client client = ProxiedClient.connect(cluster.endpoints());
+                Client rival = ProxiedClient.connect(cluster.endpoints())) {
+            new LoadFaults(cluster.members(), client, rival).injectAll();
+        }
+    }
+
     @Tag("nightly")
     @ParameterizedTest
     @EnumSource

@@ -108,7 +108,7 @@ public final class ClientListeners implements AutoCloseable {
         this.lifecycle = lifecycle;
         var endpoint = new GrpcEndpoint(services.grpcServices(), connectionSettings());
         endpoints.add(endpoint);
-        this.inProcess = new InProcessServer(endpoint.server(), services::routeOf);
+        this.inProcess = new InProcessServer(endpoint.server(), services::mayRunOnCaller);
         // The application outlives a failed member, so its calls must end.
         var _ =
                 lifecycle

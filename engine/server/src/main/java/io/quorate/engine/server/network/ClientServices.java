@@ -15,7 +15,6 @@ import static io.quorate.engine.node.settings.SecuritySettings.HOST_WHITELIST;
 
 import io.grpc.Attributes;
 import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.helidon.webserver.http.HttpRouting;
@@ -23,13 +22,11 @@ import io.quorate.api.gateway.GrpcGateway;
 import io.quorate.api.http.ConnectionAttributes;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.HttpRequest;
-import io.quorate.api.http.grpc.server.InProcessServer.Route;
 import io.quorate.api.http.server.filter.CorsFilter;
 import io.quorate.api.http.server.filter.FilteredHttpHandler;
 import io.quorate.api.http.server.filter.HostAllowlistFilter;
 import io.quorate.api.http.server.filter.OriginPolicy;
 import io.quorate.api.metrics.MetricRegistry;
-import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.engine.node.NodeApi;
 import io.quorate.engine.server.config.ServerConfig;
@@ -59,13 +56,6 @@ import java.util.concurrent.CompletableFuture;
 public final class ClientServices {
     /** etcd's allowance for gRPC overhead on top of the maximum request size. */
     private static final int GRPC_OVERHEAD_BYTES = 512 * 1024;
-
-    private static final Set<String> KEY_METHODS =
-            Set.of(
-                    KVGrpc.getRangeMethod().getFullMethodName(),
-                    KVGrpc.getPutMethod().getFullMethodName(),
-                    KVGrpc.getDeleteRangeMethod().getFullMethodName(),
-                    KVGrpc.getTxnMethod().getFullMethodName());
 
     private final ServerConfig config;
     private final NodeApi node;
@@ -113,22 +103,15 @@ public final class ClientServices {
     }
 
     /**
-     * Returns how a call of the application reaches its handler. The reads and writes of keys need
-     * no connection, because the request timeout ends them.
-     *
-     * <p>The application can interrupt its own thread, so only a serializable read of one key runs
-     * there. It never runs the Raft loop, and the storage SPI requires reads to survive interrupts.
+     * Returns whether a call of the application may run on its own thread. The application can
+     * interrupt that thread, so only a serializable read of one key does. It never runs the Raft
+     * loop, and the storage SPI requires reads to survive interrupts.
      */
-    Route routeOf(MethodDescriptor<?, ?> method, Object request, Metadata headers) {
-        if (!KEY_METHODS.contains(method.getFullMethodName())
-                || pipeline.mayDelay(Credentials.of(headers, Attributes.EMPTY))) {
-            return Route.CONNECTION;
-        }
+    boolean mayRunOnCaller(Object request, Metadata headers) {
         return request instanceof RangeRequest range
-                        && range.getSerializable()
-                        && range.getRangeEnd().isEmpty()
-                ? Route.CALLER_THREAD
-                : Route.SERVER_THREAD;
+                && range.getSerializable()
+                && range.getRangeEnd().isEmpty()
+                && !pipeline.mayDelay(Credentials.of(headers, Attributes.EMPTY));
     }
 
     /** Returns the handler for the JSON gateway and the HTTP extensions. */

@@ -13,21 +13,25 @@ import java.util.regex.Pattern;
 /** Recognizes the transaction with which a client releases a lock, or resigns from an election. */
 final class LockReleases {
     /** The end of {@code NAME/LEASE}, with a generated lease ID and the Java client's suffix. */
-    private static final Pattern LEASE_SUFFIX = Pattern.compile("/[0-9a-f]{8,16}(-[0-9]{1,9})?\\z");
+    private static final Pattern LEASE_SUFFIX =
+            Pattern.compile("/[0-9a-f]{11,16}(-[0-9]{1,9})?\\z");
 
     private static final int MAX_SUFFIX_BYTES = 27;
-    private static final int MAX_KEY_BYTES = 1024;
+
+    /** Allows a key of 1 KiB. */
+    private static final int MAX_BYTES = 2 * 1024 + 64;
 
     private LockReleases() {}
 
     static boolean matches(Compare condition, DeleteRangeRequest delete) {
         ByteString key = delete.getKey();
         if (condition.getTarget() != CompareTarget.CREATE
+                || condition.getCreateRevision() <= 0
                 || condition.getResult() != CompareResult.EQUAL
                 || !condition.getRangeEnd().isEmpty()
                 || !delete.getRangeEnd().isEmpty()
                 || delete.getPrevKv()
-                || key.size() > MAX_KEY_BYTES
+                || condition.getSerializedSize() + delete.getSerializedSize() > MAX_BYTES
                 || !key.equals(condition.getKey())) {
             return false;
         }

@@ -517,7 +517,16 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         if (message == null) return null;
         chargeInput();
         byte[] bytes = message.compressed() ? decompress(message.bytes()) : message.bytes();
-        ServerMemory serverMemory = connection.settings().memory();
+        return reserveAndParse(method, bytes, memory, connection.settings().memory());
+    }
+
+    /** Parses a request, after waiting for the memory of all its copies. */
+    static <T> T reserveAndParse(
+            MethodDescriptor<T, ?> method,
+            byte[] bytes,
+            RequestMemory memory,
+            ServerMemory serverMemory)
+            throws StatusException {
         long parsedBytes = serverMemory.classifier().parsedBytes(method, bytes);
         if (parsedBytes - bytes.length > serverMemory.requests().capacityBytes()) {
             serverMemory.requests().recordRejection();
@@ -527,7 +536,7 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
                                     + " limit; split the request")
                     .asException();
         }
-        reserve(parsedBytes + (REQUEST_COPIES - 1L) * bytes.length, bytes.length);
+        reserve(memory, parsedBytes + (REQUEST_COPIES - 1L) * bytes.length, bytes.length);
         return GrpcMessageCodec.parse(method.getRequestMarshaller(), bytes);
     }
 
@@ -547,11 +556,12 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
             compressedBytes = 0;
             chargeInput();
         }
-        reserve((long) REQUEST_COPIES * length + FIELD_ALLOWANCE_BYTES, compressed.length);
+        reserve(memory, (long) REQUEST_COPIES * length + FIELD_ALLOWANCE_BYTES, compressed.length);
         return GrpcMessageCodec.decompress(compressed, decompressor, length);
     }
 
-    private void reserve(long bytes, long heldBytes) throws StatusException {
+    private static void reserve(RequestMemory memory, long bytes, long heldBytes)
+            throws StatusException {
         if (!memory.reserve(bytes, heldBytes)) throw GrpcServerConnection.OVERLOADED.asException();
     }
 

@@ -1,249 +1,167 @@
 package io.quorate.api.http.grpc.server;
 
-import io.grpc.Attributes;
-import io.grpc.KnownLength;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
+import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.common.FairYield;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberScope;
-import io.quorate.api.http.grpc.GrpcMessageCodec;
-import io.quorate.api.http.grpc.client.GrpcClientConnection;
-import io.quorate.api.http.http2.ByteSink;
-import io.quorate.api.http.memory.ServerMemory;
+import io.quorate.api.http.grpc.client.GrpcClientSettings;
+import io.quorate.api.http.grpc.client.NotProcessedException;
+import io.quorate.api.http.memory.ConnectionMemory;
+import io.quorate.api.http.memory.RequestMemory;
 
 import org.jspecify.annotations.Nullable;
 
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.time.Duration;
-import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.CompletableFuture;
+import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
+import java.util.function.BiPredicate;
 
 /**
- * Serves clients in the same process. Thread-safe.
- *
- * <p>A client {@linkplain #connect connects} with HTTP/2 through memory, so parsing, limits, flow
- * control and shutdown are those of a socket. A call with one small request needs none of that, and
- * can {@linkplain #tryCall reach its handler directly}. The handler, with its authorization, limits
- * and auditing, is the same on every route.
+ * Serves clients in the same process, by joining each client call to the call of its handler. The
+ * handlers, the size limits and the memory budget are those of a socket. Thread-safe.
  */
 public final class InProcessServer {
-    /** The largest direct request. Larger ones may have to wait for memory. */
-    private static final int MAX_DIRECT_REQUEST_BYTES = 1 << 10;
+    /** Whether the thread that starts a unary call then waits, and so could run the handler. */
+    public static final CallOptions.Key<Boolean> CALLER_WAITS =
+            CallOptions.Key.createWithDefault("io.quorate.callerWaits", false);
 
-    /** About a millisecond of direct calls. */
+    /** About a millisecond of calls on the caller's thread. */
     private static final int CALLS_PER_YIELD = 256;
 
     private static final int PERMITS = Integer.MAX_VALUE;
-
+    private static final String STOPPED = "the server has stopped";
     private static final System.Logger LOG = LogFields.logger("io.quorate.api.http");
-    private static final Status ABORTED =
-            Status.UNAVAILABLE.withDescription("the server has stopped");
-    private static final Status HANDLER_FAILED =
-            Status.UNKNOWN.withDescription("Application error processing RPC");
 
     private final MemberScope scope = MemberScope.current();
     private final GrpcServer server;
-    private final Router router;
+    private final BiPredicate<Object, Metadata> mayRunOnCaller;
 
-    /** Each connection and each direct call holds one permit. */
+    /** The calls whose handlers have not finished. Each holds one permit. */
+    private final Map<InProcessCall<?, ?>, Connection> calls = new ConcurrentHashMap<>();
+
     private final Semaphore active = new Semaphore(PERMITS);
 
-    /** The outcomes of the direct calls that have not ended. */
-    private final Set<CompletableFuture<Status>> running = ConcurrentHashMap.newKeySet();
-
-    /** How a call with one request reaches its handler. */
-    public enum Route {
-        /** Through a connection, like any other call. */
-        CONNECTION,
-        /** Directly, on a new thread. Once its call is cancelled, the handler must end soon. */
-        SERVER_THREAD,
-        /** Directly, on the thread of a caller that waits. The handler must tolerate interrupts. */
-        CALLER_THREAD
-    }
-
-    /** Selects the cheapest route that the handler of a call allows. Must be thread-safe. */
-    public interface Router {
-        /** Returns the route for a call. */
-        Route routeOf(MethodDescriptor<?, ?> method, Object request, Metadata headers);
-    }
-
-    /** Creates an instance for a server, which the caller must stop, and then {@link #abort}. */
-    public InProcessServer(GrpcServer server, Router router) {
+    /**
+     * Creates an instance for a server, which the caller must stop, and then {@link #abort}.
+     *
+     * @param mayRunOnCaller returns whether the handler of a request is quick, and tolerates
+     *     interrupts. Must be thread-safe
+     */
+    public InProcessServer(GrpcServer server, BiPredicate<Object, Metadata> mayRunOnCaller) {
         this.server = server;
-        this.router = router;
+        this.mayRunOnCaller = mayRunOnCaller;
     }
 
-    /**
-     * Opens a connection, with one virtual reader thread for each side. May block like {@link
-     * GrpcServer#open}.
-     *
-     * @param newClient creates the client's side, which writes to the given sink
-     */
-    public GrpcClientConnection connect(Function<ByteSink, GrpcClientConnection> newClient) {
-        var requests = new MemoryPipe();
-        var responses = new MemoryPipe();
-        GrpcClientConnection client = newClient.apply(requests);
-        GrpcServerConnection connection = server.open(responses, Attributes.EMPTY);
-        // A server that has stopped no longer enforces a grace period.
-        if (server.isStopping()) connection.abort();
-        // No call may start before the limit on concurrent streams is known.
-        byte[] settings = responses.read();
-        client.receive(settings, 0, settings.length);
-        active.acquireUninterruptibly();
-        scope.startThread("grpc-in-process", () -> readRequests(requests, connection));
-        scope.startThread("grpc-in-process", () -> readResponses(responses, client, requests));
-        client.flush();
-        return client;
+    /** Returns a new connection, which holds no resources while it has no calls. */
+    public Connection connect(GrpcClientSettings settings) {
+        return new Connection(settings);
     }
 
-    private void readRequests(MemoryPipe requests, GrpcServerConnection connection) {
-        try (requests) {
-            for (byte[] bytes = requests.read(); bytes.length > 0; bytes = requests.read()) {
-                if (connection.receive(bytes, 0, bytes.length)) connection.readComplete();
+    /** The calls of one client, which share the server's memory fairly with other connections. */
+    public final class Connection extends Channel {
+        private final GrpcClientSettings settings;
+        private final ConnectionMemory account = new ConnectionMemory(server.settings().memory());
+        private volatile @Nullable Status closeStatus;
+
+        private Connection(GrpcClientSettings settings) {
+            this.settings = settings;
+        }
+
+        /** Returns the server of this connection. */
+        public InProcessServer server() {
+            return InProcessServer.this;
+        }
+
+        @Override
+        public <ReqT, RespT> ClientCall<ReqT, RespT> newCall(
+                MethodDescriptor<ReqT, RespT> method, CallOptions options) {
+            return new InProcessCall<>(this, settings, method, options);
+        }
+
+        @Override
+        public String authority() {
+            return "localhost";
+        }
+
+        /** Fails all present and future calls. */
+        public void close(Status status) {
+            closeStatus = status;
+            calls.forEach((call, owner) -> {
+                if (owner.equals(this)) call.fail(status);
+            });
+        }
+
+        /** Charges a call to the server's memory, or throws {@code StatusRuntimeException}. */
+        InProcessServerCall<?, ?> admit(
+                InProcessCall<?, ?> client, String methodName, @Nullable Deadline deadline) {
+            if (deadline != null && deadline.isExpired()) {
+                throw InProcessServerCall.DEADLINE_EXCEEDED.asRuntimeException();
             }
-        } finally {
-            active.release();
-            connection.disconnected();
+            String path = "/" + methodName;
+            MethodRegistry methods = server.methods();
+            ServerMethodDefinition<?, ?> definition =
+                    methods.findByPath(path)
+                            .orElseThrow(
+                                    () -> methods.unimplementedStatus(path).asRuntimeException());
+            RequestMemory memory =
+                    RequestMemory.tryAdmit(
+                            account,
+                            path,
+                            StreamOpener.callBytes(definition.getMethodDescriptor()));
+            if (memory == null) throw GrpcServerConnection.OVERLOADED.asRuntimeException();
+            return new InProcessServerCall<>(this, server, client, definition, memory, deadline);
         }
-    }
 
-    private static void readResponses(
-            MemoryPipe responses, GrpcClientConnection client, MemoryPipe requests) {
-        try (responses;
-                requests) {
-            for (byte[] bytes = responses.read(); bytes.length > 0; bytes = responses.read()) {
-                if (client.receive(bytes, 0, bytes.length)) client.readComplete();
-            }
-            client.disconnected("the server has closed the connection");
-        } catch (RuntimeException | Error e) {
-            client.failed(e);
+        void register(InProcessCall<?, ?> call) {
+            active.acquireUninterruptibly();
+            calls.put(call, this);
+            Status closed = closeStatus;
+            if (closed != null) call.fail(closed);
+            else if (server.isStopping())
+                call.fail(NotProcessedException.unavailableStatus(STOPPED));
         }
-    }
 
-    /**
-     * Starts a call with one request without a connection, if it qualifies. The handler gets a
-     * parsed copy of the request, and a gRPC context that is independent of the caller's.
-     *
-     * @param callerWaits whether the call may run on this thread
-     * @param maxSendBytes the client's limit on the size of the request
-     * @param response reads each serialized response, and fails the call by throwing. There is no
-     *     flow control
-     * @return the final status, or empty if the call has not started and needs a connection. The
-     *     future never fails, and its stages must not block. Completing it cancels the call
-     */
-    public <ReqT> Optional<CompletableFuture<Status>> tryCall(
-            MethodDescriptor<ReqT, ?> method,
-            ReqT request,
-            Metadata headers,
-            boolean callerWaits,
-            int maxSendBytes,
-            LocalCall.Responses response) {
-        Route route = router.routeOf(method, request, headers);
-        boolean onThisThread = route == Route.CALLER_THREAD && callerWaits;
-        boolean limitsStreams =
-                server.settings().maxConcurrentStreams() != GrpcServerSettings.UNLIMITED_STREAMS;
-        if (route == Route.CONNECTION || (limitsStreams && !onThisThread)) return Optional.empty();
-        byte[] bytes = serialize(method, request, Math.min(maxSendBytes, MAX_DIRECT_REQUEST_BYTES));
-        if (bytes == null) return Optional.empty();
-        return server.methods()
-                .findByPath("/" + method.getFullMethodName())
-                .map(definition -> start(definition, bytes, headers, onThisThread, response));
-    }
+        void unregister(InProcessCall<?, ?> call) {
+            if (calls.remove(call) != null) active.release();
+        }
 
-    private static <ReqT> byte @Nullable [] serialize(
-            MethodDescriptor<ReqT, ?> method, ReqT request, int maxBytes) {
-        try (InputStream in = method.streamRequest(request)) {
-            if (!(in instanceof KnownLength) || in.available() > maxBytes) return null;
-            return in.readNBytes(in.available());
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    /** Returns null for a call that a connection would reject, so that it does. */
-    private <ReqT> @Nullable CompletableFuture<Status> start(
-            ServerMethodDefinition<ReqT, ?> definition,
-            byte[] bytes,
-            Metadata headers,
-            boolean onThisThread,
-            LocalCall.Responses response) {
-        MethodDescriptor<ReqT, ?> method = definition.getMethodDescriptor();
-        ReqT request;
-        try {
-            request = GrpcMessageCodec.parse(method.getRequestMarshaller(), bytes);
-        } catch (StatusRuntimeException malformed) {
-            return null;
-        }
-        ServerMemory memory = server.settings().memory();
-        // The copy of the request is not charged, because it is no larger than the caller's object.
-        long charge = StreamOpener.UNARY_CALL_BYTES;
-        // A stream can stay open indefinitely, and needs less memory on a connection.
-        ServerMemory.Priority priority =
-                method.getType() == MethodDescriptor.MethodType.UNARY
-                        ? ServerMemory.Priority.NORMAL
-                        : ServerMemory.Priority.OPPORTUNISTIC;
-        if (!memory.tryCharge(charge, priority)) return null;
-        var outcome = new CompletableFuture<Status>();
-        active.acquireUninterruptibly();
-        running.add(outcome);
-        if (server.isStopping()) {
-            release(outcome, charge);
-            return null;
-        }
-        var call = new LocalCall<>(definition, Attributes.EMPTY, response, this::toStatus);
-        Runnable task =
-                () -> {
-                    try {
-                        call.run(headers, request);
-                    } finally {
-                        outcome.complete(call.status().getNow(HANDLER_FAILED));
-                        release(outcome, charge);
-                    }
-                };
-        if (onThisThread) {
+        boolean mayRunOnCaller(Object request, Metadata headers) {
+            if (!mayRunOnCaller.test(request, headers)) return false;
             // A virtual thread that polls a key would otherwise keep its carrier from the server.
             if (ThreadLocalRandom.current().nextInt(CALLS_PER_YIELD) == 0) FairYield.yieldCarrier();
-            task.run();
-        } else {
-            var unused = outcome.thenAccept(call::cancel);
-            scope.startThread("grpc-in-process", task);
+            return true;
         }
-        return outcome;
+
+        /** Maps what a handler throws as {@link GrpcServerCall} does. */
+        Status statusOf(Throwable failure) {
+            if (failure instanceof StatusRuntimeException || failure instanceof StatusException) {
+                return Status.fromThrowable(failure);
+            }
+            scope.failIfFatal(failure);
+            LOG.log(System.Logger.Level.ERROR, "the handler of an in-process call failed", failure);
+            return Status.UNKNOWN.withDescription("Application error processing RPC");
+        }
     }
 
-    private void release(CompletableFuture<Status> outcome, long charge) {
-        running.remove(outcome);
-        active.release();
-        server.settings().memory().connections().release(charge);
-    }
-
-    /** Maps what a handler throws as {@link GrpcServerCall} does. */
-    private Status toStatus(Throwable failure) {
-        if (failure instanceof StatusRuntimeException e) return e.getStatus();
-        scope.failIfFatal(failure);
-        LOG.log(System.Logger.Level.ERROR, "the handler of an in-process call failed", failure);
-        return HANDLER_FAILED;
-    }
-
-    /** Ends the direct calls that remain after the server has closed its connections. */
+    /** Ends the calls that remain after the server has stopped. */
     public void abort() {
-        running.forEach(outcome -> outcome.complete(ABORTED));
+        calls.keySet().forEach(call -> call.fail(Status.UNAVAILABLE.withDescription(STOPPED)));
     }
 
     /**
-     * Waits until the connections and direct calls of a stopping server have ended.
+     * Waits until the calls of a stopping server have ended.
      *
      * @return false after the timeout or an interrupt, whose status is kept
      */

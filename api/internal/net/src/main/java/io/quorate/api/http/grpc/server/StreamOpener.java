@@ -3,6 +3,7 @@ package io.quorate.api.http.grpc.server;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
 import io.quorate.api.http.GrpcTimeout;
@@ -33,7 +34,7 @@ final class StreamOpener {
     // The heap of a stream without its headers. A handler that takes a stream of requests has no
     // thread while it is idle; the others may be blocked on one.
     private static final int STREAMING_CALL_BYTES = 1 << 10;
-    static final int UNARY_CALL_BYTES = 8 << 10;
+    private static final int UNARY_CALL_BYTES = 8 << 10;
     private static final int PLAIN_REQUEST_BYTES = 10 << 10;
 
     private final GrpcServerConnection connection;
@@ -133,6 +134,11 @@ final class StreamOpener {
         }
     }
 
+    /** Returns the heap of a call without its headers and messages. */
+    static int callBytes(MethodDescriptor<?, ?> method) {
+        return method.getType().clientSendsOneMessage() ? UNARY_CALL_BYTES : STREAMING_CALL_BYTES;
+    }
+
     private @Nullable RequestMemory tryAdmit(ReceivedHeaders headers, int streamBytes) {
         // The list size already includes 32 bytes for each field.
         long headerBytes = RequestMemory.headerBytes(headers.listBytes(), headers.size() / 2);
@@ -184,10 +190,7 @@ final class StreamOpener {
                     GrpcHeaders.httpError(400, Status.INTERNAL.withDescription(e.getMessage())));
             return;
         }
-        boolean singleRequest =
-                method.get().getMethodDescriptor().getType().clientSendsOneMessage();
-        RequestMemory memory =
-                tryAdmit(headers, singleRequest ? UNARY_CALL_BYTES : STREAMING_CALL_BYTES);
+        RequestMemory memory = tryAdmit(headers, callBytes(method.get().getMethodDescriptor()));
         if (memory == null) {
             sendImmediateResponse(
                     streamId,

@@ -2,6 +2,7 @@ package io.quorate.engine.service.v3.service;
 
 import com.google.protobuf.Message;
 
+import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.DeleteRangeRequest;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
@@ -17,6 +18,8 @@ import java.util.stream.Stream;
 
 /** Describes the keys of KV requests to the rate limits and the audit log. */
 final class KvRequests {
+    private static final int MAX_BYTES_PER_KEY = 1024 + 64;
+
     private KvRequests() {}
 
     /** Returns whether no branch of a transaction writes, at any level. */
@@ -24,8 +27,27 @@ final class KvRequests {
         return flattenOps(txn).allMatch(RequestOp::hasRequestRange);
     }
 
-    static boolean releasesLock(TxnRequest txn) {
-        return txn.getSuccessCount() == 1
+    /**
+     * Returns whether a transaction releases a lock, or checks that keys such as locks' are
+     * unchanged.
+     */
+    static boolean maintainsLocks(TxnRequest txn) {
+        return releasesLock(txn) || onlyComparesRevisions(txn);
+    }
+
+    private static boolean onlyComparesRevisions(TxnRequest txn) {
+        return txn.getSuccessCount() == 0
+                && txn.getFailureCount() == 0
+                && txn.getSerializedSize() <= (long) txn.getCompareCount() * MAX_BYTES_PER_KEY
+                && txn.getCompareList().stream()
+                        .allMatch(compare ->
+                                compare.getTarget() == Compare.CompareTarget.MOD
+                                        && compare.getRangeEnd().isEmpty());
+    }
+
+    private static boolean releasesLock(TxnRequest txn) {
+        return txn.getSerializedSize() <= 2 * MAX_BYTES_PER_KEY
+                && txn.getSuccessCount() == 1
                 && txn.getFailureCount() == 0
                 && txn.getSuccess(0).hasRequestDeleteRange()
                 && new Command.Txn(txn).releasesLock();

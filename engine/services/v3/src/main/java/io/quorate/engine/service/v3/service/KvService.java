@@ -90,9 +90,7 @@ public final class KvService {
                                 this::deleteRange),
                 onKeys(KVGrpc.getTxnMethod())
                         .readOnlyIf(KvRequests::isReadOnly)
-                        // Like the revocation of a lease, a release must not wait behind other
-                        // work.
-                        .exemptIf(KvRequests::releasesLock)
+                        .exemptIf(KvRequests::maintainsLocks)
                         .largeUnary(this::validateTxn, this::txn),
                 Rpc.of(KVGrpc.getCompactMethod())
                         .access(Access.ROOT_LINEARIZABLE)

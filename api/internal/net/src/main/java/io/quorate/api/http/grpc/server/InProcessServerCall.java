@@ -1,0 +1,218 @@
+package io.quorate.api.http.grpc.server;
+
+import io.grpc.Attributes;
+import io.grpc.Context;
+import io.grpc.Deadline;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.quorate.api.http.memory.RequestMemory;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * The handler's side of an {@link InProcessCall}. Its context is independent of the caller's. As on
+ * a socket, its callbacks have a thread only while events are pending. Thread-safe.
+ */
+final class InProcessServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
+    static final Status DEADLINE_EXCEEDED =
+            Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
+
+    private enum State {
+        OPEN,
+        CLOSED,
+        CANCELLED
+    }
+
+    private interface Callback {
+        void run() throws StatusException;
+    }
+
+    private final InProcessServer.Connection connection;
+    private final GrpcServer server;
+    private final InProcessCall<?, ?> client;
+    private final ServerMethodDefinition<ReqT, RespT> definition;
+    private final RequestMemory memory;
+    private final @Nullable Deadline deadline;
+    private final CallbackQueue callbacks;
+    private final Context.CancellableContext context = Context.ROOT.withCancellation();
+    private final AtomicReference<State> state = new AtomicReference<>(State.OPEN);
+    private volatile @Nullable Future<?> deadlineTimer;
+
+    /** Confined to the callbacks. */
+    private Listener<ReqT> listener = new Listener<>() {};
+
+    InProcessServerCall(
+            InProcessServer.Connection connection,
+            GrpcServer server,
+            InProcessCall<?, ?> client,
+            ServerMethodDefinition<ReqT, RespT> definition,
+            RequestMemory memory,
+            @Nullable Deadline deadline) {
+        this.connection = connection;
+        this.server = server;
+        this.client = client;
+        this.definition = definition;
+        this.memory = memory;
+        this.deadline = deadline;
+        this.callbacks = new CallbackQueue(server.settings().streamQueueBytes(), () -> {});
+    }
+
+    // ---- Events from the client's side
+
+    void start(Metadata headers) {
+        callbacks.signal(
+                guarded(() ->
+                        listener = definition.getServerCallHandler().startCall(this, headers)));
+        if (!getMethodDescriptor().getType().serverSendsOneMessage()) onWritable();
+        connection.register(client);
+    }
+
+    /**
+     * Lets the callbacks run. Only the first call has an effect.
+     *
+     * @param runsOnCaller the deadline is then checked only when the handler responds
+     */
+    void open(boolean runsOnCaller) {
+        if (runsOnCaller) {
+            callbacks.open(context::run);
+            return;
+        }
+        if (deadline != null && deadlineTimer == null) {
+            Future<?> timer =
+                    server.schedule(
+                            () -> client.fail(DEADLINE_EXCEEDED),
+                            deadline.timeRemaining(TimeUnit.NANOSECONDS));
+            deadlineTimer = timer;
+            if (state.get() != State.OPEN) timer.cancel(false);
+        }
+        callbacks.open(task -> server.executor().execute(context.wrap(task)));
+    }
+
+    /** Blocks while the handler has too many unread requests. */
+    void onRequest(byte[] bytes) {
+        int limit = server.settings().maxMessageBytes();
+        if (bytes.length > limit) {
+            client.fail(InProcessCall.tooLarge("grpc: received", bytes.length, limit));
+        } else if (!callbacks.add(
+                guarded(() -> deliver(bytes)),
+                bytes.length + InProcessCall.MESSAGE_OVERHEAD_BYTES)) {
+            client.cancel("interrupted", null);
+        }
+    }
+
+    /** A single request keeps its reservation until the call ends. */
+    private void deliver(byte[] bytes) throws StatusException {
+        MethodDescriptor<ReqT, RespT> method = getMethodDescriptor();
+        boolean isSingle = method.getType().clientSendsOneMessage();
+        ReqT request =
+                GrpcServerCall.reserveAndParse(method, bytes, memory, server.settings().memory());
+        if (isSingle && !memory.retain()) throw GrpcServerConnection.OVERLOADED.asException();
+        listener.onMessage(request);
+        if (!isSingle) memory.reserve(0);
+    }
+
+    void onHalfClose() {
+        callbacks.end(guarded(() -> listener.onHalfClose()));
+    }
+
+    void onWritable() {
+        callbacks.signal(guarded(() -> listener.onReady()));
+    }
+
+    void cancel(Status reason) {
+        if (!state.compareAndSet(State.OPEN, State.CANCELLED)) return;
+        memory.cancel();
+        // A blocked handler cannot receive the callback. The context's listeners may block.
+        server.executor().execute(() -> context.cancel(reason.asRuntimeException()));
+        finish(() -> {
+            context.cancel(reason.asRuntimeException());
+            listener.onCancel();
+        });
+    }
+
+    private void finish(Callback last) {
+        callbacks.abort(() -> {
+            guarded(last).run();
+            context.cancel(null);
+            // One reference is the connection's, and the other the handler's.
+            memory.release();
+            memory.release();
+            connection.unregister(client);
+        });
+        callbacks.open(server.executor());
+        Future<?> timer = deadlineTimer;
+        if (timer != null) timer.cancel(false);
+    }
+
+    private Runnable guarded(Callback callback) {
+        return () -> {
+            try {
+                callback.run();
+            } catch (StatusException | RuntimeException | Error e) {
+                Metadata trailers = Status.trailersFromThrowable(e);
+                close(connection.statusOf(e), trailers == null ? new Metadata() : trailers);
+            }
+        };
+    }
+
+    // ---- io.grpc.ServerCall
+
+    @Override
+    public void request(int messages) {
+        callbacks.request(messages);
+    }
+
+    @Override
+    public void sendHeaders(Metadata headers) {
+        // The client has no use for response metadata.
+    }
+
+    @Override
+    public void sendMessage(RespT message) {
+        if (deadline != null && deadline.isExpired()) client.fail(DEADLINE_EXCEEDED);
+        if (state.get() != State.OPEN) return;
+        try (InputStream in = getMethodDescriptor().streamResponse(message)) {
+            client.onResponse(in);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Override
+    public void close(Status status, Metadata trailers) {
+        if (!state.compareAndSet(State.OPEN, State.CLOSED)) return;
+        client.onClose(status, trailers);
+        finish(() -> listener.onComplete());
+    }
+
+    @Override
+    public boolean isReady() {
+        return state.get() == State.OPEN && client.hasRoom();
+    }
+
+    @Override
+    public boolean isCancelled() {
+        return state.get() == State.CANCELLED;
+    }
+
+    @Override
+    public Attributes getAttributes() {
+        return Attributes.EMPTY;
+    }
+
+    @Override
+    public MethodDescriptor<ReqT, RespT> getMethodDescriptor() {
+        return definition.getMethodDescriptor();
+    }
+}
