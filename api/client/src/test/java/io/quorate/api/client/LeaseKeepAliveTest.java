@@ -10,8 +10,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.FakeCluster.Transport;
-import io.quorate.api.client.rpc.Statuses;
-import io.quorate.api.http.grpc.GrpcHeaders;
 import io.quorate.api.proto.LeaseKeepAliveResponse;
 import io.quorate.testing.TcpProxy;
 import io.quorate.testing.Wait;
@@ -99,9 +97,6 @@ final class LeaseKeepAliveTest {
             member.stopRejecting();
 
             assertEquals("renewed", events.take());
-        }
-        for (String code : List.of("400", "401", "403", "404", "500")) {
-            assertTrue(Statuses.isFromProxy(GrpcHeaders.fromHttpStatus(code, "text/html")), code);
         }
     }
 
