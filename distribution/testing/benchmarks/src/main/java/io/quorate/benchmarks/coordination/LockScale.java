@@ -84,7 +84,11 @@ public final class LockScale {
         var locks = new FencedLock[count];
         long before = usedHeap();
         inParallel(count, i -> locks[i] = client.lock(route + "/held/" + i));
-        report(count + " held locks: heap for each, KiB", (usedHeap() - before) / 1024.0 / count);
+        if (count == MANY) {
+            report(
+                    count + " held locks: heap for each, KiB",
+                    (usedHeap() - before) / 1024.0 / count);
+        }
         FencedLock broken = locks[count - 1];
         client.kv()
                 .delete(client.kv().prefix(broken.name() + "/").getFirst().getKey().toStringUtf8());
