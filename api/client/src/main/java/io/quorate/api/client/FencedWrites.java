@@ -49,8 +49,9 @@ final class FencedWrites {
             }
             TxnResponse response = send(fenced.build(), expected);
             if (response.getSucceeded()) {
-                if (writesKey)
+                if (writesKey) {
                     modRevision.accumulateAndGet(response.getHeader().getRevision(), Math::max);
+                }
                 TxnResponse nested = response.getResponses(0).getResponseTxn();
                 return Optional.of(nested.toBuilder().setHeader(response.getHeader()).build());
             }

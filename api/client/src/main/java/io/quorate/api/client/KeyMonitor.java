@@ -195,8 +195,9 @@ final class KeyMonitor {
                                             && check.modRevision != 0
                                             && response.getHeader().getRevision()
                                                     > check.modRevision;
-                            if (isDeleted && checks.remove(check))
+                            if (isDeleted && checks.remove(check)) {
                                 check.changed.complete(Optional.empty());
+                            }
                         },
                         rpc.tasks(true));
     }

@@ -66,10 +66,12 @@ final class KeyTree extends AbstractCollection<KeyValue> {
 
     private static @Nullable Node without(Node node, ByteString key) {
         int order = ORDER.compare(key, node.kv.getKey());
-        if (order < 0)
+        if (order < 0) {
             return balanced(without(requireNonNull(node.left), key), node.kv, node.right);
-        if (order > 0)
+        }
+        if (order > 0) {
             return balanced(node.left, node.kv, without(requireNonNull(node.right), key));
+        }
         if (node.right == null) return node.left;
         Node successor = node.right;
         while (successor.left != null) successor = successor.left;

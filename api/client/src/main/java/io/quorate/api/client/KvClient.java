@@ -158,8 +158,9 @@ public final class KvClient {
             ByteString value = change.apply(current.map(KeyValue::getValue));
             var put = PutRequest.newBuilder().setKey(Keys.of(key)).setValue(value);
             Txn txn = current.isPresent() ? txn().ifUnchanged(current.get()) : txn().ifAbsent(key);
-            if (txn.put(put.setIgnoreLease(current.isPresent())).commit().getSucceeded())
+            if (txn.put(put.setIgnoreLease(current.isPresent())).commit().getSucceeded()) {
                 return value;
+            }
             // Lets the other client finish a run of updates, instead of colliding with each.
             long attemptNanos = Math.min(System.nanoTime() - startNanos, MAX_ATTEMPT_NANOS);
             long maxDelayNanos = attemptNanos << Math.min(conflicts + 2, MAX_BACKOFF_SHIFT);

@@ -169,8 +169,9 @@ public final class PrefixCache implements AutoCloseable {
             if (failure.isPresent()) throw new RequestFailedException(failure.get().getStatus());
             Snapshot current = state;
             if (current.revision >= Math.max(1, minRevision)) return current;
-            if (deadline.isExpired())
+            if (deadline.isExpired()) {
                 throw new RequestFailedException(client.rpc().timeoutStatus());
+            }
             // Without events under the prefix, only a progress notification advances the revision.
             if (current.revision > 0) client.cacheWatches().requestProgress();
             Deadline retry =

@@ -43,10 +43,12 @@ final class RegisteredKeys {
     }
 
     private RequestOp attach(RequestOp op) {
-        if (op.hasRequestPut())
+        if (op.hasRequestPut()) {
             return op.toBuilder().setRequestPut(attach(op.getRequestPut())).build();
-        if (op.hasRequestTxn())
+        }
+        if (op.hasRequestTxn()) {
             return op.toBuilder().setRequestTxn(attach(op.getRequestTxn())).build();
+        }
         return op;
     }
 }

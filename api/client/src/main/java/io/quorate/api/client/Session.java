@@ -154,8 +154,9 @@ public final class Session implements AutoCloseable {
 
     /** Returns why a session that is not alive has ended. */
     StatusRuntimeException endReason() {
-        if (!ended.isDone())
+        if (!ended.isDone()) {
             end(keepAlive.completion().handle((result, failure) -> failure).join());
+        }
         return Failures.of(
                 ended.join()
                         .orElseGet(() ->

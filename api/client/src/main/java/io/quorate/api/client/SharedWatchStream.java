@@ -276,8 +276,9 @@ final class SharedWatchStream {
         Runnable takeRequests() {
             var current = call;
             if (current == null) return () -> {};
-            if (creating == null && !uncreated.isEmpty())
+            if (creating == null && !uncreated.isEmpty()) {
                 unsent.add(creation(uncreated.getFirst()));
+            }
             boolean asksForProgress = wantsProgress && !awaitsProgress;
             if (asksForProgress) {
                 wantsProgress = false;

@@ -184,8 +184,9 @@ public final class Watch implements AutoCloseable {
                 var opened = opener.open();
                 opened.send(WatchRequest.newBuilder().setCreateRequest(create).build());
                 ResponseHeader header = receive(opened).getHeader();
-                if (client.rpc().failsOver())
+                if (client.rpc().failsOver()) {
                     Futures.await(history.verify(header, client.rpc(), request.getKey()));
+                }
                 if (nextRevision == 0) nextRevision = header.getRevision() + 1;
                 if (client.rpc().failsOver()) {
                     opened.whileIdle(PROGRESS_PERIOD, () -> opened.send(PROGRESS_REQUEST));

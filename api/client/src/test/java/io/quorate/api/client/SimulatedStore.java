@@ -33,8 +33,9 @@ final class SimulatedStore {
     /** A page has at most this many keys, so that few keys need several pages. */
     SimulatedStore(int pageKeys) {
         this.pageKeys = pageKeys;
-        for (int i = 0; i < 2; i++)
+        for (int i = 0; i < 2; i++) {
             revisions.add(new TreeMap<>(ByteString.unsignedLexicographicalComparator()));
+        }
     }
 
     long revision() {
@@ -80,9 +81,10 @@ final class SimulatedStore {
             if (op.hasRequestPut()) put(op.getRequestPut(), keys);
             else if (op.hasRequestRange())
                 result.setResponseRange(read(op.getRequestRange(), keys));
-            else
+            else {
                 Optional.ofNullable(keys.remove(op.getRequestDeleteRange().getKey()))
                         .ifPresent(onDeletion);
+            }
             response.addResponses(result);
         }
         if (!keys.equals(revisions.getLast())) {

@@ -436,8 +436,9 @@ final class JavaClientIT {
                 Client client = connect(server);
                 var bystander = client.open(WatchGrpc.getWatchMethod(), Duration.ZERO)) {
             // A stream without a request has no response, so each close is an early reset.
-            for (int i = 0; i < 5_000; i++)
+            for (int i = 0; i < 5_000; i++) {
                 client.open(WatchGrpc.getWatchMethod(), Duration.ZERO).close();
+            }
 
             var create = WatchCreateRequest.newBuilder().setKey(Keys.of("k"));
             bystander.send(WatchRequest.newBuilder().setCreateRequest(create).build());

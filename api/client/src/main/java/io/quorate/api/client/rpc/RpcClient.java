@@ -237,8 +237,9 @@ public final class RpcClient implements AutoCloseable {
     public void setEndpoints(List<String> newEndpoints) {
         if (channel != null) throw new IllegalStateException("the client is in-process");
         if (newEndpoints.isEmpty()) throw new IllegalArgumentException("no endpoints");
-        for (Lane lane : lanes)
+        for (Lane lane : lanes) {
             ((ConnectionPool) lane.connections()).replaceEndpoints(newEndpoints);
+        }
         rememberEndpoints(newEndpoints);
     }
 

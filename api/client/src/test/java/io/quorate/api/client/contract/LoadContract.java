@@ -128,8 +128,9 @@ public abstract class LoadContract extends ContractBase {
         lock.close();
 
         waiter.failure(RequestFailedException.class);
-        for (int i = 0; i < 10; i++)
+        for (int i = 0; i < 10; i++) {
             assertThrows(RequestFailedException.class, () -> session.lock(name));
+        }
         awaitQueue(0);
         clear.run();
         closeLater(session.lock(name));

@@ -105,8 +105,9 @@ public final class LockScale {
         inParallel(
                 UPDATERS,
                 _ -> {
-                    for (int i = 0; i < UPDATES_EACH; i++)
+                    for (int i = 0; i < UPDATES_EACH; i++) {
                         client.kv().update(route + "/counter", old -> old.orElse("") + "x");
+                    }
                 });
         double entries = (double) client.maintenance().status().getRaftIndex() - before;
         report(

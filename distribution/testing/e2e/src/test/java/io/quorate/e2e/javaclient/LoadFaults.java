@@ -110,8 +110,9 @@ final class LoadFaults {
     /** A poll must take no place in the queue, where another poll would mistake it for a holder. */
     private void polling() {
         try (FencedLock holder = rival.lock(PREFIX + "polled")) {
-            for (int i = 0; i < 100; i++)
+            for (int i = 0; i < 100; i++) {
                 assertTrue(client.tryLock(holder.name(), Duration.ZERO).isEmpty());
+            }
             assertEquals(holder.fencingToken(), rival.kv().scan(PREFIX).revision());
         }
         for (int i = 0; i < 100; i++) {
