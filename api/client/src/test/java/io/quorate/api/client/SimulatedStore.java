@@ -78,10 +78,11 @@ final class SimulatedStore {
         var keys = new TreeMap<>(revisions.getLast());
         for (RequestOp op : response.getSucceeded() ? txn.getSuccessList() : txn.getFailureList()) {
             var result = ResponseOp.newBuilder();
-            if (op.hasRequestPut()) put(op.getRequestPut(), keys);
-            else if (op.hasRequestRange())
+            if (op.hasRequestPut()) {
+                put(op.getRequestPut(), keys);
+            } else if (op.hasRequestRange()) {
                 result.setResponseRange(read(op.getRequestRange(), keys));
-            else {
+            } else {
                 Optional.ofNullable(keys.remove(op.getRequestDeleteRange().getKey()))
                         .ifPresent(onDeletion);
             }

@@ -344,17 +344,20 @@ final class JavaClientIT {
     }
 
     @Test
-    void releaseIsNotRateLimitedWhileAThreadOfItsProcessWaits() throws Exception {
-        try (EtcdServer server = start(config().with(LIMITS, "all bytes=1"));
-                Client client = connect(server)) {
+    void releaseDoesNotWaitForItsHandOver() throws Exception {
+        try (EtcdServer server = start(config().with(MAX_CONCURRENT_STREAMS, "4"));
+                Client client = connect(server);
+                Client rival = connect(server)) {
             var holder = client.lock("lock");
-            var waiter = new FutureTask<>(() -> client.lock("lock"));
-            Thread thread = Thread.ofPlatform().start(waiter);
-            Wait.until(() -> thread.getState() == Thread.State.WAITING);
+            Thread waiter = Thread.ofPlatform().start(new FutureTask<>(() -> client.lock("lock")));
+            Wait.until(() -> waiter.getState() == Thread.State.WAITING);
+            for (int i = 0; i < 4; i++) client.watch("k");
 
             holder.close();
 
-            assertEquals(holder.fencingToken() + 1, server.node().state().revision());
+            assertTrue(
+                    rival.kv().prefix("lock/").stream()
+                            .noneMatch(kv -> kv.getCreateRevision() == holder.fencingToken()));
         }
     }
 
