@@ -13,6 +13,7 @@ import io.quorate.api.client.rpc.RetryPolicy;
 import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.client.rpc.Statuses;
 import io.quorate.api.http.grpc.client.GrpcClientConnection;
+import io.quorate.api.http.grpc.server.InProcessServer;
 import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.api.proto.LeaseKeepAliveRequest;
 import io.quorate.api.proto.LeaseKeepAliveResponse;
@@ -285,7 +286,9 @@ final class LeaseRenewer implements AutoCloseable {
             var call =
                     target.newCall(
                             LeaseGrpc.getLeaseKeepAliveMethod(),
-                            CallOptions.DEFAULT.withExecutor(Runnable::run));
+                            CallOptions.DEFAULT
+                                    .withExecutor(Runnable::run)
+                                    .withOption(InProcessServer.PLATFORM_THREADS, true));
             call.start(this, headers);
             call.request(Integer.MAX_VALUE);
             setCanceller(() -> call.cancel("closed by the caller", null));

@@ -58,6 +58,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.stream.Stream;
 
 /** Tests how an in-process client and its member are isolated, and how they start and stop. */
 @Timeout(120)
@@ -308,6 +309,44 @@ final class InProcessClientIT {
         assertFalse(ofFailedMember.isDone());
         server.node().fail(new IllegalStateException("an injected failure"));
         assertThrows(StatusRuntimeException.class, () -> RpcClient.await(ofFailedMember));
+    }
+
+    @Test
+    void unreadWatchesStayWithinTheMemoryBudgetAndLoseNoEvent() {
+        Client client = start("memory");
+        List<Watch> watches = Stream.generate(() -> client.watch("k")).limit(10).toList();
+        var pool = server.node().api().memory().connections();
+        long idleBytes = pool.usedBytes();
+        client.kv().put("k", "v".repeat(500_000));
+        Wait.until(() -> pool.usedBytes() >= idleBytes + 10 * 500_000);
+        watches.forEach(Watch::next);
+        Wait.until(() -> pool.usedBytes() < idleBytes + 500_000);
+
+        pool.forceAcquire(pool.capacityBytes() / 2);
+        long revision = client.kv().put("k", "w".repeat(500_000)).getHeader().getRevision();
+
+        for (Watch watch : watches) {
+            assertTrue(pool.usedBytes() < pool.capacityBytes() / 2 + idleBytes + 500_000);
+            assertEquals(
+                    revision, watch.next().orElseThrow().getEvents(0).getKv().getModRevision());
+        }
+    }
+
+    @Test
+    void leaseIsRenewedWhileVirtualThreadsOccupyAllCarriers() throws Exception {
+        Client client = start("memory");
+        long lease = grant(client);
+        var done = new CompletableFuture<Void>();
+        resources.add(() -> done.complete(null));
+        for (int i = Runtime.getRuntime().availableProcessors(); i > 0; i--) {
+            var running = new CountDownLatch(1);
+            Thread.startVirtualThread(() -> {
+                running.countDown();
+                while (!done.isDone()) Thread.onSpinWait();
+            });
+            running.await();
+        }
+        assertTrue(client.leases().keepAlive(lease).isAlive());
     }
 
     @Test

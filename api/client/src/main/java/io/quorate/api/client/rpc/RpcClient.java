@@ -516,7 +516,8 @@ public final class RpcClient implements AutoCloseable {
         }
     }
 
-    boolean isInProcess() {
+    /** Returns whether this is the client of a member in this process. */
+    public boolean isInProcess() {
         return channel != null;
     }
 

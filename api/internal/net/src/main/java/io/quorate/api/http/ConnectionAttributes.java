@@ -4,6 +4,7 @@ import io.grpc.Attributes;
 
 import java.security.cert.Certificate;
 import java.util.List;
+import java.util.concurrent.Executor;
 
 /**
  * Keys of connection attributes that handlers can read, in addition to {@code
@@ -20,6 +21,10 @@ public final class ConnectionAttributes {
     /** Whether the connection uses TLS; absent if unknown. */
     public static final Attributes.Key<Boolean> ENCRYPTED =
             Attributes.Key.create("io.quorate.api.http.encrypted");
+
+    /** Where a call's further tasks must run; absent if they may run on virtual threads. */
+    public static final Attributes.Key<Executor> EXECUTOR =
+            Attributes.Key.create("io.quorate.api.http.executor");
 
     private ConnectionAttributes() {}
 }

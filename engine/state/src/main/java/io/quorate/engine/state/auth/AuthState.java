@@ -35,6 +35,8 @@ public final class AuthState {
     private static final List<Permission> FULL_ACCESS =
             List.of(new Permission(Permission.READWRITE, new byte[0], new byte[] {0}));
 
+    private static final KeyRangeSet ALL_KEYS = new KeyRangeSet(FULL_ACCESS);
+
     /** Limits the cache, because each user of a role has its own copy of the role's ranges. */
     private static final long MAX_CACHED_RANGES = 50_000;
 
@@ -132,31 +134,39 @@ public final class AuthState {
         requirePermission(caller, key, rangeEnd, true);
     }
 
-    /** Requires read permission on each of the keys. Always passes for the role root. */
+    /** Requires read permission on each of the sorted keys. Always passes for the role root. */
     public void requireReadOnKeys(Caller caller, List<byte[]> keys) {
-        if (isUnrestricted(caller)) return;
-        for (byte[] key : keys) requirePermission(caller, key, NO_RANGE_END, false);
+        requireOnKeys(caller, keys, false);
     }
 
-    /** Requires write permission on each of the keys. Always passes for the role root. */
+    /** Requires write permission on each of the sorted keys. Always passes for the role root. */
     public void requireWriteOnKeys(Caller caller, List<byte[]> keys) {
-        if (isUnrestricted(caller)) return;
-        for (byte[] key : keys) requirePermission(caller, key, NO_RANGE_END, true);
+        requireOnKeys(caller, keys, true);
+    }
+
+    private void requireOnKeys(Caller caller, List<byte[]> keys, boolean write) {
+        if (isUnrestricted(caller) || keys.isEmpty()) return;
+        if (!allowedKeys(caller, write).containsAll(keys))
+            throw EtcdError.PERMISSION_DENIED.exception();
     }
 
     private void requirePermission(Caller caller, byte[] key, byte[] rangeEnd, boolean write) {
-        if (!enabled) return;
+        if (enabled && !allowedKeys(caller, write).contains(key, rangeEnd)) {
+            throw EtcdError.PERMISSION_DENIED.exception();
+        }
+    }
+
+    private KeyRangeSet allowedKeys(Caller caller, boolean write) {
         if (caller.authRevision() == 0) throw EtcdError.USER_EMPTY.exception();
         if (caller.authRevision() < revision) throw EtcdError.AUTH_OLD_REVISION.exception();
         List<String> roleNames = rolesOf(caller);
         if (roleNames.isEmpty()) throw EtcdError.PERMISSION_DENIED.exception();
-        if (roleNames.contains(User.ROOT)) return;
+        if (roleNames.contains(User.ROOT)) return ALL_KEYS;
         RangePermissions permissions =
                 caller.isExternal()
                         ? cachedPermissions(externalPermissionCache, roleNames, roleNames)
                         : cachedPermissions(permissionCache, caller.user(), roleNames);
-        KeyRangeSet allowedKeys = write ? permissions.writable : permissions.readable;
-        if (!allowedKeys.contains(key, rangeEnd)) throw EtcdError.PERMISSION_DENIED.exception();
+        return write ? permissions.writable : permissions.readable;
     }
 
     /** Requires the role root. Like etcd, this does not check the auth revision. */

@@ -18,8 +18,8 @@ import java.util.function.LongFunction;
  * Checks whether a caller is permitted to run a command. The check is deterministic, because it
  * uses the users, roles and leases as of the previous command.
  *
- * @param leaseKeys returns the keys attached to a lease, or an empty list if the lease does not
- *     exist
+ * @param leaseKeys returns the sorted keys attached to a lease, or an empty list if the lease does
+ *     not exist
  */
 public record CommandAuthorizer(
         AuthState auth, Caller caller, LongFunction<List<byte[]>> leaseKeys) {

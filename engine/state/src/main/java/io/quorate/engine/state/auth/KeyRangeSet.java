@@ -59,6 +59,23 @@ final class KeyRangeSet {
         return compareEnds(to, candidate.getValue()) <= 0;
     }
 
+    /**
+     * Returns whether each of the keys is contained. It reads a logarithmic number of keys for each
+     * range, because every put with a lease checks all keys of that lease.
+     *
+     * @param keys ascending, and not empty
+     */
+    boolean containsAll(List<byte[]> keys) {
+        return containsAll(keys, 0, keys.size() - 1);
+    }
+
+    private boolean containsAll(List<byte[]> keys, int first, int last) {
+        if (first == last) return contains(keys.get(first), new byte[0]);
+        if (contains(keys.get(first), successor(keys.get(last)))) return true;
+        int middle = (first + last) >>> 1;
+        return containsAll(keys, first, middle) && containsAll(keys, middle + 1, last);
+    }
+
     /** Returns the ranges in ascending order. */
     List<KeySpan> spans() {
         return ranges.entrySet().stream()

@@ -77,6 +77,15 @@ final class CallbackQueue {
         return queuedBytes < capacityBytes;
     }
 
+    /** Returns whether the next message would be delivered without waiting for a request. */
+    synchronized boolean hasDemand() {
+        return demand > messages.size();
+    }
+
+    synchronized long queuedBytes() {
+        return queuedBytes;
+    }
+
     void request(int count) {
         synchronized (this) {
             demand += count;

@@ -36,6 +36,9 @@ final class InProcessCall<ReqT, RespT> extends ClientCall<ReqT, RespT> {
     private final CallbackQueue callbacks;
     private final AtomicBoolean isCloseDelivered = new AtomicBoolean();
 
+    /** Whether the handler may have been told to wait for the client's next request. */
+    private final AtomicBoolean awaitsRequest = new AtomicBoolean();
+
     private Listener<RespT> listener = new Listener<>() {};
     private Metadata headers = new Metadata();
     private boolean runsOnCaller;
@@ -66,7 +69,7 @@ final class InProcessCall<ReqT, RespT> extends ClientCall<ReqT, RespT> {
         callbacks.open(Runnable::run);
         try {
             InProcessServerCall<?, ?> admitted =
-                    connection.admit(this, method.getFullMethodName(), options.getDeadline());
+                    connection.admit(this, method.getFullMethodName(), options);
             server = admitted;
             admitted.start(metadata);
             if (!method.getType().clientSendsOneMessage()) admitted.open(false);
@@ -78,6 +81,8 @@ final class InProcessCall<ReqT, RespT> extends ClientCall<ReqT, RespT> {
     @Override
     public void request(int messages) {
         callbacks.request(messages);
+        InProcessServerCall<?, ?> target = server;
+        if (target != null && awaitsRequest.getAndSet(false)) target.onWritable();
     }
 
     /**
@@ -130,8 +135,17 @@ final class InProcessCall<ReqT, RespT> extends ClientCall<ReqT, RespT> {
 
     // ---- Events from the server's side
 
-    boolean hasRoom() {
-        return callbacks.hasRoom();
+    /**
+     * Returns whether the handler should send another response.
+     *
+     * @param hasMemory whether the server can spare memory for one that the client has not
+     *     requested
+     */
+    boolean isReady(boolean hasMemory) {
+        if (!callbacks.hasRoom()) return false;
+        if (hasMemory) return true;
+        awaitsRequest.set(true);
+        return callbacks.hasDemand();
     }
 
     /** Reads a response before it returns. Blocks while the client has too many unread ones. */
@@ -143,6 +157,7 @@ final class InProcessCall<ReqT, RespT> extends ClientCall<ReqT, RespT> {
             fail(tooLarge("grpc: received", size, limit));
             return;
         }
+        if (!callbacks.hasDemand()) chargeUnread(size);
         RespT response;
         try {
             response = method.parseResponse(in);
@@ -155,7 +170,12 @@ final class InProcessCall<ReqT, RespT> extends ClientCall<ReqT, RespT> {
         }
     }
 
+    private void chargeUnread(int nextBytes) {
+        requireNonNull(server).chargeResponses(callbacks.queuedBytes() + nextBytes);
+    }
+
     private void deliver(RespT response) {
+        chargeUnread(0);
         try {
             listener.onMessage(response);
         } catch (RuntimeException | Error e) {

@@ -23,8 +23,11 @@ import org.jspecify.annotations.Nullable;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
 
@@ -37,6 +40,10 @@ public final class InProcessServer {
     public static final CallOptions.Key<Boolean> CALLER_WAITS =
             CallOptions.Key.createWithDefault("io.quorate.callerWaits", false);
 
+    /** Whether the handler must run even while the application occupies all carrier threads. */
+    public static final CallOptions.Key<Boolean> PLATFORM_THREADS =
+            CallOptions.Key.createWithDefault("io.quorate.platformThreads", false);
+
     /** About a millisecond of calls on the caller's thread. */
     private static final int CALLS_PER_YIELD = 256;
 
@@ -45,6 +52,17 @@ public final class InProcessServer {
     private static final System.Logger LOG = LogFields.logger("io.quorate.api.http");
 
     private final MemberScope scope = MemberScope.current();
+
+    /** Idle threads exit, so it needs no shutdown. */
+    private final Executor platformThreads =
+            new ThreadPoolExecutor(
+                    0,
+                    Integer.MAX_VALUE,
+                    100,
+                    TimeUnit.MILLISECONDS,
+                    new SynchronousQueue<>(),
+                    MemberScope.daemonThread("grpc-in-process").factory());
+
     private final GrpcServer server;
     private final BiPredicate<Object, Metadata> mayRunOnCaller;
 
@@ -105,7 +123,8 @@ public final class InProcessServer {
 
         /** Charges a call to the server's memory, or throws {@code StatusRuntimeException}. */
         InProcessServerCall<?, ?> admit(
-                InProcessCall<?, ?> client, String methodName, @Nullable Deadline deadline) {
+                InProcessCall<?, ?> client, String methodName, CallOptions options) {
+            Deadline deadline = options.getDeadline();
             if (deadline != null && deadline.isExpired()) {
                 throw InProcessServerCall.DEADLINE_EXCEEDED.asRuntimeException();
             }
@@ -121,7 +140,10 @@ public final class InProcessServer {
                             path,
                             StreamOpener.callBytes(definition.getMethodDescriptor()));
             if (memory == null) throw GrpcServerConnection.OVERLOADED.asRuntimeException();
-            return new InProcessServerCall<>(this, server, client, definition, memory, deadline);
+            Executor executor =
+                    options.getOption(PLATFORM_THREADS) ? platformThreads : server.executor();
+            return new InProcessServerCall<>(
+                    this, server, client, definition, executor, memory, deadline);
         }
 
         void register(InProcessCall<?, ?> call) {

@@ -9,13 +9,16 @@ import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
 import io.grpc.StatusException;
+import io.quorate.api.http.ConnectionAttributes;
 import io.quorate.api.http.memory.RequestMemory;
+import io.quorate.api.http.memory.ServerMemory;
 
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -42,6 +45,7 @@ final class InProcessServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
     private final GrpcServer server;
     private final InProcessCall<?, ?> client;
     private final ServerMethodDefinition<ReqT, RespT> definition;
+    private final Executor executor;
     private final RequestMemory memory;
     private final @Nullable Deadline deadline;
     private final CallbackQueue callbacks;
@@ -57,8 +61,10 @@ final class InProcessServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
             GrpcServer server,
             InProcessCall<?, ?> client,
             ServerMethodDefinition<ReqT, RespT> definition,
+            Executor executor,
             RequestMemory memory,
             @Nullable Deadline deadline) {
+        this.executor = executor;
         this.connection = connection;
         this.server = server;
         this.client = client;
@@ -96,7 +102,7 @@ final class InProcessServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
             deadlineTimer = timer;
             if (state.get() != State.OPEN) timer.cancel(false);
         }
-        callbacks.open(task -> server.executor().execute(context.wrap(task)));
+        callbacks.open(task -> executor.execute(context.wrap(task)));
     }
 
     /** Blocks while the handler has too many unread requests. */
@@ -122,6 +128,10 @@ final class InProcessServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
         if (!isSingle) memory.reserve(0);
     }
 
+    void chargeResponses(long bytes) {
+        memory.setOutputBytes(bytes);
+    }
+
     void onHalfClose() {
         callbacks.end(guarded(() -> listener.onHalfClose()));
     }
@@ -134,7 +144,7 @@ final class InProcessServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
         if (!state.compareAndSet(State.OPEN, State.CANCELLED)) return;
         memory.cancel();
         // A blocked handler cannot receive the callback. The context's listeners may block.
-        server.executor().execute(() -> context.cancel(reason.asRuntimeException()));
+        executor.execute(() -> context.cancel(reason.asRuntimeException()));
         finish(() -> {
             context.cancel(reason.asRuntimeException());
             listener.onCancel();
@@ -150,7 +160,7 @@ final class InProcessServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
             memory.release();
             connection.unregister(client);
         });
-        callbacks.open(server.executor());
+        callbacks.open(executor);
         Future<?> timer = deadlineTimer;
         if (timer != null) timer.cancel(false);
     }
@@ -198,7 +208,9 @@ final class InProcessServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
 
     @Override
     public boolean isReady() {
-        return state.get() == State.OPEN && client.hasRoom();
+        return state.get() == State.OPEN
+                && client.isReady(
+                        server.settings().memory().hasRoom(0, ServerMemory.Priority.OPPORTUNISTIC));
     }
 
     @Override
@@ -208,7 +220,9 @@ final class InProcessServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
 
     @Override
     public Attributes getAttributes() {
-        return Attributes.EMPTY;
+        return executor.equals(server.executor())
+                ? Attributes.EMPTY
+                : Attributes.newBuilder().set(ConnectionAttributes.EXECUTOR, executor).build();
     }
 
     @Override

@@ -2,7 +2,6 @@ package io.quorate.engine.service.v3.service;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.http.grpc.server.CoalescingTask;
 import io.quorate.api.http.http2.SendBatch;
@@ -16,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongFunction;
 
@@ -45,15 +45,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
      * thread that completes a renewal. Cleared when the stream ends, so that a pending renewal does
      * not retain a call that has left the memory budget.
      */
-    private final AtomicReference<@Nullable CoalescingTask> sender =
-            new AtomicReference<>(
-                    new CoalescingTask(
-                            task ->
-                                    MemberScope.virtualThread()
-                                            .name("lease-keep-alive")
-                                            .start(task),
-                            this::sendResponses,
-                            this::fail));
+    private final AtomicReference<@Nullable CoalescingTask> sender;
 
     private volatile boolean stopped;
 
@@ -77,7 +69,11 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     KeepAliveStream(
             ServerCallStreamObserver<LeaseKeepAliveResponse> observer,
             MemoryPool pool,
+            Executor executor,
             LongFunction<CompletableFuture<LeaseKeepAliveResponse>> renewLease) {
+        this.sender =
+                new AtomicReference<>(
+                        new CoalescingTask(executor, this::sendResponses, this::fail));
         this.observer = observer;
         this.pool = pool;
         this.renewLease = renewLease;

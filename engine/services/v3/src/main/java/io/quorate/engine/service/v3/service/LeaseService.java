@@ -4,7 +4,9 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
+import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.memory.MemoryPool;
+import io.quorate.api.http.ConnectionAttributes;
 import io.quorate.api.proto.LeaseGrantRequest;
 import io.quorate.api.proto.LeaseGrantResponse;
 import io.quorate.api.proto.LeaseGrpc;
@@ -37,8 +39,10 @@ import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.engine.state.mvcc.RangeScan;
 
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 
 /** The Lease service. */
 public final class LeaseService {
@@ -128,6 +132,10 @@ public final class LeaseService {
             ServerCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call,
             Metadata headers,
             RequestContext context) {
+        Executor executor =
+                Objects.requireNonNullElse(
+                        call.getAttributes().get(ConnectionAttributes.EXECUTOR),
+                        task -> MemberScope.virtualThread().name("lease-keep-alive").start(task));
         return ServerCalls.<LeaseKeepAliveRequest, LeaseKeepAliveResponse>asyncBidiStreamingCall(
                         observer -> {
                             var stream =
@@ -135,6 +143,7 @@ public final class LeaseService {
                                             (ServerCallStreamObserver<LeaseKeepAliveResponse>)
                                                     observer,
                                             renewals,
+                                            executor,
                                             id -> renew(id, context));
                             // As late as in etcd, because the client may have no other endpoint.
                             context.onShutdown(ShutdownPhase.GRACE_PERIOD_OVER, stream::stop);

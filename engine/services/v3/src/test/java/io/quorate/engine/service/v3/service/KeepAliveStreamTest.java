@@ -36,6 +36,7 @@ class KeepAliveStreamTest {
             new KeepAliveStream(
                     observer,
                     pool,
+                    Thread::startVirtualThread,
                     id -> {
                         if (id == FORBIDDEN_LEASE_ID) throw EtcdError.PERMISSION_DENIED.exception();
                         renewals.add(new CompletableFuture<>());
@@ -138,7 +139,7 @@ class KeepAliveStreamTest {
     private WeakReference<?> closeCallWhileWaitingFor(
             CompletableFuture<LeaseKeepAliveResponse> renewal) {
         var call = new RecordingObserver();
-        new KeepAliveStream(call, pool, id -> renewal)
+        new KeepAliveStream(call, pool, Thread::startVirtualThread, id -> renewal)
                 .onNext(LeaseKeepAliveRequest.getDefaultInstance());
         call.onCloseHandler.run();
         return new WeakReference<>(call);
