@@ -107,7 +107,7 @@ public abstract class LoadContract extends ContractBase {
     @Test
     void releaseThatAnAlarmHasRefusedIsRepeated() throws Exception {
         FencedLock lock = client.lock(name);
-        var waiter = forkWaiter(() -> client.lock(name));
+        var waiter = forkWaiter(() -> other.lock(name));
         Runnable clear = raise(AlarmType.CORRUPT);
         lock.close();
         assertFalse(waiter.result().isDone());
