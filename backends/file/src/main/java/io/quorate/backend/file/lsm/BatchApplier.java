@@ -3,11 +3,13 @@ package io.quorate.backend.file.lsm;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.WriteBatch;
 
+import java.util.Arrays;
+
 /** Applies a write batch to the memtable and updates the live-byte counts. */
 final class BatchApplier {
     private final Version baseVersion;
     private final MemTable.Editor memtable;
-    private final long[] liveBytes;
+    private long[] liveBytes;
 
     /**
      * Creates an applier for one batch.
@@ -18,7 +20,11 @@ final class BatchApplier {
     BatchApplier(Version baseVersion) {
         this.baseVersion = baseVersion;
         memtable = new MemTable.Editor(baseVersion.memtable(), baseVersion.slab());
-        liveBytes = baseVersion.liveBytes().clone();
+        long[] base = baseVersion.liveBytes();
+        // Few of the 256 keyspaces are in use, and every commit makes this copy.
+        int length = base.length;
+        while (length > 0 && base[length - 1] == 0) length--;
+        liveBytes = Arrays.copyOf(base, length);
     }
 
     void apply(WriteBatch batch) {
@@ -28,7 +34,7 @@ final class BatchApplier {
                 case WriteBatch.Delete(var keyspace, var key) -> delete(keyspace, key);
                 case WriteBatch.Clear(var keyspace) -> {
                     memtable.clear(keyspace);
-                    liveBytes[keyspace.id()] = 0;
+                    if (keyspace.id() < liveBytes.length) liveBytes[keyspace.id()] = 0;
                 }
             }
         }
@@ -48,11 +54,11 @@ final class BatchApplier {
         // empty value, store a different one so that the key is not deleted.
         byte[] storedValue = value == MemTable.TOMBSTONE ? new byte[0] : value;
         int oldLength = valueLength(keyspace, key);
-        int id = keyspace.id();
-        liveBytes[id] +=
+        addLiveBytes(
+                keyspace,
                 oldLength < 0
                         ? entryBytes(key, storedValue.length)
-                        : storedValue.length - oldLength;
+                        : storedValue.length - oldLength);
         memtable.put(keyspace, key, storedValue);
     }
 
@@ -65,9 +71,15 @@ final class BatchApplier {
                         : valueLengthInOlderLayers(keyspace, key);
         int oldLength = memtableValue == null ? olderLayerLength : memtableValue.length();
         if (oldLength < 0) return;
-        liveBytes[keyspace.id()] -= entryBytes(key, oldLength);
+        addLiveBytes(keyspace, -entryBytes(key, oldLength));
         if (olderLayerLength >= 0) memtable.delete(keyspace, key);
         else memtable.removeWithoutTombstone(keyspace, key);
+    }
+
+    private void addLiveBytes(Keyspace keyspace, long bytes) {
+        if (keyspace.id() >= liveBytes.length)
+            liveBytes = Arrays.copyOf(liveBytes, keyspace.id() + 1);
+        liveBytes[keyspace.id()] += bytes;
     }
 
     private static long entryBytes(byte[] key, int valueLength) {

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.zip.CRC32C;
 
@@ -23,7 +24,7 @@ import java.util.zip.CRC32C;
  *
  * @param applied the log position that the SSTables reflect
  * @param nextTableId greater than every table ID used so far
- * @param liveBytes the size of the live entries, indexed by keyspace ID
+ * @param liveBytes the size of the live entries, indexed by keyspace ID; 0 beyond its end
  * @param tables the SSTables, newest first
  */
 record Manifest(LogPosition applied, long nextTableId, long[] liveBytes, List<TableRef> tables) {
@@ -78,7 +79,9 @@ record Manifest(LogPosition applied, long nextTableId, long[] liveBytes, List<Ta
     private ByteBuffer encode() {
         ByteBuffer bytes = ByteBuffer.allocate(FIXED_BYTES + 16 * tables.size());
         bytes.putLong(MAGIC).putLong(applied.index()).putLong(applied.term()).putLong(nextTableId);
-        for (long keyspaceBytes : liveBytes) bytes.putLong(keyspaceBytes);
+        for (long keyspaceBytes : Arrays.copyOf(liveBytes, KEYSPACE_COUNT)) {
+            bytes.putLong(keyspaceBytes);
+        }
         bytes.putInt(tables.size());
         for (TableRef table : tables) bytes.putLong(table.id).putLong(table.bytes);
         bytes.putInt(crc(bytes.array(), bytes.position()));

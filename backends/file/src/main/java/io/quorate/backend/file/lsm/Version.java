@@ -12,7 +12,7 @@ import java.util.function.Consumer;
  * An immutable snapshot of the LSM tree after one commit: the active memtable, the frozen memtables
  * awaiting flush (newest first), and the SSTables.
  *
- * @param liveBytes the size of the live entries, indexed by keyspace ID
+ * @param liveBytes the size of the live entries, indexed by keyspace ID; 0 beyond its end
  * @param slab holds the values of the memtable, and is shared with later versions until the
  *     memtable is frozen
  * @param resources must be retained while reading
