@@ -517,17 +517,19 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         if (message == null) return null;
         chargeInput();
         byte[] bytes = message.compressed() ? decompress(message.bytes()) : message.bytes();
-        return reserveAndParse(method, bytes, memory, connection.settings().memory());
+        ServerMemory serverMemory = connection.settings().memory();
+        long parsedBytes = serverMemory.classifier().parsedBytes(method, bytes);
+        return reserveAndParse(method, bytes, parsedBytes, memory, serverMemory);
     }
 
     /** Parses a request, after waiting for the memory of all its copies. */
     static <T> T reserveAndParse(
             MethodDescriptor<T, ?> method,
             byte[] bytes,
+            long parsedBytes,
             RequestMemory memory,
             ServerMemory serverMemory)
             throws StatusException {
-        long parsedBytes = serverMemory.classifier().parsedBytes(method, bytes);
         if (parsedBytes - bytes.length > serverMemory.requests().capacityBytes()) {
             serverMemory.requests().recordRejection();
             throw Status.RESOURCE_EXHAUSTED

@@ -31,6 +31,9 @@ final class InProcessServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
     static final Status DEADLINE_EXCEEDED =
             Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
 
+    /** Measuring loads protobuf's descriptors, and a copy is no larger than the caller's object. */
+    private static final int MAX_UNMEASURED_BYTES = 1 << 10;
+
     private enum State {
         OPEN,
         CLOSED,
@@ -121,8 +124,13 @@ final class InProcessServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
     private void deliver(byte[] bytes) throws StatusException {
         MethodDescriptor<ReqT, RespT> method = getMethodDescriptor();
         boolean isSingle = method.getType().clientSendsOneMessage();
+        ServerMemory serverMemory = server.settings().memory();
+        long parsedBytes =
+                bytes.length <= MAX_UNMEASURED_BYTES
+                        ? bytes.length
+                        : serverMemory.classifier().parsedBytes(method, bytes);
         ReqT request =
-                GrpcServerCall.reserveAndParse(method, bytes, memory, server.settings().memory());
+                GrpcServerCall.reserveAndParse(method, bytes, parsedBytes, memory, serverMemory);
         if (isSingle && !memory.retain()) throw GrpcServerConnection.OVERLOADED.asException();
         listener.onMessage(request);
         if (!isSingle) memory.reserve(0);
