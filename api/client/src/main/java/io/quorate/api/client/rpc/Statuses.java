@@ -1,7 +1,7 @@
 package io.quorate.api.client.rpc;
 
 import io.grpc.Status;
-import io.quorate.api.http.grpc.client.HttpStatusException;
+import io.quorate.api.http.HttpStatusException;
 import io.quorate.api.http.grpc.client.NotProcessedException;
 
 import java.util.EnumSet;

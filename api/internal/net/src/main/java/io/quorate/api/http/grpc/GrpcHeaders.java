@@ -3,7 +3,7 @@ package io.quorate.api.http.grpc;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.quorate.api.http.GrpcTimeout;
-import io.quorate.api.http.grpc.client.HttpStatusException;
+import io.quorate.api.http.HttpStatusException;
 import io.quorate.api.http.hpack.HeaderBlockBuilder;
 import io.quorate.api.http.hpack.ReceivedHeaders;
 

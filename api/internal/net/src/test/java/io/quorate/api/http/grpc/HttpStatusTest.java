@@ -2,7 +2,7 @@ package io.quorate.api.http.grpc;
 
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
-import io.quorate.api.http.grpc.client.HttpStatusException;
+import io.quorate.api.http.HttpStatusException;
 
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;

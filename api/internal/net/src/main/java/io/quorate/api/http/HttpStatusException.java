@@ -1,4 +1,4 @@
-package io.quorate.api.http.grpc.client;
+package io.quorate.api.http;
 
 /**
  * The status cause of a call whose response was an HTTP error instead of gRPC. A gRPC server sends
