@@ -77,8 +77,9 @@ final class BatchApplier {
     }
 
     private void addLiveBytes(Keyspace keyspace, long bytes) {
-        if (keyspace.id() >= liveBytes.length)
+        if (keyspace.id() >= liveBytes.length) {
             liveBytes = Arrays.copyOf(liveBytes, keyspace.id() + 1);
+        }
         liveBytes[keyspace.id()] += bytes;
     }
 

@@ -146,8 +146,9 @@ public final class AuthState {
 
     private void requireOnKeys(Caller caller, List<byte[]> keys, boolean write) {
         if (isUnrestricted(caller) || keys.isEmpty()) return;
-        if (!allowedKeys(caller, write).containsAll(keys))
+        if (!allowedKeys(caller, write).containsAll(keys)) {
             throw EtcdError.PERMISSION_DENIED.exception();
+        }
     }
 
     private void requirePermission(Caller caller, byte[] key, byte[] rangeEnd, boolean write) {
