@@ -3,7 +3,10 @@ package io.quorate.engine.auth;
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.LogLimiter;
 
+import java.time.Duration;
+import java.util.OptionalLong;
 import java.util.function.LongSupplier;
 
 /** Logs denied credentials at a limited rate, because anyone can present some. Thread-safe. */
@@ -15,34 +18,18 @@ final class DenialLog {
     private final System.Logger logger;
     private final LongSupplier nanoTime;
 
-    // Guarded by this.
-    private long intervalStartNanos;
-    private int entries;
-    private long suppressedDenials;
+    private final LogLimiter limiter =
+            new LogLimiter(MAX_ENTRIES_PER_INTERVAL, Duration.ofNanos(INTERVAL_NANOS));
 
     DenialLog(System.Logger logger, LongSupplier nanoTime) {
         this.logger = logger;
         this.nanoTime = nanoTime;
-        this.intervalStartNanos = nanoTime.getAsLong();
     }
 
     /** Logs a denial, or counts it for the next entry. */
     void add(String plugin, String user, String reason) {
-        long suppressed;
-        synchronized (this) {
-            long now = nanoTime.getAsLong();
-            if (now - intervalStartNanos >= INTERVAL_NANOS) {
-                intervalStartNanos = now;
-                entries = 0;
-            }
-            if (entries == MAX_ENTRIES_PER_INTERVAL) {
-                suppressedDenials++;
-                return;
-            }
-            entries++;
-            suppressed = suppressedDenials;
-            suppressedDenials = 0;
-        }
+        OptionalLong suppressed = limiter.tryAcquire(nanoTime.getAsLong());
+        if (suppressed.isEmpty()) return;
         logger.log(
                 WARNING,
                 "invalid authentication was requested",
@@ -54,7 +41,7 @@ final class DenialLog {
                         "error",
                         truncate(reason),
                         "suppressed-denials",
-                        suppressed));
+                        suppressed.getAsLong()));
     }
 
     private static String truncate(String text) {

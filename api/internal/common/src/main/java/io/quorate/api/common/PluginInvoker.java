@@ -12,6 +12,7 @@ import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -40,7 +41,7 @@ public final class PluginInvoker implements AutoCloseable {
     public static final int MAX_QUEUED_CALLS = 4096;
 
     private static final System.Logger LOG = LogFields.logger(PluginInvoker.class.getName());
-    private static final long LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final Duration LOG_INTERVAL = Duration.ofSeconds(10);
 
     private final String kind;
     private final String plugin;
@@ -48,14 +49,13 @@ public final class PluginInvoker implements AutoCloseable {
     private final int maxConcurrentCalls;
     private final ExecutorService workers;
     private final ScheduledThreadPoolExecutor timer;
+    private final LogLimiter logLimiter = new LogLimiter(1, LOG_INTERVAL);
 
     // Guarded by this.
     private final Deque<Call<?>> queued = new ArrayDeque<>();
     private final Set<Call<?>> running = new HashSet<>();
     private int overdue;
     private boolean closed;
-    private long nextLogNanos = System.nanoTime();
-    private long suppressedFailures;
 
     /**
      * Creates an invoker. Threads are started on demand and inherit the caller's context class
@@ -147,18 +147,11 @@ public final class PluginInvoker implements AutoCloseable {
     }
 
     private void log(String operation, PluginFailureException failure) {
-        long suppressed;
         synchronized (this) {
             if (closed) return;
-            long now = System.nanoTime();
-            if (now - nextLogNanos < 0) {
-                suppressedFailures++;
-                return;
-            }
-            nextLogNanos = now + LOG_INTERVAL_NANOS;
-            suppressed = suppressedFailures;
-            suppressedFailures = 0;
         }
+        OptionalLong suppressed = logLimiter.tryAcquire(System.nanoTime());
+        if (suppressed.isEmpty()) return;
         LOG.log(
                 Level.WARNING,
                 "plugin call failed",
@@ -167,7 +160,7 @@ public final class PluginInvoker implements AutoCloseable {
                         "plugin", plugin,
                         "operation", operation,
                         "error", describe(failure),
-                        "suppressed-failures", suppressed));
+                        "suppressed-failures", suppressed.getAsLong()));
     }
 
     private static String describe(PluginFailureException failure) {

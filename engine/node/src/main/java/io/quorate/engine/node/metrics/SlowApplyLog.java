@@ -5,6 +5,7 @@ import static io.quorate.engine.node.settings.FeatureSettings.WARNING_APPLY_DURA
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.LogLimiter;
 import io.quorate.api.metrics.Counter;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.node.settings.Configuration;
@@ -13,10 +14,12 @@ import io.quorate.engine.state.command.Command;
 import org.jspecify.annotations.Nullable;
 
 import java.time.Duration;
+import java.util.OptionalLong;
+import java.util.function.Supplier;
 
 /**
  * Counts and logs the requests that exceed {@code --warning-apply-duration}. As in etcd, these
- * include reads. Thread-safe.
+ * include reads. The rate of the log entries is limited. Thread-safe.
  */
 public final class SlowApplyLog {
     private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
@@ -24,6 +27,7 @@ public final class SlowApplyLog {
     private final long thresholdNanos;
     private final RequestFormatter formatter;
     private final Counter slowApplies;
+    private final LogLimiter limiter = LogLimiter.forWarningsUnderLoad();
 
     public SlowApplyLog(Configuration settings, MetricRegistry metrics) {
         thresholdNanos = settings.get(WARNING_APPLY_DURATION).toNanos();
@@ -46,8 +50,12 @@ public final class SlowApplyLog {
      * @param name logged in place of a command that has no keys, and may have credentials
      */
     public void reportCommand(Command command, String name, long nanos) {
-        String request = command instanceof Command.Op op ? formatter.formatWithName(op) : name;
-        report(nanos, "", request, "", null);
+        report(
+                nanos,
+                "",
+                () -> command instanceof Command.Op op ? formatter.formatWithName(op) : name,
+                "",
+                null);
     }
 
     /**
@@ -58,12 +66,18 @@ public final class SlowApplyLog {
      */
     public void reportRead(Command.Op read, String response, @Nullable String error, long nanos) {
         String prefix = read instanceof Command.Txn ? "read-only txn " : "read-only range ";
-        report(nanos, prefix, formatter.format(read), response, error);
+        report(nanos, prefix, () -> formatter.format(read), response, error);
     }
 
     private void report(
-            long nanos, String prefix, String request, String response, @Nullable String error) {
+            long nanos,
+            String prefix,
+            Supplier<String> request,
+            String response,
+            @Nullable String error) {
         slowApplies.increment();
+        OptionalLong suppressed = limiter.tryAcquire(System.nanoTime());
+        if (suppressed.isEmpty()) return;
         var fields =
                 LogFields.of(
                         "took",
@@ -73,10 +87,11 @@ public final class SlowApplyLog {
                         "prefix",
                         prefix,
                         "request",
-                        request,
+                        request.get(),
                         "response",
                         response);
         if (error != null) fields.put("error", error);
+        if (suppressed.getAsLong() > 0) fields.put("suppressed-warnings", suppressed.getAsLong());
         LOG.log(WARNING, "apply request took too long", fields);
     }
 }

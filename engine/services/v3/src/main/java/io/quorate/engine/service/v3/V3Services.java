@@ -98,7 +98,8 @@ public final class V3Services {
                                 settings.get(WARNING_UNARY_REQUEST_DURATION),
                                 new RequestFormatter(settings),
                                 System::nanoTime,
-                                LOG),
+                                LOG,
+                                metrics),
                         tracer);
         return grpc.bind(routes(node, settings, metrics, timer));
     }

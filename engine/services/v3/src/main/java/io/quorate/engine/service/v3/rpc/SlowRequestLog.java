@@ -6,6 +6,9 @@ import io.grpc.Grpc;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.LogLimiter;
+import io.quorate.api.metrics.Counter;
+import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.proto.DeleteRangeRequest;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
@@ -23,27 +26,35 @@ import java.lang.System.Logger.Level;
 import java.net.SocketAddress;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.OptionalLong;
 import java.util.function.LongSupplier;
 
 /**
  * Logs slow unary calls with their method, client address, message sizes and keys. Values are never
- * logged. Thread-safe.
+ * logged. All slow calls are counted, but the rate of the log entries is limited. Thread-safe.
  */
 public final class SlowRequestLog {
     private final long thresholdNanos;
     private final RequestFormatter formatter;
     private final LongSupplier nanoClock;
     private final System.Logger logger;
+    private final Counter slowRequests;
+    private final LogLimiter limiter = LogLimiter.forWarningsUnderLoad();
 
     public SlowRequestLog(
             Duration threshold,
             RequestFormatter formatter,
             LongSupplier nanoClock,
-            System.Logger logger) {
+            System.Logger logger,
+            MetricRegistry metrics) {
         this.thresholdNanos = threshold.toNanos();
         this.formatter = formatter;
         this.nanoClock = nanoClock;
         this.logger = logger;
+        this.slowRequests =
+                metrics.counter(
+                        "quorate_server_slow_requests_total",
+                        "The total number of unary calls that exceeded --warning-unary-request-duration.");
     }
 
     /** Reads the clock by which calls are timed. */
@@ -59,14 +70,15 @@ public final class SlowRequestLog {
             @Nullable Object request,
             @Nullable Object response) {
         if (elapsedNanos <= thresholdNanos) return;
+        slowRequests.increment();
+        OptionalLong suppressed = limiter.tryAcquire(nanoTime());
+        if (suppressed.isEmpty()) return;
         SocketAddress remoteAddress = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
         ResponseCounts counts =
                 response instanceof StreamedResponse streamed
                         ? streamed.counts()
                         : ResponseCounts.NONE;
-        logger.log(
-                Level.WARNING,
-                "request stats",
+        var fields =
                 LogFields.of(
                         "start time",
                         Instant.now().minusNanos(elapsedNanos),
@@ -87,7 +99,9 @@ public final class SlowRequestLog {
                         "response size",
                         response == null ? 0 : StreamedResponse.sizeOf(response),
                         "request content",
-                        content(request)));
+                        content(request));
+        if (suppressed.getAsLong() > 0) fields.put("suppressed-warnings", suppressed.getAsLong());
+        logger.log(Level.WARNING, "request stats", fields);
     }
 
     /** Formats a key-value request. Other requests may contain credentials. */

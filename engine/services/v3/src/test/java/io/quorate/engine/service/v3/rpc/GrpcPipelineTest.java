@@ -26,6 +26,7 @@ import io.quorate.engine.node.metrics.RequestFormatter;
 import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.V3Server;
 import io.quorate.engine.service.v3.service.HealthService;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -228,6 +229,23 @@ class GrpcPipelineTest {
     }
 
     @Test
+    void slowCallsAreAllCountedButLoggedAtALimitedRate() {
+        callDuration = Duration.ofMillis(301);
+        HealthGrpc.HealthBlockingStub client = startServerAndConnect();
+        for (int i = 0; i < 25; i++) client.check(CHECK_REQUEST);
+        Wait.until(() ->
+                metrics.toText().contains("quorate_server_slow_requests_total 25")
+                        && log.entries.size() >= 10);
+        assertEquals(10, log.entries.size());
+
+        callDuration = Duration.ofMinutes(1);
+        client.check(CHECK_REQUEST);
+
+        Wait.until(() -> log.entries.size() == 11);
+        assertEquals(15L, List.copyOf(log.entries).getLast().get("suppressed-warnings"));
+    }
+
+    @Test
     @Tag("GS-17")
     void callWithinThresholdIsNotLogged() {
         callDuration = Duration.ofMillis(300);
@@ -253,7 +271,8 @@ class GrpcPipelineTest {
                                 Duration.ofMillis(300),
                                 new RequestFormatter(Configuration.DEFAULT),
                                 nanoClock::get,
-                                log),
+                                log,
+                                metrics),
                         Optional.empty())
                 .bind(new HealthService(isServing::get, healthTimer).routes())
                 .getFirst();

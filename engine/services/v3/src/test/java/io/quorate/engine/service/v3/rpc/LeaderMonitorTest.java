@@ -72,7 +72,8 @@ class LeaderMonitorTest {
                                 Duration.ZERO,
                                 new RequestFormatter(Configuration.DEFAULT),
                                 System::nanoTime,
-                                System.getLogger("test")),
+                                System.getLogger("test"),
+                                new MetricRegistry()),
                         Optional.empty())
                 .bind(watches.routes())
                 .getFirst();

@@ -77,7 +77,8 @@ final class RpcMetricsTest {
                                 Duration.ZERO,
                                 new RequestFormatter(Configuration.DEFAULT),
                                 System::nanoTime,
-                                System.getLogger("test")),
+                                System.getLogger("test"),
+                                new MetricRegistry()),
                         Optional.empty());
         var rpc = Rpc.of(WatchGrpc.getWatchMethod());
         var headers = new Metadata();
