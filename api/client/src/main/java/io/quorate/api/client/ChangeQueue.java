@@ -1,47 +1,61 @@
 package io.quorate.api.client;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.protobuf.ByteString;
 
-import io.quorate.api.proto.mvcc.KeyValue;
+import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Consumer;
 
 /** The changes that one listener of a {@link PrefixCache} has yet to receive. Thread-safe. */
 final class ChangeQueue {
+    /** The change of one key. At least one state is present. */
+    record Step(@Nullable CachedKey previous, @Nullable CachedKey current) {
+        ByteString name() {
+            return (current != null ? current : requireNonNull(previous)).name();
+        }
+    }
+
+    /** The steps that lead from one state of the store to that at a revision. */
+    record Batch(long revision, List<Step> steps) {
+        long bytes() {
+            long bytes = 0;
+            for (Step step : steps)
+                bytes += CachedKey.sizeOf(step.previous) + CachedKey.sizeOf(step.current);
+            return bytes;
+        }
+    }
+
     private final Client client;
-    private final Consumer<PrefixCache.Change> listener;
+    private final Consumer<Batch> listener;
     private final long maxBytes;
 
     // Guarded by this.
-    private final Deque<PrefixCache.Change> changes = new ArrayDeque<>();
+    private final Deque<Batch> batches = new ArrayDeque<>();
     private long bytes;
     private long bytesAfterMerge;
     private boolean delivering;
 
-    ChangeQueue(Client client, Consumer<PrefixCache.Change> listener, long maxBytes) {
+    ChangeQueue(Client client, Consumer<Batch> listener, long maxBytes) {
         this.client = client;
         this.listener = listener;
         this.maxBytes = maxBytes;
     }
 
-    private static long sizeOf(PrefixCache.Change change) {
-        return PrefixCache.sizeOf(change.previous().orElse(null))
-                + PrefixCache.sizeOf(change.current().orElse(null));
-    }
-
-    void add(PrefixCache.Change change) {
-        if (enqueue(change)) client.callListener(this::deliver);
+    void add(Batch batch) {
+        if (enqueue(batch)) client.callListener(this::deliver);
     }
 
     /** Returns whether a thread must start to deliver. */
-    private synchronized boolean enqueue(PrefixCache.Change change) {
-        changes.add(change);
-        bytes += sizeOf(change);
+    private synchronized boolean enqueue(Batch batch) {
+        batches.add(batch);
+        bytes += batch.bytes();
         if (bytes - bytesAfterMerge > maxBytes) merge();
         boolean starts = !delivering;
         delivering = true;
@@ -50,36 +64,39 @@ final class ChangeQueue {
 
     /** Leaves at most two states of each key, and so at most twice the size of the cache. */
     private void merge() {
-        Map<ByteString, PrefixCache.Change> merged = new LinkedHashMap<>();
-        for (PrefixCache.Change change : changes) {
-            PrefixCache.Change earlier = merged.remove(change.rawKey());
-            Optional<KeyValue> previous = earlier == null ? change.previous() : earlier.previous();
-            if (previous.isPresent() || change.current().isPresent()) {
-                merged.put(change.rawKey(), new PrefixCache.Change(previous, change.current()));
+        Map<ByteString, Step> steps = new LinkedHashMap<>();
+        for (Batch batch : batches) {
+            for (Step step : batch.steps) {
+                Step earlier = steps.remove(step.name());
+                CachedKey previous = earlier == null ? step.previous : earlier.previous;
+                if (previous != null || step.current != null) {
+                    steps.put(step.name(), new Step(previous, step.current));
+                }
             }
         }
-        changes.clear();
-        changes.addAll(merged.values());
-        bytes = changes.stream().mapToLong(ChangeQueue::sizeOf).sum();
+        var merged = new Batch(batches.getLast().revision, List.copyOf(steps.values()));
+        batches.clear();
+        batches.add(merged);
+        bytes = merged.bytes();
         bytesAfterMerge = bytes;
     }
 
     private void deliver() {
-        for (var next = poll(); next.isPresent(); next = poll()) {
-            PrefixCache.Change change = next.get();
-            Client.runListener(() -> listener.accept(change));
+        for (Batch next = poll(); next != null; next = poll()) {
+            Batch batch = next;
+            Client.runListener(() -> listener.accept(batch));
         }
     }
 
-    private synchronized Optional<PrefixCache.Change> poll() {
-        Optional<PrefixCache.Change> next = Optional.ofNullable(changes.poll());
-        bytes -= next.map(ChangeQueue::sizeOf).orElse(0L);
+    private synchronized @Nullable Batch poll() {
+        Batch next = batches.poll();
+        if (next != null) bytes -= next.bytes();
         bytesAfterMerge = Math.min(bytesAfterMerge, bytes);
-        delivering = next.isPresent();
+        delivering = next != null;
         return next;
     }
 
     synchronized void clear() {
-        changes.clear();
+        batches.clear();
     }
 }

@@ -69,7 +69,7 @@ public final class Election implements AutoCloseable {
         this.value = requireNonNull(value, "value");
         this.task = requireNonNull(task, "task");
         this.worker = new Worker(client, "the election \"" + name + "\"", this::campaignAndLead);
-        worker.start();
+        client.workers().start(worker, true);
     }
 
     private CompletableFuture<Void> campaignAndLead(CompletableFuture<Void> stop) {
@@ -79,7 +79,7 @@ public final class Election implements AutoCloseable {
     }
 
     private CompletableFuture<Void> campaign(Session session, CompletableFuture<Void> stop) {
-        var waiter = new LockWaiter(null, worker::markWorking);
+        var waiter = new LockWaiter(Keys.of(value), null, worker::markWorking);
         client.lockTable().enqueue(session.queueId(name, Keys.of(value)), waiter);
         var unused = stop.thenRun(() -> waiter.turn.cancel(false));
         return waiter.turn

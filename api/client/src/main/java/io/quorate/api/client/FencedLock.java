@@ -69,12 +69,13 @@ public final class FencedLock implements AutoCloseable {
         lock.session.observe(key.name, key.header);
         if (!lock.session.isAlive()) throw lock.session.endReason();
         client.acquiredLocks().put(name, lock);
-        var unused = key.lost.thenRun(lock::onKeyLost);
+        var unused = key.lost.thenAccept(lock::onKeyLost);
         return lock;
     }
 
-    private void onKeyLost() {
+    private void onKeyLost(Throwable reason) {
         client.acquiredLocks().remove(name, this);
+        client.lockEvents().onLockLost(name, reason, !session.isAlive());
         if (!closed.get()) loss.complete(null);
     }
 
@@ -181,7 +182,10 @@ public final class FencedLock implements AutoCloseable {
         } else if (closed.compareAndSet(false, true)) {
             boolean wasLost = isLost();
             // After a pause, this thread can see the loss before the session has reported it.
-            if (wasLost) loss.complete(null);
+            if (wasLost) {
+                if (!key.lost.isDone()) key.lost.complete(session.endReason());
+                loss.complete(null);
+            }
             Futures.awaitUninterruptibly(release(), session.ttl());
             if (wasLost || key.lost.isDone()) throw lostException();
         }

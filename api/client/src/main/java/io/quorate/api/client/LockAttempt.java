@@ -25,6 +25,7 @@ final class LockAttempt {
     private final Client client;
     private final @Nullable Session ownSession;
     private final String name;
+    private final ByteString label;
 
     // Both are null without a timeout.
     private @Nullable Deadline responseDeadline;
@@ -39,6 +40,7 @@ final class LockAttempt {
         this.client = client;
         this.ownSession = ownSession;
         this.name = checkName(name);
+        this.label = client.ownerLabel();
     }
 
     static String checkName(String name) {
@@ -76,6 +78,15 @@ final class LockAttempt {
     }
 
     private Optional<FencedLock> await() {
+        long startNanos = client.lockEvents().onWaitStarted();
+        try {
+            return queueUntilDecided();
+        } finally {
+            client.lockEvents().onWaitEnded(startNanos);
+        }
+    }
+
+    private Optional<FencedLock> queueUntilDecided() {
         while (responseDeadline == null || !responseDeadline.isExpired()) {
             Session session = ownSession;
             if (session == null) {
@@ -100,8 +111,8 @@ final class LockAttempt {
     private Optional<FencedLock> queue(Session session) {
         Failures.throwIfInterrupted();
         if (!session.isAlive()) throw session.endReason();
-        var waiter = new LockWaiter(turnDeadline, null);
-        client.lockTable().enqueue(session.queueId(name, ByteString.EMPTY), waiter);
+        var waiter = new LockWaiter(label, turnDeadline, null);
+        client.lockTable().enqueue(session.queueId(name, null), waiter);
         Optional<FencedLock> lock = Optional.empty();
         try {
             lock =

@@ -11,14 +11,20 @@ import io.quorate.api.proto.LeaseTimeToLiveRequest;
 import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.lock.LockResponse;
 import io.quorate.api.proto.lock.UnlockResponse;
+import io.quorate.api.proto.mvcc.KeyValue;
 
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /**
- * Locks on leases that the caller manages; {@link Client#lock} is simpler. They use the keys of
- * etcd's Lock service, so they also exclude its clients. Thread-safe. See {@link Client} for
- * blocking and error handling.
+ * Lists and breaks locks. It also takes locks on leases that the caller manages, for which {@link
+ * Client#lock} is simpler. They use the keys of etcd's Lock service, so they also exclude its
+ * clients. Thread-safe. See {@link Client} for blocking and error handling.
  */
 public final class LockClient {
     /** The TTL that etcd's Lock service uses. */
@@ -28,6 +34,57 @@ public final class LockClient {
 
     LockClient(Client client) {
         this.client = client;
+    }
+
+    /**
+     * Reads the locks and elections whose names start with a prefix, at one revision. It reads all
+     * keys with that prefix in pages, and skips those that belong to no lock.
+     *
+     * @param prefix such as {@code locks/}; empty for all
+     * @return those that have a holder, in the order of their names
+     * @throws RequestFailedException if the user may not read the prefix
+     */
+    public List<LockInfo> list(String prefix) {
+        Map<String, List<LockInfo.Claim>> queues = new TreeMap<>();
+        for (KeyValue kv : client.kv().scan(prefix)) {
+            String key = kv.getKey().toStringUtf8();
+            int nameEnd = key.lastIndexOf('/');
+            if (nameEnd > 0
+                    && kv.getKey().isValidUtf8()
+                    && Predecessors.isQueueKey(Keys.of(key.substring(0, nameEnd + 1)), kv)) {
+                queues.computeIfAbsent(key.substring(0, nameEnd), name -> new ArrayList<>())
+                        .add(OwnerLabel.parse(kv));
+            }
+        }
+        List<LockInfo> locks = new ArrayList<>();
+        queues.forEach((name, queue) -> {
+            // A prefix that reaches into the lease ID shows only a part of the queue.
+            if (name.length() + 1 < prefix.length()) return;
+            queue.sort(Comparator.comparingLong(LockInfo.Claim::fencingToken));
+            locks.add(new LockInfo(name, queue.getFirst(), queue.subList(1, queue.size())));
+        });
+        return List.copyOf(locks);
+    }
+
+    /**
+     * Takes a lock from its holder, only if that is still the acquisition that {@link #list} has
+     * found. The holder's other locks are not affected. This also works while the store is full.
+     *
+     * <p>The next waiter gets the lock at once, and the old holder {@linkplain FencedLock#isHeld
+     * notices} the loss later. Only fencing keeps their writes apart.
+     *
+     * @return false if that holder had already released or lost the lock
+     * @throws OutcomeUnknownException if the lock may have been broken. It is safe to call this
+     *     again
+     */
+    public boolean breakLock(LockInfo seen) {
+        LockInfo.Claim holder = seen.holder();
+        return client.kv()
+                .txn()
+                .when(Txn.createdAt(Keys.of(holder.key()), holder.fencingToken()))
+                .delete(holder.key())
+                .commit()
+                .getSucceeded();
     }
 
     /**
@@ -53,7 +110,7 @@ public final class LockClient {
      */
     public LockResponse lock(ByteString name, long leaseId) {
         long lease = leaseOrDefault(client, leaseId);
-        LockKey key = acquire(client, new LockQueue.Id(name, lease, ByteString.EMPTY, null));
+        LockKey key = acquire(client, new LockQueue.Id(name, lease, null, null));
         return LockResponse.newBuilder().setHeader(key.header).setKey(key.name).build();
     }
 
@@ -61,7 +118,8 @@ public final class LockClient {
     static LockKey acquire(Client client, LockQueue.Id id) {
         Failures.throwIfInterrupted();
         Supplier<Optional<Throwable>> loss = client.leaseRenewer().lossOf(id.lease());
-        var waiter = new LockWaiter(null, null);
+        var waiter =
+                new LockWaiter(id.value() == null ? client.ownerLabel() : id.value(), null, null);
         client.lockTable().enqueue(id, waiter);
         try {
             LockKey key = waiter.await(null).orElseThrow();

@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 final class LockKey {
     final LockQueue queue;
     final ByteString name;
+    private final ByteString value;
     final Predecessors predecessors;
 
     /** An existing key that is not newer than this revision was revived by a restore. */
@@ -46,18 +47,19 @@ final class LockKey {
     /** Whether such a request may have deleted the key. */
     volatile boolean mayBeDeleted;
 
-    LockKey(LockQueue queue, ByteString name) {
+    LockKey(LockQueue queue, ByteString name, ByteString value) {
         Session session = queue.id().session();
         this.queue = queue;
         this.name = name;
+        this.value = value;
         this.predecessors = new Predecessors(queue.prefix(), session == null);
         this.revivedRevision = session == null ? 0 : session.highestRevision();
     }
 
     RequestOp put() {
-        LockQueue.Id id = queue.id();
+
         return Txn.write(
-                PutRequest.newBuilder().setKey(name).setValue(id.value()).setLease(id.lease()));
+                PutRequest.newBuilder().setKey(name).setValue(value).setLease(queue.id().lease()));
     }
 
     /** Records what a completed call that writes the key may have done without showing it. */

@@ -62,10 +62,11 @@ final class LockQueue {
     /**
      * What the callers of a queue have in common.
      *
+     * @param value that of a candidate, which its key must have; null for a lock
      * @param session that of the lease. Null for a lease that the caller manages, which selects
      *     etcd's rules: any existing key of the lease is adopted, and any key is waited for
      */
-    record Id(ByteString name, long lease, ByteString value, @Nullable Session session) {}
+    record Id(ByteString name, long lease, @Nullable ByteString value, @Nullable Session session) {}
 
     private enum State {
         IDLE,
@@ -264,7 +265,7 @@ final class LockQueue {
     }
 
     private void join() {
-        key = table.reserve(this);
+        key = table.reserve(this, waiters.getFirst().value);
         state = State.JOINING;
         if (waiters.getFirst().isExpired()) createIfFree();
         else create();
@@ -338,7 +339,7 @@ final class LockQueue {
      */
     private void handOver(LockKey held) {
         stopChecks();
-        LockKey next = table.reserve(this);
+        LockKey next = table.reserve(this, waiters.getFirst().value);
         key = next;
         state = State.JOINING;
         var txn =
@@ -400,7 +401,13 @@ final class LockQueue {
         key().onCreated(existing.getCreateRevision(), existing.getModRevision());
         // The fencing token of a revived key is outdated, so that key is replaced.
         if (existing.getCreateRevision() <= key().revivedRevision) deleteKey();
-        else read(!existing.getValue().equals(id.value()) || existing.getLease() != id.lease());
+        else read(!isAsWanted(existing));
+    }
+
+    /** An adopted key of a lock keeps the owner that it names. */
+    private boolean isAsWanted(KeyValue existing) {
+        return existing.getLease() == id.lease()
+                && (id.value() == null || existing.getValue().equals(id.value()));
     }
 
     /** Reads the current page of older keys, at a revision at which the own key exists. */

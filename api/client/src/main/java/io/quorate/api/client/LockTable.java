@@ -98,12 +98,12 @@ final class LockTable {
      * Reserves the first free name among {@code PREFIX + LEASE}, {@code PREFIX + LEASE-1} and so
      * on.
      */
-    LockKey reserve(LockQueue queue) {
+    LockKey reserve(LockQueue queue, ByteString value) {
         String lease = Long.toString(queue.id().lease(), 16);
         for (int i = 0; ; i++) {
             ByteString name = queue.prefix().concat(Keys.of(i == 0 ? lease : lease + "-" + i));
             if (keys.containsKey(name) || isLost(name)) continue;
-            var key = new LockKey(queue, name);
+            var key = new LockKey(queue, name, value);
             if (keys.putIfAbsent(name, key) == null) return key;
         }
     }

@@ -2,6 +2,8 @@ package io.quorate.api.client;
 
 import static java.util.Objects.requireNonNull;
 
+import com.google.protobuf.ByteString;
+
 import io.grpc.Deadline;
 
 import org.jspecify.annotations.Nullable;
@@ -18,6 +20,9 @@ final class LockWaiter {
     /** Completes with the key that holds the lock, or with empty if the deadline has passed. */
     final CompletableFuture<Optional<LockKey>> turn = new CompletableFuture<>();
 
+    /** The value of the key, if that is created for this waiter. */
+    final ByteString value;
+
     /** Null for none. */
     private final @Nullable Deadline deadline;
 
@@ -30,7 +35,8 @@ final class LockWaiter {
     long ticket;
     @Nullable LockKey grantedKey;
 
-    LockWaiter(@Nullable Deadline deadline, @Nullable Runnable onQueued) {
+    LockWaiter(ByteString value, @Nullable Deadline deadline, @Nullable Runnable onQueued) {
+        this.value = value;
         this.deadline = deadline;
         this.onQueued = onQueued;
     }

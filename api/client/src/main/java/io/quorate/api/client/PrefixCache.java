@@ -16,7 +16,6 @@ import org.jspecify.annotations.Nullable;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -25,6 +24,8 @@ import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
 
 /**
  * A copy of the keys with a prefix, which a watch keeps up to date. It always equals the store at
@@ -46,18 +47,20 @@ public final class PrefixCache implements AutoCloseable {
     public record Change(Optional<KeyValue> previous, Optional<KeyValue> current) {
         /** Returns the whole key, decoded as UTF-8. */
         public String key() {
-            return rawKey().toStringUtf8();
+            return current.or(() -> previous).orElseThrow().getKey().toStringUtf8();
         }
 
-        ByteString rawKey() {
-            return current.or(() -> previous).orElseThrow().getKey();
+        static Change of(ChangeQueue.Step step) {
+            return new Change(
+                    Optional.ofNullable(step.previous()).map(key -> key.kv),
+                    Optional.ofNullable(step.current()).map(key -> key.kv));
         }
     }
 
     /** The keys of the prefix at one revision. Immutable. */
     public static final class Snapshot {
         private final long revision;
-        private final KeyTree keys;
+        final KeyTree keys;
 
         private Snapshot(long revision, KeyTree keys) {
             this.revision = revision;
@@ -71,26 +74,25 @@ public final class PrefixCache implements AutoCloseable {
 
         /** Returns a key, which is given in full. */
         public Optional<KeyValue> get(String key) {
-            return Optional.ofNullable(keys.get(Keys.of(key)));
+            return Optional.ofNullable(keys.get(Keys.of(key))).map(cached -> cached.kv);
         }
 
         /** Returns all keys, in key order. */
         public Collection<KeyValue> entries() {
-            return Collections.unmodifiableCollection(keys);
+            return keys.view(cached -> cached.kv);
         }
 
         /** Returns a new map of the whole keys and their values, decoded as UTF-8, in key order. */
         public Map<String, String> toMap() {
             Map<String, String> map = new LinkedHashMap<>();
-            keys.forEach(kv -> map.put(kv.getKey().toStringUtf8(), kv.getValue().toStringUtf8()));
+            entries()
+                    .forEach(kv ->
+                            map.put(kv.getKey().toStringUtf8(), kv.getValue().toStringUtf8()));
             return map;
         }
     }
 
     static final long DEFAULT_MAX_BYTES = 64 << 20;
-
-    /** The heap that a key takes beside its content. */
-    private static final int ENTRY_OVERHEAD_BYTES = 200;
 
     private final Client client;
     private final String prefix;
@@ -108,6 +110,7 @@ public final class PrefixCache implements AutoCloseable {
     private volatile CompletableFuture<Void> advanced = new CompletableFuture<>();
 
     private volatile SharedWatchStream.@Nullable Subscription watch;
+    private volatile boolean isClosed;
 
     PrefixCache(Client client, String prefix, long maxBytes) {
         if (maxBytes <= 0) throw new IllegalArgumentException("maxBytes must be positive");
@@ -115,11 +118,7 @@ public final class PrefixCache implements AutoCloseable {
         this.prefix = requireNonNull(prefix, "prefix");
         this.maxBytes = maxBytes;
         this.worker = new Worker(client, "the cache of \"" + prefix + "\"", this::loadAndFollow);
-        worker.start();
-    }
-
-    static long sizeOf(@Nullable KeyValue kv) {
-        return kv == null ? 0 : kv.getSerializedSize() + ENTRY_OVERHEAD_BYTES;
+        client.workers().start(worker, false);
     }
 
     /** Returns whether the keys have been loaded at least once. Does not block. */
@@ -187,11 +186,43 @@ public final class PrefixCache implements AutoCloseable {
      * changes of each key are merged into one.
      */
     public void addListener(Consumer<Change> listener) {
-        var queue = new ChangeQueue(client, requireNonNull(listener, "listener"), maxBytes);
-        synchronized (this) {
-            listeners.add(queue);
-            state.keys.forEach(kv -> queue.add(new Change(Optional.empty(), Optional.of(kv))));
-        }
+        addListener(Change::of, listener);
+    }
+
+    <C> void addListener(Function<ChangeQueue.Step, C> convert, Consumer<C> listener) {
+        requireNonNull(listener, "listener");
+        addBatchListener(batch -> {
+            for (ChangeQueue.Step step : batch.steps()) {
+                if (isClosed) return;
+                Client.runListener(() -> listener.accept(convert.apply(step)));
+            }
+        });
+    }
+
+    /** Like {@link #addListener}, but the listener receives all changes of a revision together. */
+    public void addRevisionListener(Consumer<CacheUpdate<Change>> listener) {
+        addRevisionListener(Change::of, listener);
+    }
+
+    <C> void addRevisionListener(
+            Function<ChangeQueue.Step, C> convert, Consumer<CacheUpdate<C>> listener) {
+        requireNonNull(listener, "listener");
+        addBatchListener(batch ->
+                listener.accept(
+                        new CacheUpdate<>(
+                                batch.revision(), batch.steps().stream().map(convert).toList())));
+    }
+
+    private synchronized void addBatchListener(Consumer<ChangeQueue.Batch> listener) {
+        var queue = new ChangeQueue(client, listener, maxBytes);
+        listeners.add(queue);
+        if (isLoaded())
+            queue.add(
+                    new ChangeQueue.Batch(
+                            state.revision,
+                            state.keys.stream()
+                                    .map(key -> new ChangeQueue.Step(null, key))
+                                    .toList()));
     }
 
     private CompletableFuture<Void> loadAndFollow(CompletableFuture<Void> stop) {
@@ -208,20 +239,23 @@ public final class PrefixCache implements AutoCloseable {
         for (KeyValue kv : scan) {
             if (stop.isDone()) throw new CancellationException();
             loaded.put(kv.getKey(), kv);
-            loadedBytes = checkSize(loadedBytes + sizeOf(kv));
+            loadedBytes = checkSize(loadedBytes + CachedKey.sizeOf(new CachedKey(kv)));
         }
-        KeyTree cached = state.keys;
+        Snapshot cached = state;
         List<Event> events = new ArrayList<>();
-        for (KeyValue kv : cached) {
+        for (KeyValue kv : cached.entries()) {
             if (!loaded.containsKey(kv.getKey())) {
                 events.add(Event.newBuilder().setType(Event.EventType.DELETE).setKv(kv).build());
             }
         }
         loaded.values().stream()
-                .filter(kv -> !kv.equals(cached.get(kv.getKey())))
+                .filter(kv -> {
+                    CachedKey known = cached.keys.get(kv.getKey());
+                    return known == null || !known.kv.equals(kv);
+                })
                 .sorted(Comparator.comparingLong(KeyValue::getModRevision))
                 .forEach(kv -> events.add(Event.newBuilder().setKv(kv).build()));
-        apply(events, scan.revision(), stop);
+        apply(events, event -> scan.revision(), scan.revision(), stop);
         return scan;
     }
 
@@ -244,7 +278,11 @@ public final class PrefixCache implements AutoCloseable {
                                             List<Event> events,
                                             long revision,
                                             ResponseHeader header) {
-                                        apply(events, revision, ended);
+                                        apply(
+                                                events,
+                                                event -> event.getKv().getModRevision(),
+                                                revision,
+                                                ended);
                                     }
                                 });
         watch = started;
@@ -254,26 +292,41 @@ public final class PrefixCache implements AutoCloseable {
         return ended.whenComplete((done, failure) -> started.cancel());
     }
 
-    /** Applies events, unless their source has ended and may have been replaced. */
-    private void apply(List<Event> events, long newRevision, CompletableFuture<Void> sourceEnded) {
+    /**
+     * Applies events, unless their source has ended and may have been replaced.
+     *
+     * @param revisionOf tells which events the listeners receive together
+     */
+    private void apply(
+            List<Event> events,
+            ToLongFunction<Event> revisionOf,
+            long newRevision,
+            CompletableFuture<Void> sourceEnded) {
         CompletableFuture<Void> change;
         long size;
         synchronized (this) {
             if (sourceEnded.isDone()) return;
             KeyTree keys = state.keys;
-            List<Change> changes = new ArrayList<>();
+            List<ChangeQueue.Batch> batches = new ArrayList<>();
+            if (!isLoaded()) batches.add(new ChangeQueue.Batch(newRevision, new ArrayList<>()));
             for (Event event : events) {
                 ByteString key = event.getKv().getKey();
-                KeyValue current = event.getType() == Event.EventType.PUT ? event.getKv() : null;
-                KeyValue previous = keys.get(key);
+                CachedKey current =
+                        event.getType() == Event.EventType.PUT
+                                ? new CachedKey(event.getKv())
+                                : null;
+                CachedKey previous = keys.get(key);
                 keys = current == null ? keys.without(key) : keys.with(current);
-                bytes += sizeOf(current) - sizeOf(previous);
-                changes.add(
-                        new Change(Optional.ofNullable(previous), Optional.ofNullable(current)));
+                bytes += CachedKey.sizeOf(current) - CachedKey.sizeOf(previous);
+                long revision = revisionOf.applyAsLong(event);
+                if (batches.isEmpty() || batches.getLast().revision() != revision) {
+                    batches.add(new ChangeQueue.Batch(revision, new ArrayList<>()));
+                }
+                batches.getLast().steps().add(new ChangeQueue.Step(previous, current));
             }
             // First, because a listener may read the cache.
             state = new Snapshot(newRevision, keys);
-            listeners.forEach(listener -> changes.forEach(listener::add));
+            listeners.forEach(listener -> batches.forEach(listener::add));
             change = advanced;
             advanced = new CompletableFuture<>();
             size = bytes;
@@ -295,6 +348,7 @@ public final class PrefixCache implements AutoCloseable {
      */
     @Override
     public void close() {
+        isClosed = true;
         var unused = worker.stop();
         synchronized (this) {
             listeners.forEach(ChangeQueue::clear);

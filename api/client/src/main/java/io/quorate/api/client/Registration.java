@@ -36,6 +36,7 @@ public final class Registration implements AutoCloseable {
     private final Client client;
     private final PutRequest put;
     private final Duration ttl;
+    private final String description;
     private final Worker worker;
 
     /** The session under which the key was written; null while the key is known to be missing. */
@@ -46,19 +47,29 @@ public final class Registration implements AutoCloseable {
         this.client = client;
         this.put = PutRequest.newBuilder().setKey(Keys.of(key)).setValue(Keys.of(value)).build();
         this.ttl = ttl;
-        this.worker = new Worker(client, "the registration \"" + key + "\"", this::register);
-        worker.start();
+        this.description = "the registration \"" + key + "\"";
+        this.worker = new Worker(client, description, this::register);
+        client.workers().start(worker, true);
     }
 
     /** The session is not shared, so that revoking it also defeats a put that arrives late. */
     private CompletableFuture<Void> register(CompletableFuture<Void> stop) {
-        return CompletableFuture.supplyAsync(
+        CompletableFuture<Session> opened =
+                CompletableFuture.supplyAsync(
                         () -> {
                             if (stop.isDone()) throw new CancellationException();
-                            return Session.open(client, ttl);
+                            return Session.open(client, ttl, description, false);
                         },
-                        client.loaders())
-                .thenCompose(session -> new Presence(session).keepUntil(stop));
+                        client.loaders());
+        CompletableFuture<Session> wanted = opened.copy();
+        // Without a quorum, the session can take any time.
+        var unused =
+                stop.thenRun(() -> {
+                    if (wanted.cancel(false)) {
+                        var unusedClose = opened.thenCompose(Session::startClose);
+                    }
+                });
+        return wanted.thenCompose(session -> new Presence(session).keepUntil(stop));
     }
 
     /** Keeps the key present under one session. Its steps run one after the other. */

@@ -41,16 +41,33 @@ public final class Session implements AutoCloseable {
     /** A key that this client may read, for checking the revision. */
     private volatile ByteString knownKey = ByteString.EMPTY;
 
-    /** Grants a lease, and blocks until it has been renewed once. */
-    static Session open(Client client, Duration ttl) {
+    /**
+     * Grants a lease, and blocks until it has been renewed once.
+     *
+     * @param purpose what the log calls the user of the session
+     */
+    static Session open(Client client, Duration ttl, String purpose, boolean isShared) {
         if (!ttl.isPositive()) throw new IllegalArgumentException("the TTL must be positive");
         LeaseGrantResponse grant = client.leases().grant(ttl.minusNanos(1).toSeconds() + 1);
-        return new Session(
-                client,
-                grant,
-                onRenewal ->
-                        client.leaseRenewer()
-                                .register(grant.getID(), onRenewal, client.rpc().tasks(true)));
+        var session =
+                new Session(
+                        client,
+                        grant,
+                        onRenewal ->
+                                client.leaseRenewer()
+                                        .register(
+                                                grant.getID(),
+                                                onRenewal,
+                                                client.rpc().tasks(true)));
+        var unused =
+                session.ended.thenAccept(reason ->
+                        reason.ifPresent(lost ->
+                                client.lockEvents()
+                                        .onSessionLost(
+                                                new SessionLoss(
+                                                        grant.getID(), isShared, Failures.of(lost)),
+                                                purpose)));
+        return session;
     }
 
     Session(
@@ -133,7 +150,7 @@ public final class Session implements AutoCloseable {
         return Math.max(1, history.highestRevision());
     }
 
-    LockQueue.Id queueId(String name, ByteString value) {
+    LockQueue.Id queueId(String name, @Nullable ByteString value) {
         return new LockQueue.Id(Keys.of(name), leaseId(), value, this);
     }
 

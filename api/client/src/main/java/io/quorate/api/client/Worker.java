@@ -5,6 +5,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.rpc.Backoff;
 import io.quorate.api.client.rpc.RetryPolicy;
+import io.quorate.api.client.rpc.Statuses;
 
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +29,13 @@ final class Worker {
         CompletableFuture<?> start(CompletableFuture<Void> stop);
     }
 
+    /**
+     * A time without rounds.
+     *
+     * @param idle completes once the last round has ended
+     */
+    private record Suspension(CompletableFuture<Void> idle, CompletableFuture<Void> resumed) {}
+
     /** The delay after a failure that will probably need an operator. */
     private static final Duration LASTING_FAILURE_DELAY = Duration.ofSeconds(5);
 
@@ -35,8 +43,10 @@ final class Worker {
     private final String description;
     private final Round round;
 
-    /** Completes when the recipe first works, or fails with its first lasting failure. */
-    private final CompletableFuture<Void> started = new CompletableFuture<>();
+    /**
+     * Completes when the recipe works, or fails with a lasting failure. A resumption replaces it.
+     */
+    private volatile CompletableFuture<Void> started = new CompletableFuture<>();
 
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
@@ -44,6 +54,7 @@ final class Worker {
     private volatile CompletableFuture<Void> signal = new CompletableFuture<>();
 
     private volatile @Nullable StatusRuntimeException lastingFailure;
+    private volatile @Nullable Suspension suspension;
     private volatile boolean stopped;
 
     // Used between the rounds.
@@ -69,27 +80,54 @@ final class Worker {
                         || client.rpc().isRetryable(failure.getStatus(), RetryPolicy.PERSISTENT));
     }
 
-    /**
-     * Starts the first round, and waits until the recipe works. During an outage, it returns after
-     * the connect timeout. After a lasting failure or an interrupt, it stops the worker and throws.
-     */
-    void start() {
-        client.addWorker(this);
+    /** Starts the first round, and returns a future for the end of the worker. */
+    CompletableFuture<Void> start() {
         startRound();
-        try {
-            Deadline deadline = Futures.deadlineAfter(client.config().connectTimeout());
-            // From now on, failures are logged instead of thrown.
-            if (!Futures.awaitDone(started, deadline)) started.complete(null);
-            Futures.resultOf(started);
-        } catch (RuntimeException e) {
-            var unused = stop();
-            throw e;
+        return ended;
+    }
+
+    /**
+     * Waits until the recipe works or an alarm blocks it. Later failures are only logged.
+     *
+     * @return false if the deadline has passed
+     * @throws RequestFailedException after a lasting failure or an interrupt
+     */
+    boolean awaitStart(Deadline deadline) {
+        CompletableFuture<Void> start = started;
+        if (!Futures.awaitDone(start, deadline) && start.complete(null)) return false;
+        // Another thread may close a recipe while its client resumes.
+        if (!stopped || client.isClosed()) Futures.resultOf(start);
+        return true;
+    }
+
+    /**
+     * Ends the current round, and returns a future for that. The caller serializes this with {@link
+     * #resume}.
+     */
+    CompletableFuture<?> suspend() {
+        Suspension current = suspension;
+        if (current == null) {
+            current = new Suspension(new CompletableFuture<>(), new CompletableFuture<>());
+            suspension = current;
+            signal.complete(null);
         }
+        return CompletableFuture.anyOf(current.idle, ended);
+    }
+
+    void resume() {
+        Suspension current = suspension;
+        if (current == null) return;
+        started = new CompletableFuture<>();
+        if (ended.isDone()) started.complete(null);
+        suspension = null;
+        current.idle.complete(null);
+        current.resumed.complete(null);
     }
 
     /** Called by the round once the recipe works. */
     void markWorking() {
         lastingFailure = null;
+        client.workers().onClusterAnswered();
         started.complete(null);
     }
 
@@ -115,17 +153,25 @@ final class Worker {
 
     private void startRound() {
         CompletableFuture<Void> stop = newSignal();
-        if (stop.isDone()) {
-            started.completeExceptionally(lastingFailure().orElseThrow());
-            client.removeWorker(this);
+        if (mustEnd()) {
             ended.complete(null);
+            started.completeExceptionally(lastingFailure().orElseThrow());
+            return;
+        }
+        Suspension current = suspension;
+        if (current != null) {
+            current.idle.complete(null);
+            var unused =
+                    CompletableFuture.anyOf(stop, current.resumed)
+                            .thenRunAsync(this::startRound, client.rpc().tasks(false));
             return;
         }
         var unused =
                 CompletableFuture.completedFuture(stop)
                         .thenCompose(round::start)
                         .whenCompleteAsync(
-                                (result, failure) -> pause(failure), client.rpc().tasks(false));
+                                (result, failure) -> pause(stop.isDone() ? null : failure),
+                                client.rpc().tasks(false));
     }
 
     private void pause(@Nullable Throwable failure) {
@@ -135,18 +181,23 @@ final class Worker {
                         ? backoff.nextDelayNanos(System.nanoTime())
                         : LASTING_FAILURE_DELAY.toNanos();
         CompletableFuture<Void> pause = newSignal();
+        if (suspension != null) pause.complete(null);
         var unusedTimer = client.rpc().schedule(() -> pause.complete(null), delayNanos);
         var unused = pause.thenRunAsync(this::startRound, client.rpc().tasks(false));
     }
 
     private void report(StatusRuntimeException failure) {
-        lastingFailure = isTransient(client, failure) ? null : failure;
-        if (lastingFailure != null) started.completeExceptionally(failure);
+        // An application must start during an alarm, because it may be what repairs the cluster.
+        boolean isAlarm = Statuses.isAlarm(failure.getStatus());
+        lastingFailure = isAlarm || isTransient(client, failure) ? null : failure;
+        if (isAlarm || lastingFailure != null) client.workers().onClusterAnswered();
+        if (isAlarm) started.complete(null);
+        boolean isThrown = lastingFailure != null && started.completeExceptionally(failure);
         String message = description + " has failed, and will start again: " + failure.getMessage();
-        if (!message.equals(lastMessage) && !started.isCompletedExceptionally()) {
+        if (!message.equals(lastMessage) && !isThrown) {
             client.rpc().log(System.Logger.Level.WARNING, message);
         }
-        lastMessage = message;
+        lastMessage = isThrown ? "" : message;
     }
 
     /** Starts to end the worker, and returns a future for its end. Idempotent. */

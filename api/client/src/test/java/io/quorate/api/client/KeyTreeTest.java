@@ -22,14 +22,16 @@ final class KeyTreeTest {
         System.out.println("seed " + seed);
         var random = new Random(seed);
         var model =
-                new TreeMap<ByteString, KeyValue>(ByteString.unsignedLexicographicalComparator());
-        Map<KeyTree, List<KeyValue>> versions = new HashMap<>();
+                new TreeMap<ByteString, CachedKey>(ByteString.unsignedLexicographicalComparator());
+        Map<KeyTree, List<CachedKey>> versions = new HashMap<>();
         KeyTree tree = KeyTree.EMPTY;
         for (int i = 0; i < 5_000; i++) {
             // Ascending keys come first, because they unbalance a plain tree.
             ByteString key = Keys.of("%03d".formatted(i < 500 ? i : random.nextInt(500)));
             if (i < 500 || random.nextBoolean()) {
-                model.put(key, KeyValue.newBuilder().setKey(key).setVersion(i).build());
+                model.put(
+                        key,
+                        new CachedKey(KeyValue.newBuilder().setKey(key).setVersion(i).build()));
                 tree = tree.with(model.get(key));
             } else {
                 model.remove(key);

@@ -148,8 +148,8 @@ final class LockSimulationTest {
                                 onRenewal -> new LastingLease(lease, new CompletableFuture<>()));
                 queue =
                         random.nextInt(4) == 0
-                                ? new LockQueue.Id(Keys.of("lock"), lease, ByteString.EMPTY, null)
-                                : session.queueId("lock", ByteString.EMPTY);
+                                ? new LockQueue.Id(Keys.of("lock"), lease, null, null)
+                                : session.queueId("lock", null);
             }
 
             void start() {
@@ -160,7 +160,7 @@ final class LockSimulationTest {
             private void arrive() {
                 int number = ++arrivals;
                 Deadline noWait = random.nextInt(6) == 0 ? Deadline.after(-1, TimeUnit.DAYS) : null;
-                var waiter = new LockWaiter(noWait, null);
+                var waiter = new LockWaiter(ByteString.EMPTY, noWait, null);
                 client.lockTable().enqueue(queue, waiter);
                 if (random.nextInt(6) == 0) within(100, () -> waiter.turn.cancel(false));
                 var unused =

@@ -36,6 +36,11 @@ public final class CapturedLog extends Handler implements AutoCloseable {
         return false;
     }
 
+    /** Returns whether the message of a record includes a text. */
+    public boolean mentions(String text) {
+        return entries.stream().anyMatch(entry -> entry.message.contains(text));
+    }
+
     /** Returns a field of the latest record with the given message, or null. */
     public Object field(String message, String name) {
         Object value = null;

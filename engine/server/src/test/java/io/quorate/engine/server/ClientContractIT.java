@@ -11,6 +11,7 @@ import io.quorate.api.client.contract.ClientContract;
 import io.quorate.api.client.contract.CoordinationContract;
 import io.quorate.api.client.contract.KeyValueContract;
 import io.quorate.api.client.contract.LoadContract;
+import io.quorate.api.client.contract.OperationsContract;
 import io.quorate.api.client.contract.TestServer;
 import io.quorate.api.client.internal.Clients;
 import io.quorate.api.client.rpc.RpcClient;
@@ -68,6 +69,13 @@ final class ClientContractIT {
     @Tag("ci")
     final class InProcessLoad extends LoadContract {
         InProcessLoad() throws IOException {
+            super(new Member(true));
+        }
+    }
+
+    @Nested
+    final class InProcessOperations extends OperationsContract {
+        InProcessOperations() throws IOException {
             super(new Member(true));
         }
     }

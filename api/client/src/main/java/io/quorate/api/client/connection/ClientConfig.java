@@ -6,6 +6,8 @@ import io.quorate.api.client.endpoint.ClientEndpoint;
 
 import org.jspecify.annotations.Nullable;
 
+import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -60,6 +62,7 @@ public final class ClientConfig {
     private final int maxReceiveBytes;
     private final String namespace;
     private final Duration sessionTtl;
+    private final @Nullable String owner;
 
     private ClientConfig(Builder builder) {
         endpoints = builder.endpoints;
@@ -78,6 +81,7 @@ public final class ClientConfig {
         maxReceiveBytes = builder.maxReceiveBytes;
         namespace = builder.namespace;
         sessionTtl = builder.sessionTtl;
+        owner = builder.owner;
     }
 
     /**
@@ -113,6 +117,7 @@ public final class ClientConfig {
         builder.maxReceiveBytes = maxReceiveBytes;
         builder.namespace = namespace;
         builder.sessionTtl = sessionTtl;
+        builder.owner = owner;
         return builder;
     }
 
@@ -196,6 +201,23 @@ public final class ClientConfig {
         return sessionTtl;
     }
 
+    /** Returns the value of {@link Builder#owner}. The first call may look up this host's name. */
+    public String owner() {
+        return owner == null ? ThisProcess.NAME : owner;
+    }
+
+    private static final class ThisProcess {
+        static final String NAME = ProcessHandle.current().pid() + "@" + hostName();
+
+        private static String hostName() {
+            try {
+                return InetAddress.getLocalHost().getHostName();
+            } catch (UnknownHostException e) {
+                return Objects.requireNonNullElse(System.getenv("HOSTNAME"), "unknown-host");
+            }
+        }
+    }
+
     /** Shows the endpoints and the user, and no secret. */
     @Override
     public String toString() {
@@ -226,6 +248,7 @@ public final class ClientConfig {
         private int maxReceiveBytes = Integer.MAX_VALUE;
         private String namespace = "";
         private Duration sessionTtl = Duration.ofSeconds(10);
+        private @Nullable String owner;
 
         private Builder() {}
 
@@ -393,6 +416,20 @@ public final class ClientConfig {
          */
         public Builder sessionTtl(Duration ttl) {
             sessionTtl = positive(ttl, "sessionTtl");
+            return this;
+        }
+
+        /**
+         * Sets the name by which an operator recognizes this client's locks. The default is {@code
+         * PID@HOST}.
+         *
+         * @param name from 1 to 256 characters, none of which is a control character
+         */
+        public Builder owner(String name) {
+            require(
+                    name.matches("\\P{Cc}{1,256}"),
+                    "the owner must have from 1 to 256 characters, and no control character");
+            owner = name;
             return this;
         }
 

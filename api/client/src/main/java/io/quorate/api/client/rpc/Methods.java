@@ -1,6 +1,7 @@
 package io.quorate.api.client.rpc;
 
 import io.grpc.MethodDescriptor;
+import io.quorate.api.proto.AlarmRequest;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.ClusterGrpc;
 import io.quorate.api.proto.KVGrpc;
@@ -94,6 +95,7 @@ public final class Methods {
             case TxnRequest txn -> !isSerializable(txn);
             case MemberListRequest list -> list.getLinearizable();
             case SnapshotRequest snapshot -> true;
+            case AlarmRequest alarm -> alarm.getAction() == AlarmRequest.AlarmAction.GET;
             case null, default ->
                     REPLICATED_SERVICES.contains(String.valueOf(method.getServiceName()));
         };

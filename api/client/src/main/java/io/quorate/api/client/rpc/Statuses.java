@@ -59,11 +59,8 @@ public final class Statuses {
                     "context deadline exceeded",
                     "etcdserver: request canceled");
 
-    private static final Set<String> SETTLED_ERRORS =
-            Set.of(
-                    TOO_MANY_REQUESTS,
-                    "etcdserver: mvcc: database space exceeded",
-                    "etcdserver: corrupt cluster");
+    private static final Set<String> ALARMS =
+            Set.of("etcdserver: mvcc: database space exceeded", "etcdserver: corrupt cluster");
 
     /** Begins the error for a write that was applied, but whose response cannot be sent. */
     private static final String APPLIED_PREFIX = "etcdserver: request was applied";
@@ -97,7 +94,12 @@ public final class Statuses {
      * not it was applied, it will not be applied later.
      */
     public static boolean isSettled(Status status) {
-        return hadNoEffect(status) || SETTLED_ERRORS.contains(text(status));
+        return hadNoEffect(status) || isAlarm(status) || text(status).equals(TOO_MANY_REQUESTS);
+    }
+
+    /** Returns whether the cluster refuses a write because of a NOSPACE or CORRUPT alarm. */
+    public static boolean isAlarm(Status status) {
+        return ALARMS.contains(text(status));
     }
 
     /**

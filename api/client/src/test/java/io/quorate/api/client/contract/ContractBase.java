@@ -10,10 +10,13 @@ import io.quorate.api.client.Keys;
 import io.quorate.api.client.RequestFailedException;
 import io.quorate.api.client.Watch;
 import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.proto.AlarmRequest;
+import io.quorate.api.proto.AlarmType;
 import io.quorate.api.proto.AuthEnableRequest;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.AuthUserAddRequest;
 import io.quorate.api.proto.AuthUserGrantRoleRequest;
+import io.quorate.api.proto.MaintenanceGrpc;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.mvcc.KeyValue;
 import io.quorate.testing.TcpProxy;
@@ -37,6 +40,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /** Gives the tests of a class one member, and gives each test two clients and a unique name. */
@@ -210,6 +214,22 @@ public abstract class ContractBase {
                                 frame.getClassName().endsWith(".LockWaiter")
                                         && frame.getMethodName().equals("await")));
         return task;
+    }
+
+    /** Raises an alarm, and returns the action that clears it. */
+    Runnable raise(AlarmType type) {
+        var alarm =
+                AlarmRequest.newBuilder()
+                        .setMemberID(other.maintenance().status().getHeader().getMemberId())
+                        .setAlarm(type);
+        Consumer<AlarmRequest.AlarmAction> send =
+                action ->
+                        other.call(
+                                MaintenanceGrpc.getAlarmMethod(), alarm.setAction(action).build());
+        send.accept(AlarmRequest.AlarmAction.ACTIVATE);
+        Runnable clear = () -> send.accept(AlarmRequest.AlarmAction.DEACTIVATE);
+        closeLater(clear::run);
+        return clear;
     }
 
     long revision() {

@@ -78,6 +78,13 @@ final class EtcdContractIT {
         }
     }
 
+    @Nested
+    final class Operations extends OperationsContract {
+        Operations() {
+            super(new Etcd());
+        }
+    }
+
     private static final class Etcd implements TestServer {
         private final int port = freePort();
         private final String peerUrl = "http://127.0.0.1:" + freePort();

@@ -11,9 +11,7 @@ import io.quorate.api.client.Keys;
 import io.quorate.api.client.PrefixCache;
 import io.quorate.api.client.RequestFailedException;
 import io.quorate.api.client.Session;
-import io.quorate.api.proto.AlarmRequest;
 import io.quorate.api.proto.AlarmType;
-import io.quorate.api.proto.MaintenanceGrpc;
 import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Test;
@@ -23,7 +21,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
@@ -43,22 +40,6 @@ public abstract class LoadContract extends ContractBase {
 
     private long logIndex() {
         return other.maintenance().status().getRaftIndex();
-    }
-
-    /** Raises an alarm, and returns the action that clears it. */
-    private Runnable raise(AlarmType type) {
-        var alarm =
-                AlarmRequest.newBuilder()
-                        .setMemberID(other.maintenance().status().getHeader().getMemberId())
-                        .setAlarm(type);
-        Consumer<AlarmRequest.AlarmAction> send =
-                action ->
-                        other.call(
-                                MaintenanceGrpc.getAlarmMethod(), alarm.setAction(action).build());
-        send.accept(AlarmRequest.AlarmAction.ACTIVATE);
-        Runnable clear = () -> send.accept(AlarmRequest.AlarmAction.DEACTIVATE);
-        closeLater(clear::run);
-        return clear;
     }
 
     @Test

@@ -1,0 +1,30 @@
+package io.quorate.api.client;
+
+import com.google.protobuf.ByteString;
+
+import io.quorate.api.proto.mvcc.KeyValue;
+
+import org.jspecify.annotations.Nullable;
+
+/** One state of a key in a cache. Snapshots and changes share it, so it is decoded only once. */
+final class CachedKey {
+    /** The heap that a key takes beside its content. */
+    private static final int OVERHEAD_BYTES = 200;
+
+    final KeyValue kv;
+
+    /** Belongs to the {@link DecodedCache}, if there is one. */
+    volatile DecodedCache.@Nullable Entry<?> decoded;
+
+    CachedKey(KeyValue kv) {
+        this.kv = kv;
+    }
+
+    ByteString name() {
+        return kv.getKey();
+    }
+
+    static long sizeOf(@Nullable CachedKey key) {
+        return key == null ? 0 : key.kv.getSerializedSize() + OVERHEAD_BYTES;
+    }
+}

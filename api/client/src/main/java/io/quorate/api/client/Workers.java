@@ -1,0 +1,96 @@
+package io.quorate.api.client;
+
+import io.grpc.Deadline;
+
+import org.jspecify.annotations.Nullable;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** The {@link Worker}s of a client: their start, their suspension and their end. Thread-safe. */
+final class Workers {
+    private final Duration startTimeout;
+    private final Set<Worker> running = ConcurrentHashMap.newKeySet();
+
+    /** Those that make this process visible to others. */
+    private final Set<Worker> suspendable = ConcurrentHashMap.newKeySet();
+
+    /** A worker whose start has timed out, unless the cluster has answered a worker since. */
+    private volatile @Nullable Worker stalled;
+
+    /** Guarded by this. */
+    private boolean isSuspended;
+
+    Workers(Duration startTimeout) {
+        this.startTimeout = startTimeout;
+    }
+
+    /**
+     * Starts a worker, and waits until it works, unless it is suspended. After a refusal or an
+     * interrupt, it stops the worker and throws.
+     */
+    void start(Worker worker, boolean isSuspendable) {
+        boolean waits;
+        synchronized (this) {
+            running.add(worker);
+            if (isSuspendable) suspendable.add(worker);
+            waits = !(isSuspendable && isSuspended);
+            if (!waits) {
+                var unused = worker.suspend();
+            }
+        }
+        var unused = worker.start().thenRun(() -> remove(worker));
+        try {
+            if (waits) awaitStart(List.of(worker));
+        } catch (RuntimeException e) {
+            var unusedEnd = worker.stop();
+            throw e;
+        }
+    }
+
+    private void remove(Worker worker) {
+        running.remove(worker);
+        suspendable.remove(worker);
+    }
+
+    /** An outage delays a series of starts by one timeout, and not by one for each. */
+    private void awaitStart(List<Worker> starting) {
+        Worker earlier = stalled;
+        boolean isOutage = earlier != null && running.contains(earlier);
+        Deadline deadline = Futures.deadlineAfter(isOutage ? Duration.ZERO : startTimeout);
+        for (Worker worker : starting) {
+            if (!worker.awaitStart(deadline)) stalled = worker;
+        }
+    }
+
+    void onClusterAnswered() {
+        stalled = null;
+    }
+
+    /** Returns a future that completes once no suspendable worker has a round. */
+    synchronized CompletableFuture<Void> suspend() {
+        isSuspended = true;
+        return CompletableFuture.allOf(
+                suspendable.stream().map(Worker::suspend).toArray(CompletableFuture<?>[]::new));
+    }
+
+    /** Waits and throws like {@link #start}, but stops no worker. */
+    void resume() {
+        List<Worker> resumed;
+        synchronized (this) {
+            resumed = isSuspended ? List.copyOf(suspendable) : List.of();
+            isSuspended = false;
+            resumed.forEach(Worker::resume);
+        }
+        awaitStart(resumed);
+    }
+
+    /** Returns a future for the end of all workers. */
+    CompletableFuture<Void> stop() {
+        return CompletableFuture.allOf(
+                running.stream().map(Worker::stop).toArray(CompletableFuture<?>[]::new));
+    }
+}
