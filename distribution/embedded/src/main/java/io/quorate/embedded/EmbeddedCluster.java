@@ -12,7 +12,7 @@ import java.util.concurrent.locks.LockSupport;
  * <pre>{@code
  * try (var cluster = EmbeddedCluster.of(3)) {
  *     connectTo(cluster.endpoints());
- *     cluster.stop(cluster.leader());
+ *     cluster.stopLeader();
  * }
  * }</pre>
  *
@@ -31,6 +31,7 @@ public final class EmbeddedCluster implements AutoCloseable {
     /** Filled before the cluster is published. */
     private final List<EmbeddedMember> members = new ArrayList<>();
 
+    private final List<ClientLink> links = new ArrayList<>();
     private boolean closed;
 
     private EmbeddedCluster(DataRoot dataRoot) {
@@ -130,6 +131,42 @@ public final class EmbeddedCluster implements AutoCloseable {
     }
 
     /**
+     * Stops the leader, as {@link #stop} does, and returns its index for {@link #start}.
+     *
+     * @throws IllegalStateException as {@link #leader} does
+     */
+    public synchronized int stopLeader() {
+        int leader = leader();
+        stop(leader);
+        return leader;
+    }
+
+    /**
+     * Opens other endpoints for the members, which a test can cut off.
+     *
+     * @throws IllegalStateException if the cluster is closed
+     */
+    public synchronized ClientLink newLink() {
+        if (closed) throw new IllegalStateException("the cluster is closed");
+        links.add(new ClientLink(endpoints()));
+        return links.getLast();
+    }
+
+    /**
+     * Ends a client's session now, as if its TTL had passed. The client loses all locks,
+     * leaderships and keys of that session. It works with any client, because it revokes the lease.
+     *
+     * @param name a lock or an election that the session holds, or one of its keys. Include the
+     *     client's namespace
+     * @throws IllegalArgumentException if no session holds it
+     * @throws IllegalStateException if there is no quorum, or authentication was enabled without
+     *     {@code root-password-file}
+     */
+    public synchronized void expireSessionOf(String name) {
+        members.get(leader()).expireSessionOf(name);
+    }
+
+    /**
      * Restarts a stopped member with its previous data and ports. Waits until all running members
      * are ready, or returns immediately if they do not form a quorum.
      *
@@ -160,6 +197,7 @@ public final class EmbeddedCluster implements AutoCloseable {
         closed = true;
         try (dataRoot;
                 pluginsDir) {
+            links.forEach(ClientLink::close);
             members.forEach(EmbeddedMember::stop);
         }
     }

@@ -108,6 +108,10 @@ final class EmbeddedMember {
         }
     }
 
+    void expireSessionOf(String heldName) {
+        runningServer().expireSessionOf(heldName);
+    }
+
     void stop() {
         if (server == null) return;
         server.stop();

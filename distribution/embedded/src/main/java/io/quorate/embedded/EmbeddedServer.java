@@ -70,6 +70,16 @@ public final class EmbeddedServer implements AutoCloseable {
         return cluster.endpoints().getFirst();
     }
 
+    /** Opens another endpoint, which a test can cut off; see {@link EmbeddedCluster#newLink}. */
+    public ClientLink newLink() {
+        return cluster.newLink();
+    }
+
+    /** Ends the session that holds a lock or a key; see {@link EmbeddedCluster#expireSessionOf}. */
+    public void expireSessionOf(String name) {
+        cluster.expireSessionOf(name);
+    }
+
     /** Stops the server, releases its ports and deletes its temporary files. Idempotent. */
     @Override
     public void close() {

@@ -16,6 +16,9 @@ public interface RunningMember {
     /** Returns the ID of the leader, or 0 if the member knows none. */
     long leaderId();
 
+    /** Revokes the lease of a lock's holder, or else that of a key. */
+    void expireSessionOf(String name);
+
     /** Stops the member without transferring its leadership. */
     void stop();
 }

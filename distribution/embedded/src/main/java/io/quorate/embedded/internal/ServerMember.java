@@ -1,11 +1,18 @@
 package io.quorate.embedded.internal;
 
+import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.Client;
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.proto.mvcc.KeyValue;
 import io.quorate.server.QuorateServer;
 
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Future;
 
 /**
@@ -15,6 +22,7 @@ import java.util.concurrent.Future;
 public final class ServerMember implements RunningMember {
     private final QuorateServer server;
     private final Future<?> terminated;
+    private final Optional<Path> rootPasswordFile;
 
     /**
      * Starts a member.
@@ -29,6 +37,11 @@ public final class ServerMember implements RunningMember {
             builder.set("auto-compaction-mode", "periodic").set("auto-compaction-retention", 0);
         }
         flags.forEach(flag -> set(builder, flag.getKey(), flag.getValue()));
+        this.rootPasswordFile =
+                flags.reversed().stream()
+                        .filter(flag -> flag.getKey().equals("root-password-file"))
+                        .findFirst()
+                        .map(flag -> Path.of(flag.getValue().toString()));
         this.server = builder.start();
         this.terminated = server.terminated();
     }
@@ -60,6 +73,42 @@ public final class ServerMember implements RunningMember {
     @Override
     public long leaderId() {
         return server.leadership().leaderId();
+    }
+
+    @Override
+    public void expireSessionOf(String name) {
+        try (Client client = server.client(rootConfig())) {
+            long lease =
+                    client.locks().list(name + "/").stream()
+                            .filter(lock -> lock.name().equals(name))
+                            .map(lock -> lock.holder().leaseId())
+                            .findFirst()
+                            .or(() ->
+                                    client.kv()
+                                            .get(name)
+                                            .map(KeyValue::getLease)
+                                            .filter(id -> id != 0))
+                            .orElseThrow(() ->
+                                    new IllegalArgumentException(
+                                            "no session holds \""
+                                                    + name
+                                                    + "\"; pass a held lock or a key with a lease, including the client's namespace"));
+            client.leases().revoke(lease);
+        } catch (IOException | StatusRuntimeException e) {
+            // The test's class loader does not have the client's exceptions.
+            throw new IllegalStateException(
+                    "cannot expire the session: "
+                            + e.getMessage()
+                            + "; with authentication, set root-password-file",
+                    e);
+        }
+    }
+
+    private ClientConfig rootConfig() throws IOException {
+        ClientConfig.Builder config = ClientConfig.builder().callTimeout(Duration.ofMinutes(1));
+        if (rootPasswordFile.isPresent())
+            config.credentials("root", Files.readString(rootPasswordFile.get()).strip());
+        return config.build();
     }
 
     @Override
