@@ -12,6 +12,7 @@ open module io.quorate.spring {
     requires spring.core;
     requires static io.quorate.server;
     requires static micrometer.core;
+    requires static transitive net.javacrumbs.shedlock.core;
     requires static spring.boot.health;
     requires static transitive spring.integration.core;
     requires static spring.tx;

@@ -7,8 +7,12 @@ import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.proto.AlarmMember;
 import io.quorate.engine.node.Node;
+import io.quorate.engine.node.settings.Setting;
+import io.quorate.engine.node.settings.SettingCatalog;
 import io.quorate.engine.server.EmbeddedRestore;
 import io.quorate.engine.server.LibraryVersions;
+import io.quorate.engine.server.ManagedServer;
+import io.quorate.engine.server.PausableServer;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.service.http.HealthChecks.Probe;
 import io.quorate.server.config.ConfigLoader;
@@ -49,6 +53,7 @@ import java.util.function.Consumer;
  */
 public final class QuorateServer implements AutoCloseable {
     private final LeadershipEvents events;
+    private final PausableServer runs;
     private final RunningServer server;
 
     /** The node that was last ready. Automatic membership can replace it. */
@@ -60,13 +65,20 @@ public final class QuorateServer implements AutoCloseable {
             Consumer<Node> beforeServing,
             List<Consumer<Leadership>> listeners) {
         this.events = new LeadershipEvents(listeners);
-        this.server =
-                RunningServer.start(config, beforeServing.andThen(this::observe), events::close);
+        this.runs =
+                new PausableServer(
+                        () -> ManagedServer.start(config, beforeServing.andThen(this::observe)));
+        this.server = RunningServer.of(runs, config, events::close);
     }
 
     /** Returns a builder with etcd's defaults, except that the member compacts its history. */
     public static Builder builder() {
         return new Builder();
+    }
+
+    /** Returns the names of all flags that {@link Builder#set(String, String)} accepts. */
+    public static List<String> flagNames() {
+        return SettingCatalog.ACCEPTED.stream().map(Setting::name).toList();
     }
 
     private void observe(Node readyNode) {
@@ -178,6 +190,29 @@ public final class QuorateServer implements AutoCloseable {
      */
     public Client client(ClientConfig config) {
         return Clients.over(new RpcClient(config, server.server().channel()));
+    }
+
+    /**
+     * Stops the member until {@link #resume}, so that another one can use its ports and its data
+     * directory. The member does not count as {@link #terminated}, and the calls of its clients
+     * wait. Those in flight get no grace period. A backend that is not durable loses its data.
+     * Idempotent.
+     */
+    public void pause() {
+        runs.pause();
+    }
+
+    /**
+     * Starts a paused member again, and does not wait until it is ready. Does nothing otherwise.
+     *
+     * @throws IllegalStateException as {@link Builder#start} does; the member then stays paused
+     */
+    public void resume() {
+        try {
+            runs.resume();
+        } catch (ConfigException | StorageException e) {
+            throw new IllegalStateException(e.getMessage(), e);
+        }
     }
 
     /**

@@ -1,6 +1,5 @@
 package io.quorate.spring;
 
-import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.quorate.api.client.Client;
 import io.quorate.server.QuorateServer;
@@ -13,48 +12,49 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.LivenessState;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.health.application.LivenessStateHealthIndicator;
 import org.springframework.boot.health.application.ReadinessStateHealthIndicator;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Condition;
-import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.core.type.AnnotatedTypeMetadata;
 
-import java.util.Map;
-import java.util.function.Supplier;
+import java.io.IOException;
 
-/**
- * Runs an embedded member. Spring closes a bean before the beans that it depends on, so the member
- * outlives its client, and the client outlives its users.
- */
+/** Runs an embedded member, and provides its client. */
 @AutoConfiguration(
         after = ApplicationAvailabilityAutoConfiguration.class,
         beforeName =
                 "org.springframework.boot.health.autoconfigure.application.AvailabilityHealthContributorAutoConfiguration")
 @ConditionalOnClass(name = "io.quorate.server.QuorateServer")
-@Conditional(MemberAutoConfiguration.HasFlags.class)
+@Conditional({Conditions.Enabled.class, Conditions.Member.class})
 final class MemberAutoConfiguration {
     private static final System.Logger LOG = System.getLogger("io.quorate.spring");
 
     @Bean
-    QuorateServer quorateServer(QuorateProperties properties) {
-        QuorateServer.Builder builder = QuorateServer.builder();
-        // The variable QUORATE_MEMBER_DATA_DIR arrives as "data.dir".
-        properties.member().forEach((flag, values) -> builder.set(flag.replace('.', '-'), values));
-        return builder.start();
+    MemberLifecycle quorateMemberLifecycle(
+            ApplicationContext context, QuorateProperties properties, LastToClose closer)
+            throws IOException {
+        var lifecycle = new MemberLifecycle(context, properties);
+        closer.add(lifecycle.member()::close);
+        return lifecycle;
     }
 
-    @Bean
+    @Bean(destroyMethod = "")
+    QuorateServer quorateServer(MemberLifecycle lifecycle) {
+        return lifecycle.member();
+    }
+
+    @Bean(destroyMethod = "")
     @ConditionalOnMissingBean
-    Client quorateClient(QuorateServer member, QuorateProperties properties) {
-        return member.client(properties.clientConfig().build());
+    Client quorateClient(QuorateServer member, QuorateProperties properties, LastToClose closer) {
+        Client client = member.client(properties.clientConfig().build());
+        closer.add(client::close);
+        return client;
     }
 
     /** Waits for Spring Boot to publish CORRECT, which would overwrite an earlier BROKEN. */
@@ -71,13 +71,6 @@ final class MemberAutoConfiguration {
         if (context.isClosed()) return;
         LOG.log(System.Logger.Level.ERROR, "the embedded member has ended unexpectedly", failure);
         AvailabilityChangeEvent.publish(context, LivenessState.BROKEN);
-    }
-
-    static final class HasFlags implements Condition {
-        @Override
-        public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-            return Binder.get(context.getEnvironment()).bind("quorate.member", Map.class).isBound();
-        }
     }
 
     @Configuration(proxyBeanMethods = false)
@@ -111,9 +104,8 @@ final class MemberAutoConfiguration {
     @ConditionalOnClass(MeterBinder.class)
     static final class Metrics {
         @Bean
-        MeterBinder quorateMemberMetrics(QuorateServer member) {
-            Supplier<Number> isLeader = () -> member.leadership().isLeader() ? 1 : 0;
-            return Gauge.builder("quorate.member.leader", isLeader)::register;
+        MemberMeters quorateMemberMetrics(QuorateServer member) {
+            return new MemberMeters(member);
         }
     }
 }

@@ -1,17 +1,17 @@
 package io.quorate.spring;
 
-import io.grpc.Status;
-import io.micrometer.core.instrument.Gauge;
-import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.quorate.api.client.Client;
-import io.quorate.api.client.Keys;
+import io.quorate.api.client.Election;
+import io.quorate.api.client.LeaderObserver;
+import io.quorate.api.client.Registration;
 import io.quorate.api.client.connection.ClientConfig;
-import io.quorate.api.proto.KVGrpc;
-import io.quorate.api.proto.RangeRequest;
+
+import net.javacrumbs.shedlock.core.LockProvider;
 
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
+import org.springframework.boot.LazyInitializationExcludeFilter;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -20,43 +20,63 @@ import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEn
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.ssl.SslBundles;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.env.Environment;
 import org.springframework.integration.support.locks.LockRegistry;
 import org.springframework.util.Assert;
 
-import java.util.concurrent.TimeUnit;
-
 /** Provides a remote {@link Client} unless there is another, and the beans that use the client. */
 @AutoConfiguration(after = MemberAutoConfiguration.class)
+@Conditional(Conditions.Enabled.class)
 @EnableConfigurationProperties(QuorateProperties.class)
 final class QuorateAutoConfiguration {
     @Bean
+    static BeanFactoryPostProcessor quoratePropertyCheck(Environment environment) {
+        return beans -> QuorateProperties.rejectUnknown(environment);
+    }
+
+    @Bean
+    static LastToClose quorateCloser() {
+        return new LastToClose();
+    }
+
+    @Bean
+    static ClientLifecycle quorateClientLifecycle(ApplicationContext context) {
+        return new ClientLifecycle(context);
+    }
+
+    /** Nothing refers to such a bean, so it would never be created. */
+    @Bean
+    static LazyInitializationExcludeFilter quorateEagerBeans() {
+        return LazyInitializationExcludeFilter.forBeanTypes(
+                Election.class, Registration.class, LeaderObserver.class);
+    }
+
+    @Bean(destroyMethod = "")
     @ConditionalOnMissingBean
-    Client quorateClient(QuorateProperties properties, ObjectProvider<SslBundles> bundles) {
+    Client quorateClient(
+            QuorateProperties properties,
+            Environment environment,
+            ObjectProvider<SslBundles> bundles,
+            LastToClose closer) {
         Assert.state(
-                properties.member().isEmpty(),
-                "quorate.member.* is set, but the server cannot be loaded; add the dependency io.quorate:quorate-server, and run on Java 25 or later");
+                !Conditions.selectsMember(environment),
+                "the properties select an embedded member, but the server cannot be loaded; add the dependency io.quorate:quorate-server, and run on Java 25 or later");
         Assert.state(
                 !properties.endpoints().isEmpty(),
-                "no cluster is configured; set quorate.endpoints for a remote cluster, or quorate.member.data-dir for an embedded member");
+                "no cluster is configured; set quorate.endpoints for a remote cluster, quorate.member.data-dir for an embedded member, or quorate.enabled=false");
+        Assert.state(
+                properties.restoreSnapshot() == null,
+                "quorate.restore-snapshot restores an embedded member; remove it from a remote client");
         ClientConfig.Builder config = properties.clientConfig().endpoints(properties.endpoints());
         String bundle = properties.sslBundle();
         if (bundle != null) config.tls(bundles.getObject().getBundle(bundle).createSslContext());
-        return Client.connect(config.build());
-    }
-
-    /** Makes a linearizable read. As in {@code etcdctl}, the user needs no permission for it. */
-    private static Status probe(Client client) {
-        var read = RangeRequest.newBuilder().setKey(Keys.of("health")).setCountOnly(true).build();
-        Status timeout = Status.DEADLINE_EXCEEDED.withDescription("no response within 2 s");
-        var call = client.callAsync(KVGrpc.getRangeMethod(), read);
-        Status status =
-                call.handle((response, e) -> e == null ? Status.OK : Status.fromThrowable(e))
-                        .completeOnTimeout(timeout, 2, TimeUnit.SECONDS)
-                        .join();
-        call.cancel(false);
-        return status.getCode() == Status.Code.PERMISSION_DENIED ? Status.OK : status;
+        Client client = Client.connect(config.build());
+        closer.add(client::close);
+        return client;
     }
 
     @Configuration(proxyBeanMethods = false)
@@ -65,10 +85,11 @@ final class QuorateAutoConfiguration {
         @Bean
         @ConditionalOnEnabledHealthIndicator("quorate")
         HealthIndicator quorateHealthIndicator(Client client) {
-            return () -> {
-                Status status = probe(client);
-                return (status.isOk() ? Health.up() : Health.down(status.asException())).build();
-            };
+            return () ->
+                    ClusterProbe.findProblem(client)
+                            .map(reason -> Health.down().withDetail("reason", reason))
+                            .orElseGet(Health::up)
+                            .build();
         }
     }
 
@@ -76,8 +97,8 @@ final class QuorateAutoConfiguration {
     @ConditionalOnClass(MeterBinder.class)
     static final class Metrics {
         @Bean
-        MeterBinder quorateClientMetrics(Client client) {
-            return Gauge.builder("quorate.up", () -> probe(client).isOk() ? 1 : 0)::register;
+        ClientMeters quorateClientMetrics(Client client) {
+            return new ClientMeters(client);
         }
     }
 
@@ -92,16 +113,12 @@ final class QuorateAutoConfiguration {
     }
 
     @Configuration(proxyBeanMethods = false)
-    @ConditionalOnClass({LockRegistry.class, MeterBinder.class})
-    static final class LockMetrics {
+    @ConditionalOnClass(LockProvider.class)
+    static final class ShedLock {
         @Bean
-        MeterBinder quorateLockMetrics(ObjectProvider<QuorateLockRegistry> registry) {
-            return meters -> registry.ifUnique(locks -> bind(locks, meters));
-        }
-
-        private static void bind(QuorateLockRegistry locks, MeterRegistry meters) {
-            meters.gauge("quorate.locks.held", locks, QuorateLockRegistry::heldCount);
-            meters.more().counter("quorate.locks.lost", Tags.empty(), locks.lostCount());
+        @ConditionalOnMissingBean(LockProvider.class)
+        QuorateLockProvider quorateLockProvider(Client client) {
+            return new QuorateLockProvider(client);
         }
     }
 }

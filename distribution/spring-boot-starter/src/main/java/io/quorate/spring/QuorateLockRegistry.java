@@ -31,7 +31,6 @@ public final class QuorateLockRegistry implements LockRegistry<QuorateLock>, Aut
 
     private final Client client;
     private final Map<Owner, Hold> holds = new ConcurrentHashMap<>();
-    private final AtomicLong lostCount = new AtomicLong();
 
     /** Creates a registry. It does not close the client. */
     public QuorateLockRegistry(Client client) {
@@ -55,14 +54,6 @@ public final class QuorateLockRegistry implements LockRegistry<QuorateLock>, Aut
         CompletableFuture.allOf(released.toArray(CompletableFuture<?>[]::new))
                 .completeOnTimeout(null, 2, TimeUnit.SECONDS)
                 .join();
-    }
-
-    int heldCount() {
-        return holds.size();
-    }
-
-    Number lostCount() {
-        return lostCount;
     }
 
     private final class NamedLock implements QuorateLock {
@@ -114,7 +105,7 @@ public final class QuorateLockRegistry implements LockRegistry<QuorateLock>, Aut
                 try {
                     FencedLock lock = call.get().orElse(null);
                     if (lock == null) return false;
-                    lock.onLoss(lostCount::incrementAndGet);
+
                     hold = new Hold(lock, new AtomicLong(), new CompletableFuture<>());
                     holds.put(owner(), hold);
                 } catch (StatusRuntimeException e) {

@@ -15,6 +15,8 @@ import io.quorate.api.client.Client;
 import io.quorate.api.client.Election;
 import io.quorate.api.client.RequestFailedException;
 import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.proto.AlarmRequest;
+import io.quorate.api.proto.AlarmType;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.AuthUserAddRequest;
 import io.quorate.server.QuorateServer;
@@ -242,7 +244,7 @@ class ApplicationIT {
             assertThrows(CannotAcquireLockException.class, forbidden::lock);
 
             proxy.responses().block();
-            assertEquals(0, meter(context, "quorate.up"));
+            Wait.until(() -> meter(context, "quorate.up") == 0);
             assertEquals(Status.UP, health(context, "readiness"));
             proxy.responses().heal();
         }
@@ -255,6 +257,7 @@ class ApplicationIT {
             QuorateLock lock = context.getBean(QuorateLockRegistry.class).obtain("a");
             lock.lock();
             assertEquals(1, meter(context, "quorate.locks.held"));
+            assertEquals(1, meter(context, "quorate.locks.wait"));
             assertEquals(0, meter(context, "quorate.locks.lost"));
 
             client.kv().delete(client.kv().prefix("a/").getFirst().getKey().toStringUtf8());
@@ -262,6 +265,84 @@ class ApplicationIT {
             Wait.until(() -> meter(context, "quorate.locks.lost") == 1);
             assertThrows(ConcurrentModificationException.class, lock::unlock);
             assertEquals(0, meter(context, "quorate.locks.held"));
+        }
+    }
+
+    @Test
+    void eachMeterOfTheMemberHasASource() {
+        try (var context = embedding(memberFlags(directory, "a")).run()) {
+            context.getBean(Client.class).kv().put("key", "value");
+
+            Wait.until(() -> meter(context, "quorate.member.keys") == 1);
+            assertTrue(meter(context, "quorate.member.fsync") > 0);
+            String metrics = context.getBean(QuorateServer.class).metrics();
+            MemberMeters.COUNTERS
+                    .values()
+                    .forEach(name -> assertTrue(metrics.contains("\n" + name + " "), name));
+            MemberMeters.GAUGES
+                    .keySet()
+                    .forEach(name ->
+                            assertFalse(
+                                    Double.isNaN(meter(context, "quorate.member." + name)), name));
+        }
+    }
+
+    @Test
+    void applicationStartsWhileTheStoreIsFullAndReportsIt() {
+        Map<String, String> flags = memberFlags(directory, "a");
+        var alarm = AlarmRequest.newBuilder().setMemberID(1).setAlarm(AlarmType.NOSPACE);
+        try (var member = Members.start(flags);
+                Client client = member.client()) {
+            client.maintenance().alarm(alarm.setAction(AlarmRequest.AlarmAction.ACTIVATE).build());
+        }
+
+        try (var context = embedding(flags).sources(LifecycleIT.Job.class).run()) {
+            assertEquals(Status.DOWN, health(context, "quorate"));
+
+            context.getBean(Client.class)
+                    .maintenance()
+                    .alarm(alarm.setAction(AlarmRequest.AlarmAction.DEACTIVATE).build());
+
+            assertEquals(Status.UP, health(context, "quorate"));
+            Wait.until(context.getBean(Election.class)::isLeader);
+        }
+    }
+
+    @Test
+    void restoreRunsOnceAndWorksWithAutomaticMembership() throws Exception {
+        Path snapshot = directory.resolve("backup.db");
+        try (var member = Members.start(memberFlags(directory, "old"));
+                Client client = member.client()) {
+            client.kv().put("key", "saved");
+            client.maintenance().saveSnapshot(snapshot);
+        }
+        Map<String, String> flags = memberFlags(directory, "app-0");
+        flags.remove("initial-cluster");
+        flags.put("discovery-plugin", "auto");
+        flags.put(
+                "discovery-setting[0]",
+                "auto.peer-url="
+                        + flags.remove("initial-advertise-peer-urls")
+                                .replace("127.0.0.1", "127.0.{ordinal}.1"));
+        flags.put("discovery-setting[1]", "auto.size=1");
+        flags.put("membership-secret", "s".repeat(64));
+        String[] restore = {
+            "--quorate.restore-snapshot=" + snapshot, "--quorate.restore-time=2027-01-01T00:00:00Z"
+        };
+
+        try (var context = embedding(flags).run(restore)) {
+            assertTrue(context.getBean(Client.class).kv().compareAndSet("key", "saved", "newer"));
+        }
+
+        Throwable leftover =
+                assertThrows(
+                        RuntimeException.class,
+                        () -> embedding(flags).properties("logging.level.root=off").run(restore));
+        assertTrue(
+                leftover.getMessage().contains("remove quorate.restore-snapshot"),
+                leftover.getMessage());
+        try (var context = embedding(flags).run()) {
+            assertTrue(context.getBean(Client.class).kv().compareAndSet("key", "newer", "newest"));
         }
     }
 

@@ -1,14 +1,17 @@
 package io.quorate.spring;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.client.Client;
+import io.quorate.api.client.PrefixCache;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.context.annotation.Bean;
 
 import java.io.File;
 import java.nio.charset.StandardCharsets;
@@ -29,7 +32,7 @@ class ClassPathIT {
     private static final String SERVER = "distribution.server.target";
     private static final String HEALTH = "spring-boot-(health|actuator)";
     private static final String METRICS = "micrometer-core|micrometer-jakarta|boot-micrometer";
-    private static final String LOCKS = "spring-(integration|tx|messaging)";
+    private static final String LOCKS = "spring-(integration|tx|messaging)|shedlock";
     private static final String NOTHING = "^$";
 
     private static final String NO_SERVER =
@@ -44,7 +47,9 @@ class ClassPathIT {
                 context.getBean(Client.class).kv().put("key", "value");
                 System.out.println(
                         Stream.of(context.getBeanDefinitionNames())
-                                .filter(name -> name.matches("quorate\\w+"))
+                                .filter(name ->
+                                        name.matches(
+                                                "quorate(?!Closer|Eager|Property|.*Lifecycle)\\w+"))
                                 .map(name -> name.substring("quorate".length()))
                                 .sorted()
                                 .collect(Collectors.joining(" ", "beans: ", ".")));
@@ -61,7 +66,7 @@ class ClassPathIT {
     @Tag("ci")
     @ParameterizedTest
     @CsvSource({
-        HEALTH + "|" + METRICS + ", Client Liveness LockRegistry Server",
+        HEALTH + "|" + METRICS + ", Client Liveness LockProvider LockRegistry Server",
         HEALTH + "|" + LOCKS + ", Client ClientMetrics Liveness MemberMetrics Server",
         METRICS + "|" + LOCKS + ", Client HealthIndicator Liveness Server"
     })
@@ -82,9 +87,37 @@ class ClassPathIT {
     @Tag("ci")
     void java21RunsARemoteClientAndRejectsAMember() throws Exception {
         assertPrints(
-                "beans: Client ClientMetrics HealthIndicator LockMetrics LockRegistry.",
+                "beans: Client ClientMetrics HealthIndicator LockProvider LockRegistry.",
                 runRemote(JDK_21, SERVER));
         assertPrints(NO_SERVER, run(JDK_21, NOTHING, List.of("--quorate.member.name=a")));
+    }
+
+    static class UsesTheClientEarly {
+        @Bean
+        PrefixCache cache(Client client) {
+            client.kv().put("key", "value");
+            System.out.println("the bean was created");
+            return client.cache("key");
+        }
+
+        public static void main(String[] arguments) {
+            System.setProperty("spring.context.exit", "onRefresh");
+            Applications.application().sources(UsesTheClientEarly.class).run(arguments);
+        }
+    }
+
+    @Test
+    void trainingRunNeedsNoQuorumAndLeavesNoData() throws Exception {
+        List<String> arguments =
+                List.of(
+                        "--quorate.member.data-dir=" + directory.resolve("data"),
+                        "--quorate.member.name=a",
+                        "--quorate.member.initial-cluster=a=http://127.0.0.1:1,b=http://127.0.0.1:2");
+
+        assertPrints(
+                "the bean was created", run(JDK, NOTHING, UsesTheClientEarly.class, arguments));
+
+        assertEquals(List.of(), List.of(directory.toFile().list()));
     }
 
     private String runRemote(String jdk, String absent) throws Exception {
@@ -96,7 +129,12 @@ class ClassPathIT {
         }
     }
 
-    private static String run(String jdk, String absent, List<String> arguments) throws Exception {
+    private String run(String jdk, String absent, List<String> arguments) throws Exception {
+        return run(jdk, absent, Main.class, arguments);
+    }
+
+    private String run(String jdk, String absent, Class<?> main, List<String> arguments)
+            throws Exception {
         String classPath =
                 Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
                         .filter(Pattern.compile(absent).asPredicate().negate())
@@ -107,9 +145,10 @@ class ClassPathIT {
                                 jdk + "/bin/java",
                                 "-XX:TieredStopAtLevel=1",
                                 "-XX:+UseSerialGC",
+                                "-Djava.io.tmpdir=" + directory,
                                 "-cp",
                                 classPath,
-                                Main.class.getName()));
+                                main.getName()));
         command.addAll(arguments);
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
         try {

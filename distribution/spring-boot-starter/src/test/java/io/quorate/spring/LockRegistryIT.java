@@ -96,7 +96,7 @@ class LockRegistryIT {
             assertTrue(registry.obtain(name).tryLock(1, TimeUnit.SECONDS));
         }
         assertEquals(1, queueLength());
-        assertEquals(1, registry.heldCount());
+        assertEquals(1, client.lockStatistics().held());
         for (int i = 0; i < depth; i++) lock.unlock();
 
         assertTrue(fence.isHeld());

@@ -1,7 +1,9 @@
 package com.example.service;
 
+import com.google.protobuf.ByteString;
+
 import io.quorate.api.client.Client;
-import io.quorate.api.client.PrefixCache;
+import io.quorate.api.client.DecodedCache;
 
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
@@ -15,11 +17,11 @@ import java.util.Map;
 @RestController
 class SharedSettings {
     private final Client client;
-    private final PrefixCache cache;
+    private final DecodedCache<String> cache;
 
     SharedSettings(Client client) {
         this.client = client;
-        this.cache = client.cache("settings/");
+        this.cache = client.cache("settings/", ByteString::toStringUtf8);
     }
 
     /** Waits until the cache has every acknowledged write. Without a quorum, it fails. */

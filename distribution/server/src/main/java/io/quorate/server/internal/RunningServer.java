@@ -32,16 +32,16 @@ public final class RunningServer implements AutoCloseable {
      * @param beforeServing called with each node that becomes ready, before it serves requests
      */
     public static RunningServer start(ServerConfig config, Consumer<Node> beforeServing) {
-        return start(config, beforeServing, () -> {});
+        return of(ManagedServer.start(config, beforeServing), config, () -> {});
     }
 
     /**
-     * Like {@link #start(ServerConfig, Consumer)}, with an action that runs after the member has
-     * stopped and before {@link #terminated} completes.
+     * Takes over a server that has started.
+     *
+     * @param afterStop runs after the member has stopped and before {@link #terminated} completes
      */
-    public static RunningServer start(
-            ServerConfig config, Consumer<Node> beforeServing, Runnable afterStop) {
-        var running = new RunningServer(ManagedServer.start(config, beforeServing));
+    public static RunningServer of(Server server, ServerConfig config, Runnable afterStop) {
+        var running = new RunningServer(server);
         Thread.ofPlatform()
                 .daemon(false)
                 .name("quorate-member")

@@ -12,7 +12,8 @@ import java.util.concurrent.CompletableFuture;
  * A process's member, as its launcher sees it. Thread-safe. After an interrupt, {@link #probe},
  * {@link #alarms} and {@link #metrics} throw a {@link java.util.concurrent.CancellationException}.
  */
-public sealed interface Server extends AutoCloseable permits EtcdServer, ManagedServer {
+public sealed interface Server extends AutoCloseable
+        permits EtcdServer, ManagedServer, PausableServer {
     /**
      * Returns a future that completes when client requests are first served, or exceptionally if
      * the server stops before.

@@ -2,6 +2,10 @@ package io.quorate.e2e.architecture;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaModifier;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+
 import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.ReleaseArtifacts;
 
@@ -38,6 +42,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -92,6 +97,28 @@ class ApplicationApiIT {
                 "application-api.txt",
                 lines,
                 "The API for applications has changed. Removing or changing a signature breaks them; see docs/reference/versions.md for the rules.");
+    }
+
+    /** The starter runs on the class path, where every public type is part of its API. */
+    @Test
+    void starterMatchesBaseline() throws IOException {
+        List<Class<?>> types = new ArrayList<>();
+        for (JavaClass found : new ClassFileImporter().importPackages("io.quorate.spring")) {
+            if (found.getModifiers().contains(JavaModifier.PUBLIC)) types.add(found.reflect());
+        }
+        types.removeIf(type -> !ExportedApi.isAccessible(type));
+        Set<String> lines = ExportedApi.signatures(types, PREFIX);
+        String metadata =
+                Files.readString(
+                        SOURCES.resolve(
+                                "distribution/spring-boot-starter/target/classes/META-INF/spring-configuration-metadata.json"));
+        Pattern.compile("\"name\": \"(quorate\\.[^\"]+)\",\\s*\"type\": \"([^\"]+)\"")
+                .matcher(metadata)
+                .results()
+                .forEach(property ->
+                        lines.add("property " + property.group(1) + ": " + property.group(2)));
+        ExportedApi.assertMatchesBaseline(
+                "starter-api.txt", lines, "The API of the Spring Boot starter has changed.");
     }
 
     @ParameterizedTest

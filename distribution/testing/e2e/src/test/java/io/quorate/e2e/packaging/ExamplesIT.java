@@ -12,6 +12,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -37,17 +38,19 @@ final class ExamplesIT {
             <dependencies>%s</dependencies>
             <build><plugins>
               <plugin><artifactId>maven-compiler-plugin</artifactId><version>3.16.0</version></plugin>
+              <plugin><artifactId>maven-surefire-plugin</artifactId><version>3.6.1</version></plugin>
             </plugins></build>
             """;
 
     private static final String DEPENDENCY =
             "<dependency><groupId>%s</groupId><artifactId>%s</artifactId><version>%s</version></dependency>";
-    private static final Pattern GRADLE_DEPENDENCY = Pattern.compile("implementation '(.*):(.*)'");
+    private static final Pattern GRADLE_DEPENDENCY =
+            Pattern.compile("[iI]mplementation '([^:]+):([^:']+)(?::([^']+))?'");
 
     @RegisterExtension final Members members = Members.perTest();
 
     @Test
-    void everySourceFileCompiles() throws Exception {
+    void everySourceFileCompilesAndTheSpringServicePassesItsTests() throws Exception {
         Release release = Release.stagedOrStandIn(members.newDirectory("release"));
         Path directory = members.newDirectory("examples");
         String modules =
@@ -62,7 +65,7 @@ final class ExamplesIT {
         writePom(directory.resolve("spring-boot-service"), release);
 
         VendorGuideIT.runScript(
-                "mvn -B -ntp -T1 test-compile",
+                "mvn -B -ntp -T1 test-compile && mvn -B -ntp -pl spring-boot-service surefire:test",
                 directory,
                 release.environment(members.newDirectory("maven")));
 
@@ -88,7 +91,8 @@ final class ExamplesIT {
                                         match.group(2),
                                         match.group(1).equals("io.quorate")
                                                 ? release.version()
-                                                : springVersion))
+                                                : Objects.requireNonNullElse(
+                                                        match.group(3), springVersion)))
                         .collect(Collectors.joining());
         Files.writeString(
                 project.resolve("pom.xml"),

@@ -1,0 +1,232 @@
+package io.quorate.spring;
+
+import com.google.protobuf.ByteString;
+
+import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.Client;
+import io.quorate.api.client.Keys;
+import io.quorate.api.client.LeaseNotFoundException;
+import io.quorate.api.client.Txn;
+import io.quorate.api.proto.Compare;
+
+import net.javacrumbs.shedlock.core.AbstractSimpleLock;
+import net.javacrumbs.shedlock.core.ClockProvider;
+import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
+import net.javacrumbs.shedlock.core.LockConfiguration;
+import net.javacrumbs.shedlock.core.SimpleLock;
+import net.javacrumbs.shedlock.support.LockException;
+
+import org.jspecify.annotations.Nullable;
+
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * ShedLock's locks on a {@link Client}. Thread-safe.
+ *
+ * <p>A lock is a key under {@code shedlock/NAME/}, which {@link Client#locks} can list and break.
+ * It has its own lease for {@code lockAtMostFor}, which is never renewed. Neither an outage nor a
+ * wrong clock can therefore end it early. A lease ends late, so a holder that still runs also
+ * revokes it on time.
+ */
+public final class QuorateLockProvider implements ExtensibleLockProvider {
+    private static final System.Logger LOG = System.getLogger("io.quorate.spring");
+
+    private final Client client;
+
+    /** Has one task for each held lock. Its thread exits while there is none. */
+    private final ScheduledThreadPoolExecutor timer =
+            new ScheduledThreadPoolExecutor(
+                    1, Thread.ofPlatform().daemon().name("quorate-shedlock").factory());
+
+    /** Creates a provider. It needs no closing, and does not close the client. */
+    public QuorateLockProvider(Client client) {
+        this.client = client;
+        timer.setRemoveOnCancelPolicy(true);
+        timer.setKeepAliveTime(10, TimeUnit.SECONDS);
+        timer.allowCoreThreadTimeOut(true);
+    }
+
+    /**
+     * Takes a lock if it is free. It does not wait for another holder.
+     *
+     * @throws LockException if the cluster refuses the lock, or does not respond in time. So does
+     *     the extension of a lock
+     */
+    @Override
+    public Optional<SimpleLock> lock(LockConfiguration configuration) {
+        var hold = new Hold(configuration.getName());
+        try {
+            // Most instances find the lock taken, and then write nothing.
+            Instant end = configuration.getLockAtMostUntil();
+            boolean isTaken =
+                    hold.whileFree().commit().getSucceeded()
+                            && hold.moveToNewLease(hold.whileFree(), end);
+            // After a long wait for the cluster, the task would run without the lock.
+            if (isTaken && timeUntil(end).isPositive()) {
+                return Optional.of(new Lock(configuration, hold));
+            }
+            hold.release();
+            return Optional.empty();
+        } catch (StatusRuntimeException e) {
+            hold.release();
+            throw new LockException(
+                    "cannot take the lock \"" + configuration.getName() + "\": " + e.getMessage(),
+                    e);
+        }
+    }
+
+    private static Duration timeUntil(Instant time) {
+        return Duration.between(ClockProvider.now(), time);
+    }
+
+    /** One acquisition, with its extensions. */
+    private final class Hold {
+        private final String prefix;
+        private final String label;
+
+        // Guarded by this.
+        /** Those that may have the key. There are several after a write with an unknown outcome. */
+        private final List<Long> leases = new ArrayList<>();
+
+        private String key = "";
+        private @Nullable Future<?> expiry;
+        private long expiryCount;
+
+        Hold(String name) {
+            // Keeps the lock "a/b" from being under the prefix of the lock "a".
+            this.prefix = "shedlock/" + URLEncoder.encode(name, StandardCharsets.UTF_8) + "/";
+            this.label =
+                    "owner=%s requested=%s"
+                            .formatted(
+                                    client.config().owner(),
+                                    Instant.now().truncatedTo(ChronoUnit.SECONDS));
+        }
+
+        Txn whileFree() {
+            ByteString start = Keys.of(prefix);
+            return client.kv()
+                    .txn()
+                    .when(
+                            Compare.newBuilder()
+                                    .setKey(start)
+                                    .setRangeEnd(Keys.prefixEnd(start))
+                                    .setTarget(Compare.CompareTarget.CREATE)
+                                    .setCreateRevision(0)
+                                    .build());
+        }
+
+        /** Changes when the lock ends, and returns false if it has ended already. */
+        synchronized boolean holdUntil(Instant end) {
+            return !leases.isEmpty()
+                    && moveToNewLease(client.kv().txn().ifPresent(key).delete(key), end);
+        }
+
+        /** A lease cannot change its TTL, and a key's name contains its lease. */
+        synchronized boolean moveToNewLease(Txn txn, Instant end) {
+            long lease = client.leases().grant(Math.max(1, timeUntil(end).toSeconds() + 1)).getID();
+            leases.add(lease);
+            String newKey = prefix + Long.toString(lease, 16);
+            if (!txn.put(newKey, label, lease).commit().getSucceeded()) {
+                release();
+                return false;
+            }
+            key = newKey;
+            releaseAt(end);
+            while (leases.size() > 1) revoke(leases.removeFirst());
+            return true;
+        }
+
+        synchronized void releaseAt(Instant time) {
+            if (expiry != null) expiry.cancel(false);
+            // The release can block, and must not delay those of other locks.
+            long generation = ++expiryCount;
+            Runnable release = () -> releaseUnlessReplaced(generation);
+            expiry =
+                    timer.schedule(
+                            () ->
+                                    Thread.ofPlatform()
+                                            .daemon()
+                                            .name("quorate-shedlock")
+                                            .start(release),
+                            TimeUnit.NANOSECONDS.convert(timeUntil(time)),
+                            TimeUnit.NANOSECONDS);
+        }
+
+        /** An extension may have overtaken the timer. */
+        private synchronized void releaseUnlessReplaced(long generation) {
+            if (generation == expiryCount) release();
+        }
+
+        synchronized void release() {
+            if (expiry != null) expiry.cancel(false);
+            while (!leases.isEmpty()) revoke(leases.removeLast());
+        }
+
+        private void revoke(long lease) {
+            try {
+                client.leases().revoke(lease);
+            } catch (LeaseNotFoundException expired) {
+                // That is the goal.
+            } catch (StatusRuntimeException e) {
+                LOG.log(
+                        System.Logger.Level.WARNING,
+                        "the lock "
+                                + prefix
+                                + " may stay until its lease expires: "
+                                + e.getMessage());
+            }
+        }
+    }
+
+    private static final class Lock extends AbstractSimpleLock {
+        private final Hold hold;
+
+        Lock(LockConfiguration configuration, Hold hold) {
+            super(configuration);
+            this.hold = hold;
+        }
+
+        @Override
+        protected void doUnlock() {
+            Instant end = lockConfiguration.getLockAtLeastUntil();
+            if (!timeUntil(end).isPositive()) {
+                hold.release();
+                return;
+            }
+            try {
+                // The shorter lease frees the lock if this process exits first.
+                hold.holdUntil(end);
+            } catch (StatusRuntimeException e) {
+                hold.releaseAt(end);
+            }
+        }
+
+        @Override
+        protected Optional<SimpleLock> doExtend(LockConfiguration extended) {
+            try {
+                boolean isHeld =
+                        timeUntil(lockConfiguration.getLockAtMostUntil()).isPositive()
+                                && hold.holdUntil(extended.getLockAtMostUntil());
+                if (isHeld && timeUntil(extended.getLockAtMostUntil()).isPositive()) {
+                    return Optional.of(new Lock(extended, hold));
+                }
+                hold.release();
+                return Optional.empty();
+            } catch (StatusRuntimeException e) {
+                throw new LockException(
+                        "cannot extend the lock \"" + extended.getName() + "\": " + e.getMessage(),
+                        e);
+            }
+        }
+    }
+}

@@ -1,0 +1,175 @@
+package io.quorate.spring;
+
+import static io.quorate.spring.Applications.memberFlags;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.api.client.Client;
+import io.quorate.api.client.LockInfo;
+import io.quorate.server.QuorateServer;
+import io.quorate.testing.Wait;
+
+import net.javacrumbs.shedlock.core.ClockProvider;
+import net.javacrumbs.shedlock.core.LockAssert;
+import net.javacrumbs.shedlock.core.LockConfiguration;
+import net.javacrumbs.shedlock.core.LockExtender;
+import net.javacrumbs.shedlock.core.LockProvider;
+import net.javacrumbs.shedlock.core.SimpleLock;
+import net.javacrumbs.shedlock.spring.annotation.EnableSchedulerLock;
+import net.javacrumbs.shedlock.spring.annotation.SchedulerLock;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.context.annotation.Bean;
+import org.springframework.scheduling.annotation.EnableScheduling;
+import org.springframework.scheduling.annotation.Scheduled;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+
+class ShedLockIT {
+    private static final Duration HOUR = Duration.ofHours(1);
+
+    private int port;
+    private QuorateServer member;
+    private Client client;
+    private LockProvider provider;
+
+    @BeforeEach
+    void start(@TempDir Path directory) {
+        Map<String, String> flags = memberFlags(directory, "a");
+        port = Applications.openClientPort(flags, "http");
+        member = Members.start(flags);
+        member.ready().join();
+        client = member.client();
+        provider = new QuorateLockProvider(client);
+    }
+
+    @AfterEach
+    void stop() {
+        client.close();
+        member.close();
+    }
+
+    private Optional<SimpleLock> lock(String name, Duration atMost, Duration atLeast) {
+        return provider.lock(new LockConfiguration(ClockProvider.now(), name, atMost, atLeast));
+    }
+
+    private Optional<SimpleLock> lock() {
+        return lock("job", HOUR, Duration.ZERO);
+    }
+
+    private long grantedSeconds() {
+        return client.leases()
+                .timeToLive(client.locks().list("shedlock/").getFirst().holder().leaseId(), false)
+                .getGrantedTTL();
+    }
+
+    @Test
+    void oneOfManyCallersGetsTheLockAndNoLeaseIsLeft() {
+        try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            var calls =
+                    IntStream.range(0, 20)
+                            .mapToObj(i -> CompletableFuture.supplyAsync(this::lock, threads))
+                            .toList();
+            List<SimpleLock> winners =
+                    calls.stream().flatMap(call -> call.join().stream()).toList();
+            assertEquals(1, winners.size());
+            lock("job/nested", HOUR, Duration.ZERO).orElseThrow().unlock();
+            winners.getFirst().unlock();
+        }
+        assertEquals(0, client.leases().list().getLeasesCount());
+        lock("job/nested", HOUR, Duration.ZERO).orElseThrow();
+        assertTrue(lock().isPresent());
+    }
+
+    @Test
+    void extensionAndMinimumAreStoredInTheLease() {
+        SimpleLock lock = lock("job", Duration.ofMinutes(5), Duration.ZERO).orElseThrow();
+
+        lock = lock.extend(HOUR, Duration.ofMinutes(30)).orElseThrow();
+        assertEquals(3600, grantedSeconds(), 60);
+        lock.unlock();
+
+        assertEquals(1800, grantedSeconds(), 60);
+        assertEquals(1, client.leases().list().getLeasesCount());
+        assertEquals(Optional.empty(), lock());
+    }
+
+    @Test
+    void lockEndsAfterItsMaximumOrItsMinimum() {
+        Wait.value(() -> lock("job", Duration.ofSeconds(1), Duration.ZERO), () -> "");
+        Wait.value(() -> lock("job", HOUR, Duration.ofSeconds(1)), () -> "").unlock();
+        Wait.value(this::lock, () -> "");
+    }
+
+    @Test
+    void brokenLockCannotBeExtendedAndLeavesItsSuccessorAlone() {
+        SimpleLock extended = lock().orElseThrow();
+        LockInfo seen = client.locks().list("shedlock/").getFirst();
+        assertEquals(client.config().owner(), seen.holder().owner());
+        assertTrue(client.locks().breakLock(seen));
+        SimpleLock unlocked = lock("job", HOUR, HOUR).orElseThrow();
+        assertTrue(client.locks().breakLock(client.locks().list("shedlock/").getFirst()));
+        lock().orElseThrow();
+        List<LockInfo> successor = client.locks().list("shedlock/");
+
+        assertEquals(Optional.empty(), extended.extend(HOUR, Duration.ZERO));
+        unlocked.unlock();
+
+        assertEquals(successor, client.locks().list("shedlock/"));
+    }
+
+    @EnableScheduling
+    @EnableSchedulerLock(defaultLockAtMostFor = "2h")
+    static class Scheduling {
+        @Bean
+        Report report() {
+            return new Report();
+        }
+    }
+
+    static class Report {
+        static final AtomicInteger RUNS = new AtomicInteger();
+        static final AtomicInteger TICKS = new AtomicInteger();
+
+        @Scheduled(fixedDelay = 10)
+        @SchedulerLock(name = "report")
+        public void run() {
+            LockAssert.assertLocked();
+            LockExtender.extendActiveLock(HOUR, HOUR);
+            RUNS.incrementAndGet();
+        }
+
+        @Scheduled(fixedDelay = 10)
+        public void tick() {
+            TICKS.incrementAndGet();
+        }
+    }
+
+    @Test
+    void scheduledMethodRunsOnceAmongInstances() {
+        for (int instance = 0; instance < 2; instance++) {
+            try (var context =
+                    Applications.application("quorate.endpoints=127.0.0.1:" + port)
+                            .sources(Scheduling.class)
+                            .run()) {
+                assertInstanceOf(QuorateLockProvider.class, context.getBean(LockProvider.class));
+                Report.TICKS.set(0);
+                Wait.until(() -> Report.TICKS.get() > 10 && Report.RUNS.get() > 0);
+            }
+        }
+        assertEquals(1, Report.RUNS.get());
+    }
+}
