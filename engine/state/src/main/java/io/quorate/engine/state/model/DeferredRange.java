@@ -1,8 +1,8 @@
 package io.quorate.engine.state.model;
 
 /**
- * Key-values that a result refers to instead of containing them, because they are too large or must
- * be sorted. They can be read until physical compaction passes {@link #revision}.
+ * Key-values that a result refers to instead of containing them, because they are too large or
+ * costly to sort. They can be read until physical compaction passes {@link #revision}.
  *
  * @param query selects the key-values; its revision is ignored
  * @param mainRevision with {@code subRevision}, the first change that the read does not see

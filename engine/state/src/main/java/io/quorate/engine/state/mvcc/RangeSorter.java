@@ -3,6 +3,7 @@ package io.quorate.engine.state.mvcc;
 import io.quorate.api.common.FairYield;
 import io.quorate.engine.state.index.HeapSize;
 import io.quorate.engine.state.index.IndexEntry;
+import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.schema.KeyValueCodec;
 
 import java.util.ArrayList;
@@ -63,15 +64,19 @@ final class RangeSorter implements RangeScan.Visitor {
         return items.reversed();
     }
 
+    /** Returns the revision or version by which a query sorts a key, or 0. */
+    static long numberOf(IndexEntry entry, RangeQuery query) {
+        return switch (query.request().getSortTarget()) {
+            case VERSION -> entry.version();
+            case CREATE -> entry.createRevision();
+            case MOD -> entry.mainRevision;
+            case VALUE, KEY, UNRECOGNIZED -> 0;
+        };
+    }
+
     @Override
     public boolean visit(IndexEntry entry, RecordReader records) {
-        long number =
-                switch (scan.query().request().getSortTarget()) {
-                    case VERSION -> entry.version();
-                    case CREATE -> entry.createRevision();
-                    case MOD -> entry.mainRevision;
-                    case VALUE, KEY, UNRECOGNIZED -> 0;
-                };
+        long number = numberOf(entry, scan.query());
         byte[] value =
                 scan.sortsByValue()
                         ? KeyValueCodec.decode(entry, scan.record(entry, records)).value()

@@ -2,6 +2,7 @@ package io.quorate.engine.state.mvcc;
 
 import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.Compare.CompareResult;
+import io.quorate.api.proto.RangeRequest.SortTarget;
 import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.index.KeyIndex;
 import io.quorate.engine.state.index.KeyRange;
@@ -17,12 +18,16 @@ import io.quorate.engine.state.schema.KeyValueCodec;
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /** A read transaction on one consistent snapshot of the key index. Not thread-safe. */
 public final class ReadTxn {
     private static final byte[] EMPTY = new byte[0];
+
+    /** Sorting this many keys costs less than deferring them. It covers the queue of most locks. */
+    private static final int MAX_SORTED_KEYS = 128;
 
     private final IndexSnapshot snapshot;
     private final RecordReader recordReader;
@@ -70,7 +75,9 @@ public final class ReadTxn {
         return load(entry, snapshot.revision());
     }
 
-    /** Reads a range. Its key-values are deferred if they exceed the budget or must be sorted. */
+    /**
+     * Reads a range. Its key-values are deferred if they exceed the budget, or are costly to sort.
+     */
     public RangeResult range(RangeQuery query, InlineBudget budget) {
         checkNotCancelled();
         long revision = readRevision(query.revision());
@@ -79,10 +86,20 @@ public final class ReadTxn {
         if (query.countOnly()) {
             return new RangeResult(snapshot.revision(), List.of(), false, count(range, revision));
         }
-        if (query.needsSort()) return defer(query, revision, count(range, revision));
+
         Collector collector = new Collector(query, revision, budget);
-        if (query.hasDescendingKeyOrder()) range.descend(snapshot.root(), revision, collector);
-        else range.ascend(snapshot.root(), revision, collector);
+        if (query.needsSort()) {
+            long count = count(range, revision);
+            if (count > MAX_SORTED_KEYS || query.request().getSortTarget() == SortTarget.VALUE)
+                return defer(query, revision, count);
+            for (IndexEntry entry : sorted(range, query, revision)) {
+                if (!collector.visit(entry)) break;
+            }
+        } else if (query.hasDescendingKeyOrder()) {
+            range.descend(snapshot.root(), revision, collector);
+        } else {
+            range.ascend(snapshot.root(), revision, collector);
+        }
         if (revision < snapshot.revision()) recordReader.checkNotCompacted(revision);
         if (collector.overBudget) return defer(query, revision, count(range, revision));
         List<KeyValue> kvs = new ArrayList<>(collector.entries.size());
@@ -91,6 +108,24 @@ public final class ReadTxn {
         }
         long count = collector.more ? count(range, revision) : collector.count;
         return new RangeResult(snapshot.revision(), kvs, collector.more, count);
+    }
+
+    /**
+     * Returns the versions of a range at a revision. The sort is stable, so ties are in key order.
+     */
+    private List<IndexEntry> sorted(KeyRange range, RangeQuery query, long revision) {
+        List<IndexEntry> entries = new ArrayList<>();
+        range.ascend(
+                snapshot.root(),
+                revision,
+                newest -> {
+                    IndexEntry entry = newest.visibleAt(revision);
+                    return entry == null || entries.add(entry);
+                });
+        Comparator<IndexEntry> order =
+                Comparator.comparingLong(entry -> RangeSorter.numberOf(entry, query));
+        entries.sort(query.isDescending() ? order.reversed() : order);
+        return entries;
     }
 
     private void checkNotCancelled() {
