@@ -12,8 +12,8 @@ import io.quorate.engine.node.maintenance.BackendQuota;
 import io.quorate.engine.node.maintenance.SpaceAlarm;
 import io.quorate.engine.node.raft.LocalRaftState;
 import io.quorate.engine.node.raft.LogSubscriber;
-import io.quorate.engine.node.raft.PendingProposal;
 import io.quorate.engine.node.raft.PendingProposals;
+import io.quorate.engine.node.raft.Proposal;
 import io.quorate.engine.node.snapshot.ReceivedSnapshot;
 import io.quorate.engine.raft.confchange.ConfChange;
 import io.quorate.engine.raft.confchange.ConfChangeCodec;
@@ -111,7 +111,7 @@ public final class EntryApplier {
     }
 
     private void applyRequest(Entry entry, LogPosition position, Consumer<Command> reclaimSpace) {
-        PendingProposal proposal = findProposal(entry.data());
+        Proposal proposal = findProposal(entry.data());
         CommandCodec.Request request =
                 proposal != null
                         ? new CommandCodec.Request(proposal.command(), proposal.caller())
@@ -163,7 +163,7 @@ public final class EntryApplier {
     }
 
     /** Returns the pending proposal of this member with this data, or null. */
-    private @Nullable PendingProposal findProposal(byte[] data) {
+    private @Nullable Proposal findProposal(byte[] data) {
         try {
             return proposals.find(CommandCodec.requestId(data), data);
         } catch (InvalidProtocolBufferException e) {
@@ -175,7 +175,7 @@ public final class EntryApplier {
      * Handles a command that exceeded the quota. It was applied, as on every other member, but its
      * caller gets NO_SPACE once the attempt to raise the alarm has finished.
      */
-    private void onQuotaExceeded(@Nullable PendingProposal proposal) {
+    private void onQuotaExceeded(@Nullable Proposal proposal) {
         observer.onQuotaExceeded(quota.maxBytes());
         spaceAlarm
                 .raiseForQuota()
@@ -207,7 +207,7 @@ public final class EntryApplier {
 
     private ConfChange applyConfChange(Entry entry, Command command, LogPosition position) {
         ConfChange change = ConfChangeCodec.decode(entry);
-        PendingProposal proposal = proposals.find(change.id(), entry.data());
+        Proposal proposal = proposals.find(change.id(), entry.data());
         try {
             Result result = state.apply(command, position);
             observer.onMembershipChanged(command);
@@ -275,5 +275,5 @@ public final class EntryApplier {
 
     /** The outcome of a local proposal. Either the result or the rejection is null. */
     private record Completion(
-            PendingProposal proposal, @Nullable Result result, @Nullable EtcdException rejection) {}
+            Proposal proposal, @Nullable Result result, @Nullable EtcdException rejection) {}
 }

@@ -8,24 +8,19 @@ import io.quorate.engine.node.codec.CommandCodec;
 import io.quorate.engine.node.codec.MembershipChangeCodec;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.metrics.NodeMetrics;
-import io.quorate.engine.node.raft.PendingProposal;
 import io.quorate.engine.node.raft.PendingProposals;
-import io.quorate.engine.node.raft.ProposalAttempt;
-import io.quorate.engine.node.raft.RaftEvent;
+import io.quorate.engine.node.raft.Proposal;
 import io.quorate.engine.node.raft.RaftInbox;
-import io.quorate.engine.node.raft.Requester;
 import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.raft.confchange.ConfChangeCodec;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.compat.ClusterProtocol;
-import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.v2store.V2Command;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -41,8 +36,6 @@ import java.util.function.Supplier;
 public final class ProposalSubmitter {
     /** The heap size of a pending proposal and its futures, without the data. */
     private static final int PROPOSAL_OVERHEAD_BYTES = 384;
-
-    static final long ANY_TERM = 0;
 
     private final RequestIdGenerator requestIds;
     private final PendingProposals pendingProposals;
@@ -78,37 +71,31 @@ public final class ProposalSubmitter {
     /**
      * Submits a command, unless it is too large.
      *
-     * @param term the only term in which it may be proposed, or {@link #ANY_TERM}
      * @param nativeOnly whether the entry must not be applied in a cluster with etcd members
      */
-    CompletableFuture<Result> submit(
-            Command command,
-            Caller caller,
-            long term,
-            boolean idempotent,
-            Requester requester,
-            boolean nativeOnly) {
+    CompletableFuture<Result> submit(Proposal proposal, boolean nativeOnly) {
         long id = requestIds.next();
-        byte[] data = encode(id, command, caller, nativeOnly);
+        Command command = proposal.command();
+        byte[] data = encode(id, proposal, nativeOnly);
         if (data.length > maxRequestBytes) {
             return CompletableFuture.failedFuture(EtcdError.REQUEST_TOO_LARGE.exception());
         }
-        Function<byte[], CompletableFuture<Result>> post =
-                encoded -> post(id, command, caller, encoded, term, idempotent, requester);
         // A physical compaction stays pending for minutes, and would block the window.
-        if (term != ANY_TERM || idempotent || command instanceof Command.Compact) {
-            return post.apply(data);
+        if (proposal.term() != Proposal.ANY_TERM
+                || proposal.idempotent()
+                || command instanceof Command.Compact) {
+            return post(proposal, id, data);
         }
         MemoryPool window = hasPriority(command) ? priorityWindow : writeWindow;
         long bytes = PROPOSAL_OVERHEAD_BYTES + (long) data.length;
         CompletableFuture<Result> result =
                 window.tryAcquire(bytes)
-                        ? post.apply(data)
+                        ? post(proposal, id, data)
                         // Encodes again, so that a waiting proposal holds no second copy.
                         : afterWaiting(
                                 window,
                                 bytes,
-                                () -> post.apply(encode(id, command, caller, nativeOnly)));
+                                () -> post(proposal, id, encode(id, proposal, nativeOnly)));
         var unused = result.whenComplete((done, thrown) -> window.release(bytes));
         return result;
     }
@@ -131,44 +118,24 @@ public final class ProposalSubmitter {
                         executor);
     }
 
-    private static byte[] encode(long id, Command command, Caller caller, boolean nativeOnly) {
+    private static byte[] encode(long id, Proposal proposal, boolean nativeOnly) {
+        Command command = proposal.command();
         if (MembershipChangeCodec.isMembershipChange(command)) {
             return ConfChangeCodec.encode(MembershipChangeCodec.toConfChange(id, command));
         }
-        byte[] data = CommandCodec.encode(id, command, caller);
+        byte[] data = CommandCodec.encode(id, command, proposal.caller());
         return nativeOnly ? CommandCodec.withRequiredProtocol(data, ClusterProtocol.NATIVE) : data;
     }
 
-    private CompletableFuture<Result> post(
-            long id,
-            Command command,
-            Caller caller,
-            byte[] data,
-            long term,
-            boolean idempotent,
-            Requester requester) {
-        long deadline = nanoTime.getAsLong() + timeoutNanos;
-        var proposal =
-                new PendingProposal(
-                        id,
-                        command,
-                        caller,
-                        data,
-                        deadline,
-                        term,
-                        idempotent,
-                        new CompletableFuture<>(),
-                        new ProposalAttempt(),
-                        requester);
+    private CompletableFuture<Result> post(Proposal proposal, long id, byte[] data) {
+        proposal.setEncoded(id, data, nanoTime.getAsLong() + timeoutNanos);
         recordLatencyOnCompletion(proposal);
-        if (pendingProposals.add(proposal)) {
-            inbox.post(new RaftEvent.Propose(proposal));
-        }
+        if (pendingProposals.add(proposal)) inbox.post(proposal);
         return proposal.future();
     }
 
     /** Records the request latency. As in etcd, membership changes are excluded. */
-    private void recordLatencyOnCompletion(PendingProposal proposal) {
+    private void recordLatencyOnCompletion(Proposal proposal) {
         if (MembershipChangeCodec.isMembershipChange(proposal.command())) {
             return;
         }

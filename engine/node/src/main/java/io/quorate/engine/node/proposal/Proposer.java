@@ -1,12 +1,13 @@
 package io.quorate.engine.node.proposal;
 
-import static io.quorate.engine.node.proposal.ProposalSubmitter.ANY_TERM;
+import static io.quorate.engine.node.raft.Proposal.ANY_TERM;
 
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.node.maintenance.BackendQuota;
 import io.quorate.engine.node.maintenance.SpaceAlarm;
 import io.quorate.engine.node.maintenance.StateMemoryLimit;
 import io.quorate.engine.node.raft.LocalRaftState;
+import io.quorate.engine.node.raft.Proposal;
 import io.quorate.engine.node.raft.ProposalRetries;
 import io.quorate.engine.node.raft.RaftInbox;
 import io.quorate.engine.node.raft.Requester;
@@ -96,7 +97,7 @@ public final class Proposer {
      */
     public CompletableFuture<Result> propose(
             Validated<?> command, Caller caller, Requester requester) {
-        return propose(command, caller, ANY_TERM, false, requester);
+        return propose(new Proposal(command.command(), caller, ANY_TERM, false, requester));
     }
 
     /**
@@ -106,7 +107,14 @@ public final class Proposer {
     public CompletableFuture<Result> propose(Command command, long term) {
         return ProposalValidator.ifValid(
                 command,
-                valid -> propose(valid, state.auth().root(), term, false, Requester.INTERNAL));
+                valid ->
+                        propose(
+                                new Proposal(
+                                        valid.command(),
+                                        state.auth().root(),
+                                        term,
+                                        false,
+                                        Requester.INTERNAL)));
     }
 
     /**
@@ -116,23 +124,30 @@ public final class Proposer {
     public CompletableFuture<Result> proposeIdempotent(Command command) {
         return ProposalValidator.ifValid(
                 command,
-                valid -> propose(valid, Caller.ANONYMOUS, ANY_TERM, true, Requester.INTERNAL));
+                valid ->
+                        propose(
+                                new Proposal(
+                                        valid.command(),
+                                        Caller.ANONYMOUS,
+                                        ANY_TERM,
+                                        true,
+                                        Requester.INTERNAL)));
     }
 
-    private CompletableFuture<Result> propose(
-            Validated<?> valid, Caller caller, long term, boolean idempotent, Requester requester) {
+    private CompletableFuture<Result> propose(Proposal proposal) {
         if (inbox.isStopping()) {
             return CompletableFuture.failedFuture(EtcdError.STOPPED.exception());
         }
-        Command command = valid.command();
-        if ((caller.isExternal() || command instanceof AuthCommand.ExternalLogin)
+        Command command = proposal.command();
+        if ((proposal.caller().isExternal() || command instanceof AuthCommand.ExternalLogin)
                 && state.protocol().isEtcdCompatible()) {
             return CompletableFuture.failedFuture(EtcdError.EXTERNAL_USERS_UNSUPPORTED.exception());
         }
-        if (!idempotent && raftState.isRefusingClients()) {
+        if (!proposal.idempotent() && raftState.isRefusingClients()) {
             return CompletableFuture.failedFuture(EtcdError.REFUSED.exception());
         }
-        if (!diskMonitor.admits(command) || (term == ANY_TERM && wouldWaitForDiskSpace(command))) {
+        if (!diskMonitor.admits(command)
+                || (proposal.term() == ANY_TERM && wouldWaitForDiskSpace(command))) {
             return rejectLocally();
         }
         if (!StateMemoryLimit.admitsUnderAlarms(
@@ -141,8 +156,7 @@ public final class Proposer {
         }
         // This can block on a snapshot installation, and a retry runs on the Raft loop.
         long cost = state.kv().quotaCost(command);
-        return admitAndPost(
-                command, cost, caller, term, idempotent, requester, /* caughtUp= */ false);
+        return admitAndPost(proposal, cost, /* caughtUp= */ false);
     }
 
     /**
@@ -150,13 +164,8 @@ public final class Proposer {
      * compaction yet, so it catches up and checks again before it raises the alarm.
      */
     private CompletableFuture<Result> admitAndPost(
-            Command command,
-            long quotaCost,
-            Caller caller,
-            long term,
-            boolean idempotent,
-            Requester requester,
-            boolean caughtUp) {
+            Proposal proposal, long quotaCost, boolean caughtUp) {
+        Command command = proposal.command();
         boolean compacting = state.kv().hasCompactedHistory();
         boolean fitsQuota = quota.admits(quotaCost, 0);
         if (!fitsQuota || !stateMemory.admits(command)) {
@@ -170,10 +179,7 @@ public final class Proposer {
                 return rejectAfter(
                         fitsQuota ? spaceAlarm.raiseForMemory() : spaceAlarm.raiseForQuota());
             }
-            return inbox.readBarrier()
-                    .thenCompose(_ ->
-                            admitAndPost(
-                                    command, quotaCost, caller, term, idempotent, requester, true));
+            return inbox.readBarrier().thenCompose(_ -> admitAndPost(proposal, quotaCost, true));
         }
         if (isExcessAlarm(command)) {
             return CompletableFuture.failedFuture(EtcdError.OVERLOADED.exception());
@@ -183,14 +189,8 @@ public final class Proposer {
             return CompletableFuture.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
         }
         return state.protocol().isEtcdCompatible()
-                ? postInMixedCluster(command, caller, term, idempotent, requester)
-                : submitter.submit(
-                        command,
-                        caller,
-                        term,
-                        idempotent,
-                        requester,
-                        EtcdCompatibility.needsNativeMode(command));
+                ? postInMixedCluster(proposal)
+                : submitter.submit(proposal, EtcdCompatibility.needsNativeMode(command));
     }
 
     /** Sends the client to another member, unless none can accept the command either. */
@@ -224,10 +224,10 @@ public final class Proposer {
     }
 
     /** Posts a command, unless etcd members would apply it differently or not at all. */
-    private CompletableFuture<Result> postInMixedCluster(
-            Command command, Caller caller, long term, boolean idempotent, Requester requester) {
+    private CompletableFuture<Result> postInMixedCluster(Proposal proposal) {
         var compatibility = new EtcdCompatibility(state);
-        Optional<String> incompatibility = compatibility.findIncompatibility(command, caller);
+        Optional<String> incompatibility =
+                compatibility.findIncompatibility(proposal.command(), proposal.caller());
         if (incompatibility.isPresent()) {
             if (loggedIncompatibilities.add(incompatibility.get())) {
                 LOG.log(
@@ -238,13 +238,9 @@ public final class Proposer {
             return CompletableFuture.failedFuture(EtcdError.NOT_CAPABLE.exception());
         }
         try {
-            return submitter.submit(
-                    command,
-                    compatibility.checkBeforeProposal(command, caller),
-                    term,
-                    idempotent,
-                    requester,
-                    /* nativeOnly= */ false);
+            proposal.setCaller(
+                    compatibility.checkBeforeProposal(proposal.command(), proposal.caller()));
+            return submitter.submit(proposal, /* nativeOnly= */ false);
         } catch (EtcdException e) {
             return CompletableFuture.failedFuture(e);
         }

@@ -15,7 +15,7 @@ import java.util.function.Predicate;
  * proposals reached the log, so each client would wait for its timeout. This member knows that the
  * proposals were not appended, so it can safely resubmit them. To the other members a buffered
  * proposal looks like a delayed message. Raft ignores one that carries an earlier term; its sender
- * resubmits it instead ({@link ProposalAttempt}).
+ * resubmits it instead ({@link Proposal}).
  *
  * <p>Confined to the Raft thread.
  */

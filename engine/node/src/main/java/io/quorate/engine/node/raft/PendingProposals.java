@@ -20,7 +20,7 @@ import java.util.function.LongFunction;
  * when it times out, or when the member stops. Thread-safe.
  */
 public final class PendingProposals {
-    private final Map<Long, PendingProposal> byId = new ConcurrentHashMap<>();
+    private final Map<Long, Proposal> byId = new ConcurrentHashMap<>();
 
     private final NodeMetrics metrics;
     private volatile boolean closed;
@@ -30,7 +30,7 @@ public final class PendingProposals {
     }
 
     /** Registers a proposal. If the member has stopped, fails it and returns false. */
-    public boolean add(PendingProposal proposal) {
+    public boolean add(Proposal proposal) {
         if (proposal.timeline() != null) proposal.timeline().mark(Point.POSTED);
         byId.put(proposal.id(), proposal);
 
@@ -47,16 +47,16 @@ public final class PendingProposals {
      * compared too, so that a reused ID can never complete the wrong proposal. The proposal is
      * never submitted again afterwards, however long it remains pending.
      */
-    public @Nullable PendingProposal find(long id, byte[] data) {
-        PendingProposal proposal = byId.get(id);
+    public @Nullable Proposal find(long id, byte[] data) {
+        Proposal proposal = byId.get(id);
         if (proposal == null) return null;
-        proposal.attempt().onApplied();
+        proposal.onApplied();
         if (!Arrays.equals(proposal.data(), data)) return null;
         if (proposal.timeline() != null) proposal.timeline().mark(Point.APPLYING);
         return proposal;
     }
 
-    public void complete(PendingProposal proposal, Result result) {
+    public void complete(Proposal proposal, Result result) {
         if (remove(proposal)) {
             proposal.future().complete(result);
         }
@@ -66,7 +66,7 @@ public final class PendingProposals {
      * Removes an applied proposal without completing it, so that it can no longer time out. The
      * caller must complete it. Returns false if it was already completed.
      */
-    public boolean detach(PendingProposal proposal) {
+    public boolean detach(Proposal proposal) {
         return remove(proposal);
     }
 
@@ -74,13 +74,13 @@ public final class PendingProposals {
      * Completes a proposal that the state machine rejected. This does not count as a failed
      * proposal.
      */
-    public void reject(PendingProposal proposal, RuntimeException rejection) {
+    public void reject(Proposal proposal, RuntimeException rejection) {
         if (remove(proposal)) {
             proposal.future().completeExceptionally(rejection);
         }
     }
 
-    void fail(PendingProposal proposal, EtcdError error) {
+    void fail(Proposal proposal, EtcdError error) {
         if (remove(proposal)) {
             metrics.proposalsFailed.increment();
             proposal.future().completeExceptionally(error.exception());
@@ -93,7 +93,7 @@ public final class PendingProposals {
      * @param timeoutError maps a deadline to the error to report
      */
     void expire(long now, LongFunction<EtcdError> timeoutError) {
-        for (PendingProposal proposal : byId.values()) {
+        for (Proposal proposal : byId.values()) {
             if (now - proposal.deadline() >= 0) {
                 fail(proposal, timeoutError.apply(proposal.deadline()));
             }
@@ -106,7 +106,7 @@ public final class PendingProposals {
      * snapshot.
      */
     void expireTermsBefore(long appliedTerm) {
-        for (PendingProposal proposal : byId.values()) {
+        for (Proposal proposal : byId.values()) {
             if (proposal.term() != 0 && proposal.term() < appliedTerm) {
                 fail(proposal, EtcdError.TIMEOUT_LEADER_FAILURE);
             }
@@ -115,43 +115,43 @@ public final class PendingProposals {
 
     /** Fails the proposals that are not retried internally. They may still be applied. */
     void failUnlessIdempotent(EtcdError error) {
-        for (PendingProposal proposal : byId.values()) {
+        for (Proposal proposal : byId.values()) {
             if (!proposal.idempotent()) fail(proposal, error);
         }
     }
 
     /** Records that a snapshot has replaced the state; it may include submitted proposals. */
     void onSnapshotInstalled(long snapshotTerm) {
-        byId.values().forEach(proposal -> proposal.attempt().onSnapshotInstalled(snapshotTerm));
+        byId.values().forEach(proposal -> proposal.onSnapshotInstalled(snapshotTerm));
     }
 
     /**
      * Returns the proposals that were lost with the leader of an earlier term, oldest first, to be
-     * submitted again; see {@link ProposalAttempt}. Those whose outcome a snapshot conceals fail
-     * with TIMEOUT_LEADER_FAILURE, which tells clients that the outcome is unknown.
+     * submitted again; see {@link Proposal}. Those whose outcome a snapshot conceals fail with
+     * TIMEOUT_LEADER_FAILURE, which tells clients that the outcome is unknown.
      *
      * @param appliedTerm the term of the last applied entry
      */
-    List<PendingProposal> takeLost(long appliedTerm) {
-        List<PendingProposal> lostProposals = new ArrayList<>();
-        for (PendingProposal proposal : byId.values()) {
-            if (!proposal.attempt().isOvertakenBy(appliedTerm)) continue;
-            if (proposal.attempt().tryReset()) lostProposals.add(proposal);
+    List<Proposal> takeLost(long appliedTerm) {
+        List<Proposal> lostProposals = new ArrayList<>();
+        for (Proposal proposal : byId.values()) {
+            if (!proposal.isOvertakenBy(appliedTerm)) continue;
+            if (proposal.tryReset()) lostProposals.add(proposal);
             else fail(proposal, EtcdError.TIMEOUT_LEADER_FAILURE);
         }
-        lostProposals.sort(Comparator.comparingLong(PendingProposal::deadline));
+        lostProposals.sort(Comparator.comparingLong(Proposal::deadline));
         return lostProposals;
     }
 
     /** Fails all pending and future proposals with STOPPED. */
     public void close() {
         closed = true;
-        for (PendingProposal proposal : byId.values()) {
+        for (Proposal proposal : byId.values()) {
             fail(proposal, EtcdError.STOPPED);
         }
     }
 
-    boolean isPending(PendingProposal proposal) {
+    boolean isPending(Proposal proposal) {
         return isPending(proposal.id());
     }
 
@@ -163,7 +163,7 @@ public final class PendingProposals {
         return byId.size();
     }
 
-    private boolean remove(PendingProposal proposal) {
+    private boolean remove(Proposal proposal) {
         if (proposal.timeline() != null) proposal.timeline().mark(Point.COMPLETED);
         return byId.remove(proposal.id(), proposal);
     }

@@ -31,7 +31,7 @@ public final class ProposalQueue {
     /** The same for a batch that is forwarded, which must fit in the leader's receive limit. */
     private static final long MAX_FORWARDED_BATCH_BYTES = 2 << 20;
 
-    private final Deque<PendingProposal> waitingProposals = new ArrayDeque<>();
+    private final Deque<Proposal> waitingProposals = new ArrayDeque<>();
     private final TimelineRecorder timelines = new TimelineRecorder();
     private final PendingProposals proposals;
     private final LocalRaftState raftState;
@@ -77,7 +77,7 @@ public final class ProposalQueue {
         this.retries = new ProposalRetries(config.electionTicks());
     }
 
-    void addLocal(PendingProposal proposal) {
+    void addLocal(Proposal proposal) {
         waitingProposals.add(proposal);
         pacer.addLocal(proposal.data().length);
     }
@@ -128,11 +128,11 @@ public final class ProposalQueue {
 
     private void proposeLocal(RawNode raft) {
         List<Entry> entries = new ArrayList<>(waitingProposals.size());
-        List<PendingProposal> batch = new ArrayList<>(waitingProposals.size());
+        List<Proposal> batch = new ArrayList<>(waitingProposals.size());
         long bytes = 0;
         long maxBytes = raftState.isLeader() ? MAX_BATCH_BYTES : MAX_FORWARDED_BATCH_BYTES;
         while (!waitingProposals.isEmpty() && (bytes < maxBytes || batch.isEmpty())) {
-            PendingProposal proposal = waitingProposals.poll();
+            Proposal proposal = waitingProposals.poll();
             // Skip proposals that have already timed out.
             if (!proposals.isPending(proposal)) {
                 continue;

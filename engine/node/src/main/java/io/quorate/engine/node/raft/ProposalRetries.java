@@ -9,13 +9,13 @@ import java.util.List;
  *
  * <p>Raft reports nothing about a proposal that the network drops, that a new leader overwrites, or
  * that reaches this member inside a snapshot. A client's proposal must be applied at most once, so
- * it is resubmitted only if it is known to be lost ({@link ProposalAttempt}). The member's own
- * idempotent proposals need no such proof.
+ * it is resubmitted only if it is known to be lost ({@link Proposal}). The member's own idempotent
+ * proposals need no such proof.
  *
  * <p>Confined to the Raft thread.
  */
 public final class ProposalRetries {
-    private record Attempt(PendingProposal proposal, long term, long dueTick) {}
+    private record Attempt(Proposal proposal, long term, long dueTick) {}
 
     private final List<Attempt> attempts = new ArrayList<>();
     private final int forwardTimeoutTicks;
@@ -36,17 +36,17 @@ public final class ProposalRetries {
      * @param forwarded false if this member is the leader, in which case the proposal can be lost
      *     only if the term changes
      */
-    void onSubmitted(PendingProposal proposal, long term, boolean forwarded) {
+    void onSubmitted(Proposal proposal, long term, boolean forwarded) {
         if (proposal.idempotent()) {
             long dueTick = forwarded ? ticks + forwardTimeoutTicks : Long.MAX_VALUE;
             attempts.add(new Attempt(proposal, term, dueTick));
         } else if (proposal.term() == 0) {
-            proposal.attempt().onSubmitted(term);
+            proposal.onSubmitted(term);
         }
     }
 
     /** Holds back a proposal that was not submitted until the next tick. */
-    void postpone(PendingProposal proposal) {
+    void postpone(Proposal proposal) {
         attempts.add(new Attempt(proposal, Long.MAX_VALUE, ticks + 1));
     }
 
@@ -55,10 +55,10 @@ public final class ProposalRetries {
      *
      * @param appliedTerm the term of the last applied entry
      */
-    List<PendingProposal> tick(long appliedTerm) {
+    List<Proposal> tick(long appliedTerm) {
         ticks++;
         attempts.removeIf(attempt -> attempt.proposal.future().isDone());
-        List<PendingProposal> dueProposals = new ArrayList<>();
+        List<Proposal> dueProposals = new ArrayList<>();
         for (Iterator<Attempt> iterator = attempts.iterator(); iterator.hasNext(); ) {
             Attempt attempt = iterator.next();
             if (attempt.term < appliedTerm || attempt.dueTick <= ticks) {

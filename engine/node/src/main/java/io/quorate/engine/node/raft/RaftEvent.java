@@ -14,10 +14,22 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** An input of the Raft loop. Events are processed in the order in which they were posted. */
-public sealed interface RaftEvent {
-    /** A local proposal. */
-    record Propose(PendingProposal proposal) implements RaftEvent {}
-
+public sealed interface RaftEvent
+        permits Proposal,
+                RaftEvent.Read,
+                RaftEvent.Step,
+                RaftEvent.SnapshotReceived,
+                RaftEvent.SnapshotInstalled,
+                RaftEvent.SnapshotSent,
+                RaftEvent.Unreachable,
+                RaftEvent.PeerDown,
+                RaftEvent.TransferLeader,
+                RaftEvent.AdvanceTicks,
+                RaftEvent.GetStatus,
+                RaftEvent.EntriesApplied,
+                RaftEvent.Checkpointed,
+                RaftEvent.Signal,
+                RaftEvent.Participate {
     /** A request for a linearizable read barrier. */
     record Read(ReadIndexQueue.Waiter waiter) implements RaftEvent {}
 

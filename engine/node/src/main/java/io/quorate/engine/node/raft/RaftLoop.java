@@ -269,7 +269,7 @@ public final class RaftLoop implements EventLoop {
 
     private void handle(RaftEvent event) throws ProposalDroppedException {
         switch (event) {
-            case RaftEvent.Propose(PendingProposal proposal) -> proposals.addLocal(proposal);
+            case Proposal proposal -> proposals.addLocal(proposal);
             case RaftEvent.Read(ReadIndexQueue.Waiter waiter) -> {
                 reads.add(waiter);
                 if (raftState.isRefusingClients()) reads.failAll(EtcdError.REFUSED);

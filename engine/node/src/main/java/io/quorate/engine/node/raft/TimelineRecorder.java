@@ -39,9 +39,9 @@ final class TimelineRecorder {
     /**
      * Called when Raft has accepted a batch of local proposals, possibly not for the first time.
      */
-    void onSubmitted(List<PendingProposal> batch, boolean forwarded) {
+    void onSubmitted(List<Proposal> batch, boolean forwarded) {
         for (int i = 0; i < batch.size(); i++) {
-            PendingProposal proposal = batch.get(i);
+            Proposal proposal = batch.get(i);
             ProposalTimeline timeline = proposal.timeline();
             if (timeline == null) continue;
             timeline.onSubmitted(forwarded);

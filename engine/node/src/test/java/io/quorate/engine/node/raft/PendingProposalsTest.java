@@ -14,7 +14,6 @@ import io.quorate.engine.state.model.EtcdError;
 import org.junit.jupiter.api.Test;
 
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 
 class PendingProposalsTest {
     private final PendingProposals proposals =
@@ -22,7 +21,7 @@ class PendingProposalsTest {
 
     @Test
     void proposalFailsAtDeadline() {
-        PendingProposal proposal = compactionProposal(1, 100);
+        Proposal proposal = compactionProposal(1, 100);
         proposals.add(proposal);
         proposals.expire(99, deadline -> EtcdError.TIMEOUT);
         assertFalse(proposal.future().isDone());
@@ -32,7 +31,7 @@ class PendingProposalsTest {
 
     @Test
     void detachedProposalDoesNotTimeOut() {
-        PendingProposal proposal = compactionProposal(1, 100);
+        Proposal proposal = compactionProposal(1, 100);
         proposals.add(proposal);
         assertTrue(proposals.detach(proposal));
         proposals.expire(1000, deadline -> EtcdError.TIMEOUT);
@@ -47,18 +46,10 @@ class PendingProposalsTest {
     void termBoundProposalFailsOnceALaterTermIsApplied() {
         var pendingProposals = new PendingProposals(new NodeMetrics(new MetricRegistry()));
         var revokeProposal =
-                new PendingProposal(
-                        1,
-                        new Command.LeaseRevoke(9),
-                        Caller.ANONYMOUS,
-                        new byte[10],
-                        Long.MAX_VALUE,
-                        4,
-                        false,
-                        new CompletableFuture<>(),
-                        new ProposalAttempt(),
-                        Requester.INTERNAL);
-        PendingProposal proposalWithoutTerm = compactionProposal(2, Long.MAX_VALUE);
+                new Proposal(
+                        new Command.LeaseRevoke(9), Caller.ANONYMOUS, 4, false, Requester.INTERNAL);
+        revokeProposal.setEncoded(1, new byte[10], Long.MAX_VALUE);
+        Proposal proposalWithoutTerm = compactionProposal(2, Long.MAX_VALUE);
         pendingProposals.add(revokeProposal);
         pendingProposals.add(proposalWithoutTerm);
         pendingProposals.expireTermsBefore(4);
@@ -70,7 +61,7 @@ class PendingProposalsTest {
 
     @Test
     void proposalIsLostOnceALaterTermIsApplied() {
-        PendingProposal proposal = submit(1, 4);
+        Proposal proposal = submit(1, 4);
         proposals.add(compactionProposal(2, Long.MAX_VALUE));
         assertEquals(List.of(), proposals.takeLost(4));
         assertEquals(List.of(proposal), proposals.takeLost(5));
@@ -80,7 +71,7 @@ class PendingProposalsTest {
     /** A proposal that exceeds the quota, for example, completes some time after it is applied. */
     @Test
     void appliedProposalIsNotLostWhileItIsPending() {
-        PendingProposal proposal = submit(1, 4);
+        Proposal proposal = submit(1, 4);
         assertEquals(proposal, proposals.find(1, proposal.data()));
         assertEquals(List.of(), proposals.takeLost(5));
         assertFalse(proposal.future().isDone());
@@ -88,32 +79,30 @@ class PendingProposalsTest {
 
     @Test
     void proposalThatMayBeInASnapshotFailsInsteadOfBeingResubmitted() {
-        PendingProposal concealedProposal = submit(1, 4);
-        PendingProposal laterProposal = submit(2, 5);
+        Proposal concealedProposal = submit(1, 4);
+        Proposal laterProposal = submit(2, 5);
         proposals.onSnapshotInstalled(4);
         assertEquals(List.of(laterProposal), proposals.takeLost(6));
         assertEquals(
                 EtcdError.TIMEOUT_LEADER_FAILURE, TestMember.errorOf(concealedProposal.future()));
     }
 
-    private PendingProposal submit(long id, long term) {
-        PendingProposal proposal = compactionProposal(id, Long.MAX_VALUE);
+    private Proposal submit(long id, long term) {
+        Proposal proposal = compactionProposal(id, Long.MAX_VALUE);
         proposals.add(proposal);
-        proposal.attempt().onSubmitted(term);
+        proposal.onSubmitted(term);
         return proposal;
     }
 
-    private static PendingProposal compactionProposal(long id, long deadline) {
-        return new PendingProposal(
-                id,
-                new Command.Compact(5, true),
-                Caller.ANONYMOUS,
-                new byte[10],
-                deadline,
-                0,
-                false,
-                new CompletableFuture<>(),
-                new ProposalAttempt(),
-                Requester.INTERNAL);
+    private static Proposal compactionProposal(long id, long deadline) {
+        var proposal =
+                new Proposal(
+                        new Command.Compact(5, true),
+                        Caller.ANONYMOUS,
+                        0,
+                        false,
+                        Requester.INTERNAL);
+        proposal.setEncoded(id, new byte[10], deadline);
+        return proposal;
     }
 }

@@ -24,7 +24,6 @@ import org.junit.jupiter.api.Test;
 
 import java.lang.management.ManagementFactory;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 
 class TimelineRecorderTest {
     private long now;
@@ -32,7 +31,7 @@ class TimelineRecorderTest {
     private final PendingProposals proposals =
             new PendingProposals(new NodeMetrics(new MetricRegistry()));
     private final ProposalTimeline timeline = new ProposalTimeline(() -> now);
-    private final PendingProposal traced = proposal(7, new Requester(() -> false, timeline));
+    private final Proposal traced = proposal(7, new Requester(() -> false, timeline));
 
     @Test
     void followerFsyncStartsWhenTheEntryReturnsFromTheLeader() {
@@ -96,7 +95,7 @@ class TimelineRecorderTest {
         proposals.add(traced);
         recorder.onSubmitted(List.of(traced), false);
         proposals.fail(traced, EtcdError.TIMEOUT);
-        List<PendingProposal> batch = List.of(proposal(1), proposal(2));
+        List<Proposal> batch = List.of(proposal(1), proposal(2));
         Ready ready = ready(5, entry(1, 5, batch.getFirst()));
         Message response = durable(1, 5);
         recorder.onReady(ready);
@@ -123,27 +122,19 @@ class TimelineRecorderTest {
         at(end, () -> proposals.reject(traced, EtcdError.LEASE_NOT_FOUND.exception()));
     }
 
-    private static PendingProposal proposal(long id) {
+    private static Proposal proposal(long id) {
         return proposal(id, Requester.INTERNAL);
     }
 
-    private static PendingProposal proposal(long id, Requester requester) {
+    private static Proposal proposal(long id, Requester requester) {
         Command command = new Command.LeaseRevoke(id);
         byte[] data = CommandCodec.encode(id, command, Caller.ANONYMOUS);
-        return new PendingProposal(
-                id,
-                command,
-                Caller.ANONYMOUS,
-                data,
-                Long.MAX_VALUE,
-                0,
-                false,
-                new CompletableFuture<>(),
-                new ProposalAttempt(),
-                requester);
+        var proposal = new Proposal(command, Caller.ANONYMOUS, 0, false, requester);
+        proposal.setEncoded(id, data, Long.MAX_VALUE);
+        return proposal;
     }
 
-    private static Entry entry(long term, long index, PendingProposal proposal) {
+    private static Entry entry(long term, long index, Proposal proposal) {
         return new Entry(term, index, EntryType.NORMAL, proposal.data());
     }
 
