@@ -114,6 +114,12 @@ func (g *group) stop() {
 	must.Succeed(os.RemoveAll(g.dir))
 }
 
+// counter returns a constant of Instance.Counter in the application.
+func (in *instance) counter(name string) float64 {
+	must.Get(fmt.Fprintln(in.input, "?"+name))
+	return must.Get(strconv.ParseFloat(in.readLine(), 64))
+}
+
 func (in *instance) readLine() string {
 	if !in.output.Scan() {
 		log.Fatalf("an instance has exited; see %s", in.logPath)

@@ -28,14 +28,15 @@ const (
 	warm        = "Second minute"
 )
 
-// A workload is a constant of Instance.Load in the application, and its published label.
-type workload struct{ name, label string }
+// A workload is a constant of Instance.Load in the application, and its published label. Its operation
+// is named only if that is counted.
+type workload struct{ name, label, operation string }
 
 var workloads = []workload{
-	{"OWN_LOCK", "Uncontended locks per second"},
-	{"SHARED_LOCK", "Contended locks per second"},
-	{"PUT", "Puts per second, 1 thread"},
-	{"CONCURRENT_PUTS", "Puts per second, 16 threads"},
+	{"OWN_LOCK", "Uncontended locks per second", "uncontended lock"},
+	{"SHARED_LOCK", "Contended locks per second", "contended lock"},
+	{"PUT", "Puts per second, 1 thread", "put"},
+	{"CONCURRENT_PUTS", "Puts per second, 16 threads", ""},
 }
 
 var finalMemory = report.Key{Scenario: "At the end", Measure: "Anonymous memory per JVM", Metric: report.Anonymous}
@@ -60,7 +61,10 @@ func Keys() []report.Key {
 			keys = append(keys, w.rate(phase))
 		}
 	}
-	return append(keys, finalMemory)
+	for _, w := range workloads {
+		keys = append(keys, w.countKeys()...)
+	}
+	return append(keys, compiledMethods, finalMemory)
 }
 
 // A Benchmark runs the application with each of the Systems.
@@ -119,9 +123,10 @@ func (b *Benchmark) measureWorkloads(system string, measurement report.Measureme
 		g.run(w)
 	}
 	for _, w := range workloads {
-		measurement[w.rate(warm)] = g.run(w)
+		measurement[w.rate(warm)] = g.runCounted(w, measurement)
 	}
 	measurement[finalMemory] = g.processes().Mean((*process.Process).AnonymousMiB)
+	measurement[compiledMethods] = g.sum("COMPILED_METHODS") / instanceCount
 }
 
 func (b *Benchmark) measureCachedStart(system string, measurement report.Measurement) {

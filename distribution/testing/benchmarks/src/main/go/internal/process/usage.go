@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"log"
 	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
@@ -32,6 +33,23 @@ func (p *Process) AnonymousMiB() float64 { return p.number("status", "RssAnon:")
 
 // WrittenMiB returns the amount written to disk since the start.
 func (p *Process) WrittenMiB() float64 { return p.number("io", "write_bytes:") / (1 << 20) }
+
+// ContextSwitches returns how often the threads that exist now have left a CPU.
+func (p *Process) ContextSwitches() (total float64) {
+	for _, file := range must.Get(filepath.Glob(p.path("task/*/status"))) {
+		status, _ := os.ReadFile(file) // The thread may have exited.
+		for _, label := range []string{"voluntary_ctxt_switches:", "nonvoluntary_ctxt_switches:"} {
+			switches, _ := Sum(string(status), label)
+			total += switches
+		}
+	}
+	return total
+}
+
+// ReadsAndWrites returns the number of system calls that have read or written a file or a socket.
+func (p *Process) ReadsAndWrites() float64 {
+	return p.number("io", "syscr:") + p.number("io", "syscw:")
+}
 
 // Threads returns the number of operating system threads.
 func (p *Process) Threads() float64 { return p.number("status", "Threads:") }

@@ -18,6 +18,7 @@ const (
 	Anonymous         Metric = "anonymous MiB"
 	DiskWrites        Metric = "MiB written"
 	Failed            Metric = "failed requests"
+	Count             Metric = "count"
 	RequestsPerSecond Metric = "requests/s"
 )
 

@@ -9,6 +9,9 @@ interface Coordinator {
         void run() throws Exception;
     }
 
+    /** Returns a number that grows by one with each entry of the replicated log. */
+    long logIndex() throws Exception;
+
     /** Returns a contender that acquires a lock and releases it at once. */
     Operation lock(String name);
 

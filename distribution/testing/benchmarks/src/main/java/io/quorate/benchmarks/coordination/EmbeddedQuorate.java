@@ -32,6 +32,11 @@ final class EmbeddedQuorate implements Coordinator {
     }
 
     @Override
+    public long logIndex() {
+        return client.maintenance().status().getRaftIndex();
+    }
+
+    @Override
     public Operation lock(String name) {
         return () -> client.lock(name).close();
     }

@@ -43,6 +43,11 @@ final class EmbeddedZooKeeper implements Coordinator {
     }
 
     @Override
+    public long logIndex() throws Exception {
+        return client.setData().forPath("/").getMzxid();
+    }
+
+    @Override
     public Operation lock(String name) {
         var mutex = new InterProcessMutex(client, "/" + name);
         return () -> {

@@ -1,21 +1,33 @@
 package io.quorate.benchmarks.coordination;
 
+import com.sun.management.ThreadMXBean;
+
+import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+
+import javax.management.JMException;
+import javax.management.ObjectName;
 
 /**
  * One application JVM of the {@code coordination} benchmark. It prints {@code ready} after its
  * first write. Then it reads the name of a {@link Load} from each line of its standard input, runs
- * that load, and prints the number of operations.
+ * that load, and prints the number of operations. For a question mark and the name of a {@link
+ * Counter}, it prints its value.
  */
 public final class Instance {
     static final int COUNT = 3;
+
+    /** Its threads never exit, because Linux would forget their context switches. */
+    private static final ExecutorService CALLERS =
+            Executors.newFixedThreadPool(Load.CONCURRENT_PUTS.threads);
 
     /** What the threads of each instance do. */
     enum Load {
@@ -29,6 +41,13 @@ public final class Instance {
         Load(int threads) {
             this.threads = threads;
         }
+    }
+
+    /** What only the JVM can count. */
+    enum Counter {
+        ALLOCATED_BYTES,
+        LOG_INDEX,
+        COMPILED_METHODS
     }
 
     private Instance() {}
@@ -49,9 +68,37 @@ public final class Instance {
         coordinator.put("ready-" + index).run();
         IO.println("ready");
         for (String line = IO.readln(); line != null; line = IO.readln()) {
-            IO.println(run(Load.valueOf(line), loadDuration, coordinator, index));
+            IO.println(
+                    line.startsWith("?")
+                            ? read(Counter.valueOf(line.substring(1)), coordinator)
+                            : run(Load.valueOf(line), loadDuration, coordinator, index));
         }
         System.exit(0);
+    }
+
+    private static long read(Counter counter, Coordinator coordinator) throws Exception {
+        return switch (counter) {
+            case ALLOCATED_BYTES ->
+                    ManagementFactory.getPlatformMXBean(ThreadMXBean.class)
+                            .getTotalThreadAllocatedBytes();
+            case LOG_INDEX -> coordinator.logIndex();
+            case COMPILED_METHODS -> compiledMethods();
+        };
+    }
+
+    /** Counts the methods in the code cache. A line has an ID, a tier, a state and a method. */
+    private static long compiledMethods() throws JMException {
+        var commands = new ObjectName("com.sun.management:type=DiagnosticCommand");
+        Object list =
+                ManagementFactory.getPlatformMBeanServer()
+                        .invoke(commands, "compilerCodelist", new Object[0], new String[0]);
+        return list.toString()
+                .lines()
+                .map(line -> line.split(" ", -1))
+                .filter(fields -> fields.length > 3 && fields[1].matches("[234]"))
+                .map(fields -> fields[3])
+                .distinct()
+                .count();
     }
 
     private static long run(Load load, Duration duration, Coordinator coordinator, int index)
@@ -72,9 +119,7 @@ public final class Instance {
             });
         }
         long total = 0;
-        try (var pool = Executors.newCachedThreadPool()) {
-            for (Future<Long> count : pool.invokeAll(callers)) total += count.get();
-        }
+        for (Future<Long> count : CALLERS.invokeAll(callers)) total += count.get();
         return total;
     }
 }
