@@ -38,9 +38,15 @@ final class MemberFlags {
     /** The index of a value that is not an element of a list. */
     private static final int SCALAR = -1;
 
-    /** Their defaults would open a port, admit more callers, or delete history. */
+    /**
+     * Their defaults would split the cluster, open a port, admit more callers, or delete history.
+     */
     private static final Set<String> PASSED_IF_EMPTY =
             Set.of(
+                    "initial-cluster",
+                    "initial-cluster-state",
+                    "client-cert-auth",
+                    "peer-client-cert-auth",
                     "listen-client-urls",
                     "root-password-file",
                     "cors",
@@ -78,6 +84,7 @@ final class MemberFlags {
                             .map(property ->
                                     String.valueOf(
                                             placeholders.resolvePlaceholders(property.getValue())))
+                            .map(text -> trim(flag, text))
                             .filter(text -> !text.isEmpty())
                             .toList();
             if (!texts.isEmpty() || PASSED_IF_EMPTY.contains(flag)) {
@@ -85,6 +92,11 @@ final class MemberFlags {
             }
         });
         return flags;
+    }
+
+    /** Spring trims the elements of a comma-separated list. A plugin's setting is no such list. */
+    private static String trim(String flag, String text) {
+        return flag.endsWith("-setting") ? text.strip() : text.strip().replaceAll("\\s*,\\s*", ",");
     }
 
     private static Map<String, SortedMap<Integer, ConfigurationProperty>> propertiesIn(

@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Future;
@@ -98,7 +99,6 @@ public final class QuorateLockProvider implements ExtensibleLockProvider {
         /** Those that may have the key. There are several after a write with an unknown outcome. */
         private final List<Long> leases = new ArrayList<>();
 
-        private String key = "";
         private @Nullable Future<?> expiry;
         private long expiryCount;
 
@@ -127,20 +127,26 @@ public final class QuorateLockProvider implements ExtensibleLockProvider {
 
         /** Changes when the lock ends, and returns false if it has ended already. */
         synchronized boolean holdUntil(Instant end) {
-            return !leases.isEmpty()
-                    && moveToNewLease(client.kv().txn().ifPresent(key).delete(key), end);
+            for (long lease : List.copyOf(leases.reversed())) {
+                String key = keyOf(lease);
+                if (moveToNewLease(client.kv().txn().ifPresent(key).delete(key), end)) return true;
+            }
+            release();
+            return false;
+        }
+
+        private String keyOf(long lease) {
+            return prefix + Long.toString(lease, 16);
         }
 
         /** A lease cannot change its TTL, and a key's name contains its lease. */
         synchronized boolean moveToNewLease(Txn txn, Instant end) {
             long lease = client.leases().grant(Math.max(1, timeUntil(end).toSeconds() + 1)).getID();
             leases.add(lease);
-            String newKey = prefix + Long.toString(lease, 16);
-            if (!txn.put(newKey, label, lease).commit().getSucceeded()) {
-                release();
+            if (!txn.put(keyOf(lease), label, lease).commit().getSucceeded()) {
+                revoke(leases.removeLast());
                 return false;
             }
-            key = newKey;
             releaseAt(end);
             while (leases.size() > 1) revoke(leases.removeFirst());
             return true;
@@ -191,23 +197,30 @@ public final class QuorateLockProvider implements ExtensibleLockProvider {
     private static final class Lock extends AbstractSimpleLock {
         private final Hold hold;
 
+        /** Counts from the acquisition, or instances that an outage has delayed would all run. */
+        private final Instant heldAtLeastUntil;
+
         Lock(LockConfiguration configuration, Hold hold) {
             super(configuration);
             this.hold = hold;
+            this.heldAtLeastUntil =
+                    Collections.min(
+                            List.of(
+                                    ClockProvider.now().plus(configuration.getLockAtLeastFor()),
+                                    configuration.getLockAtMostUntil()));
         }
 
         @Override
         protected void doUnlock() {
-            Instant end = lockConfiguration.getLockAtLeastUntil();
-            if (!timeUntil(end).isPositive()) {
+            if (!timeUntil(heldAtLeastUntil).isPositive()) {
                 hold.release();
                 return;
             }
             try {
                 // The shorter lease frees the lock if this process exits first.
-                hold.holdUntil(end);
+                hold.holdUntil(heldAtLeastUntil);
             } catch (StatusRuntimeException e) {
-                hold.releaseAt(end);
+                hold.releaseAt(heldAtLeastUntil);
             }
         }
 
@@ -223,9 +236,11 @@ public final class QuorateLockProvider implements ExtensibleLockProvider {
                 hold.release();
                 return Optional.empty();
             } catch (StatusRuntimeException e) {
-                throw new LockException(
-                        "cannot extend the lock \"" + extended.getName() + "\": " + e.getMessage(),
-                        e);
+                String message =
+                        "cannot extend the lock \"" + extended.getName() + "\": " + e.getMessage();
+                // ShedLock's KeepAliveLockProvider swallows the exception.
+                LOG.log(System.Logger.Level.WARNING, message);
+                throw new LockException(message, e);
             }
         }
     }

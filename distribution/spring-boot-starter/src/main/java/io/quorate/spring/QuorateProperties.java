@@ -123,8 +123,9 @@ record QuorateProperties(
         ClientConfig.Builder config = ClientConfig.builder().namespace(namespace);
         if (username != null && password != null) config.credentials(username, password);
         if (owner != null) config.owner(owner);
-        if (!sessionTtl.isBlank())
+        if (!sessionTtl.isBlank()) {
             config.sessionTtl(DurationStyle.detectAndParse(sessionTtl.strip()));
+        }
         return config.connectTimeout(connectTimeout)
                 .callTimeout(callTimeout)
                 .retryTimeout(retryTimeout);

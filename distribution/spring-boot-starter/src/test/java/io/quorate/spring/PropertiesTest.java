@@ -12,6 +12,7 @@ import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.server.QuorateServer;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.context.properties.bind.Binder;
@@ -107,8 +108,9 @@ class PropertiesTest {
                         "quorate.member.data-dir=${UNSET:}",
                         "quorate.member.listen-client-urls=");
         for (var component : QuorateProperties.class.getRecordComponents()) {
-            if (!component.getName().matches("endpoints|member"))
+            if (!component.getName().matches("endpoints|member")) {
                 application.properties("quorate." + dashed(component.getName()) + "=${UNSET:}");
+            }
         }
         try (var context = application.run()) {
             ClientConfig config = context.getBean(Client.class).config();
@@ -178,6 +180,31 @@ class PropertiesTest {
                         "authentication-setting",
                         new MemberFlags.Value(List.of("p.a=1", "p.b=2,3"), true)),
                 flags(list, longer, one));
+    }
+
+    @Test
+    void listIsTrimmed() {
+        var file =
+                new MapPropertySource(
+                        "file", Map.of("quorate.member.peer-cert-allowed-cn", "a , b\n"));
+        assertEquals(List.of("a,b"), flags(file).get("peer-cert-allowed-cn").texts());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "initial-cluster, initial cluster is empty",
+        "client-cert-auth, client-cert-auth",
+        "root-password-file, root-password-file"
+    })
+    void emptyFlagWhoseDefaultIsUnsafeFailsTheStart(
+            String flag, String message, @TempDir Path directory) {
+        Map<String, String> flags = Applications.memberFlags(directory, "a");
+        flags.put(flag, "${UNSET:}");
+        var application = Applications.embedding(flags).properties("logging.level.root=off");
+
+        Throwable failure = assertThrows(RuntimeException.class, () -> application.run().close());
+
+        assertTrue(failure.getMessage().contains(message), failure.getMessage());
     }
 
     private static Map<String, MemberFlags.Value> flags(PropertySource<?>... sources) {

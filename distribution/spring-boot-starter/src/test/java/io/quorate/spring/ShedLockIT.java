@@ -4,11 +4,14 @@ import static io.quorate.spring.Applications.memberFlags;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.client.Client;
 import io.quorate.api.client.LockInfo;
+import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.server.QuorateServer;
+import io.quorate.testing.TcpProxy;
 import io.quorate.testing.Wait;
 
 import net.javacrumbs.shedlock.core.ClockProvider;
@@ -19,6 +22,7 @@ import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.spring.annotation.EnableSchedulerLock;
 import net.javacrumbs.shedlock.spring.annotation.SchedulerLock;
+import net.javacrumbs.shedlock.support.LockException;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -34,6 +38,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -104,6 +109,48 @@ class ShedLockIT {
 
         assertEquals(1800, grantedSeconds(), 60);
         assertEquals(1, client.leases().list().getLeasesCount());
+        assertEquals(Optional.empty(), lock());
+    }
+
+    @Test
+    void minimumCountsFromAnAcquisitionThatWasDelayed() {
+        var delayed =
+                new LockConfiguration(
+                        ClockProvider.now().minus(Duration.ofMinutes(30)),
+                        "job",
+                        HOUR,
+                        Duration.ofMinutes(10));
+
+        provider.lock(delayed).orElseThrow().unlock();
+
+        assertEquals(Optional.empty(), lock());
+    }
+
+    @Test
+    void holderKeepsItsLockAfterAnExtensionWithAnUnknownOutcome() {
+        try (var proxy = new TcpProxy(port);
+                Client remote =
+                        Client.connect(
+                                ClientConfig.builder()
+                                        .endpoints(proxy.endpoint())
+                                        .connectTimeout(HOUR)
+                                        .build())) {
+            SimpleLock lock =
+                    new QuorateLockProvider(remote)
+                            .lock(new LockConfiguration(ClockProvider.now(), "job", HOUR, HOUR))
+                            .orElseThrow();
+            List<LockInfo> before = client.locks().list("shedlock/");
+            proxy.responses().delay(Duration.ofSeconds(3));
+            var extension = CompletableFuture.runAsync(() -> lock.extend(HOUR, HOUR));
+            Wait.until(() -> !client.locks().list("shedlock/").equals(before));
+            proxy.resetConnections();
+            proxy.responses().delay(Duration.ZERO);
+            assertInstanceOf(
+                    LockException.class,
+                    assertThrows(CompletionException.class, extension::join).getCause());
+
+            lock.unlock();
+        }
         assertEquals(Optional.empty(), lock());
     }
 

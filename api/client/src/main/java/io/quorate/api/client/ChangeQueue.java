@@ -26,8 +26,9 @@ final class ChangeQueue {
     record Batch(long revision, List<Step> steps) {
         long bytes() {
             long bytes = 0;
-            for (Step step : steps)
+            for (Step step : steps) {
                 bytes += CachedKey.sizeOf(step.previous) + CachedKey.sizeOf(step.current);
+            }
             return bytes;
         }
     }

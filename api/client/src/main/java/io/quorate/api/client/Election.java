@@ -61,7 +61,9 @@ public final class Election implements AutoCloseable {
     private final Task task;
     private final Worker worker;
     private volatile @Nullable FencedLock currentTerm;
-    private volatile @Nullable Thread taskThread;
+
+    /** The task of a suspended election can outlast its term. */
+    private volatile CompletableFuture<Void> taskEnded = CompletableFuture.completedFuture(null);
 
     Election(Client client, String name, String value, Task task) {
         this.client = client;
@@ -73,7 +75,7 @@ public final class Election implements AutoCloseable {
     }
 
     private CompletableFuture<Void> campaignAndLead(CompletableFuture<Void> stop) {
-        CompletableFuture<Session> session = client.sharedSession().copy();
+        CompletableFuture<Session> session = taskEnded.thenCompose(ended -> client.sharedSession());
         var unused = stop.thenRun(() -> session.cancel(false));
         return session.thenCompose(alive -> campaign(alive, stop));
     }
@@ -98,13 +100,14 @@ public final class Election implements AutoCloseable {
                         .unstarted(() -> runTask(ended));
         FencedLock term = FencedLock.acquired(client, name, key, thread);
         currentTerm = term;
-        taskThread = thread;
+        worker.setTaskThread(thread);
         try {
             thread.start();
         } catch (OutOfMemoryError e) {
             var unused = term.release();
             throw e;
         }
+        taskEnded = ended;
         term.onLoss(thread::interrupt);
         Duration ttl = client.config().sessionTtl();
         return CompletableFuture.anyOf(ended, stop)
@@ -157,8 +160,7 @@ public final class Election implements AutoCloseable {
      */
     @Override
     public void close() {
-        CompletableFuture<Void> ended = worker.stop();
-        if (Thread.currentThread().equals(taskThread)) return;
+        CompletableFuture<?> ended = worker.unlessCalledByTask(worker.stop());
         Futures.awaitUninterruptibly(ended, client.config().sessionTtl().multipliedBy(2));
     }
 }

@@ -55,8 +55,9 @@ final class LockEvents {
     void onLockLost(String name, Throwable reason, boolean withSession) {
         if (Status.fromThrowable(reason).getCode() == Status.Code.CANCELLED) return;
         lostLocks.incrementAndGet();
-        if (!withSession)
+        if (!withSession) {
             warnSometimes(() -> "the lock \"" + name + "\" was lost: " + describe(reason));
+        }
     }
 
     void onSessionLost(SessionLoss loss, String purpose) {

@@ -216,13 +216,14 @@ public final class PrefixCache implements AutoCloseable {
     private synchronized void addBatchListener(Consumer<ChangeQueue.Batch> listener) {
         var queue = new ChangeQueue(client, listener, maxBytes);
         listeners.add(queue);
-        if (isLoaded())
+        if (isLoaded()) {
             queue.add(
                     new ChangeQueue.Batch(
                             state.revision,
                             state.keys.stream()
                                     .map(key -> new ChangeQueue.Step(null, key))
                                     .toList()));
+        }
     }
 
     private CompletableFuture<Void> loadAndFollow(CompletableFuture<Void> stop) {

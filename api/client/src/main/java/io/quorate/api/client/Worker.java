@@ -55,6 +55,7 @@ final class Worker {
 
     private volatile @Nullable StatusRuntimeException lastingFailure;
     private volatile @Nullable Suspension suspension;
+    private volatile @Nullable Thread taskThread;
     private volatile boolean stopped;
 
     // Used between the rounds.
@@ -111,7 +112,19 @@ final class Worker {
             suspension = current;
             signal.complete(null);
         }
-        return CompletableFuture.anyOf(current.idle, ended);
+        return unlessCalledByTask(CompletableFuture.anyOf(current.idle, ended));
+    }
+
+    /** Names the application's thread for which the current round waits. */
+    void setTaskThread(Thread thread) {
+        taskThread = thread;
+    }
+
+    /** Returns a future for the end of a round, which that thread must not wait for. */
+    CompletableFuture<?> unlessCalledByTask(CompletableFuture<?> roundEnded) {
+        return Thread.currentThread().equals(taskThread)
+                ? CompletableFuture.completedFuture(null)
+                : roundEnded;
     }
 
     void resume() {

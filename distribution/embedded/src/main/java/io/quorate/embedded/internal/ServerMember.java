@@ -106,8 +106,9 @@ public final class ServerMember implements RunningMember {
 
     private ClientConfig rootConfig() throws IOException {
         ClientConfig.Builder config = ClientConfig.builder().callTimeout(Duration.ofMinutes(1));
-        if (rootPasswordFile.isPresent())
+        if (rootPasswordFile.isPresent()) {
             config.credentials("root", Files.readString(rootPasswordFile.get()).strip());
+        }
         return config.build();
     }
 

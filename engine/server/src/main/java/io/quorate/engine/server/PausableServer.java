@@ -88,8 +88,9 @@ public final class PausableServer implements Server {
 
     private Optional<String> refusal() {
         Run run = current;
-        if (run == null)
+        if (run == null) {
             return terminated.isDone() ? Optional.of(ServerLifecycle.STOPPED) : Optional.empty();
+        }
         Optional<String> reason = run.channel.refusal().get();
         return reason.isEmpty() || run.equals(current) ? reason : Optional.empty();
     }

@@ -35,6 +35,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -189,6 +190,28 @@ public abstract class OperationsContract extends ContractBase {
         }
         assertTrue(lock.isHeld());
         assertEquals(0, client.lockStatistics().lostLocks());
+    }
+
+    @Test
+    void taskThatOutlastsItsSuspensionDelaysTheNextTerm() {
+        Client brief = connect(config().sessionTtl(Duration.ofSeconds(3)));
+        var terms = new AtomicInteger();
+        var finish = new Semaphore(0);
+        brief.election(
+                name,
+                "",
+                term -> {
+                    if (terms.incrementAndGet() == 1) brief.suspend();
+                    finish.acquireUninterruptibly();
+                });
+        awaitQueue(0);
+
+        Task<Object> resumed = fork(Executors.callable(brief::resume));
+
+        assertFalse(Wait.holdsWithin(Duration.ofSeconds(1), () -> terms.get() > 1));
+        finish.release();
+        Wait.until(() -> terms.get() == 2 && resumed.result().isDone());
+        finish.release(1_000);
     }
 
     @Test
