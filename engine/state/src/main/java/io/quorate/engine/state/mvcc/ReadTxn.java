@@ -90,8 +90,9 @@ public final class ReadTxn {
         Collector collector = new Collector(query, revision, budget);
         if (query.needsSort()) {
             long count = count(range, revision);
-            if (count > MAX_SORTED_KEYS || query.request().getSortTarget() == SortTarget.VALUE)
+            if (count > MAX_SORTED_KEYS || query.request().getSortTarget() == SortTarget.VALUE) {
                 return defer(query, revision, count);
+            }
             for (IndexEntry entry : sorted(range, query, revision)) {
                 if (!collector.visit(entry)) break;
             }
