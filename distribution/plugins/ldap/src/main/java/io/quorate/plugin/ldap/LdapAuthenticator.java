@@ -2,6 +2,7 @@ package io.quorate.plugin.ldap;
 
 import static java.lang.System.Logger.Level.WARNING;
 
+import com.unboundid.ldap.sdk.BindResult;
 import com.unboundid.ldap.sdk.Filter;
 import com.unboundid.ldap.sdk.LDAPConnection;
 import com.unboundid.ldap.sdk.LDAPConnectionOptions;
@@ -11,6 +12,10 @@ import com.unboundid.ldap.sdk.ResultCode;
 import com.unboundid.ldap.sdk.SearchRequest;
 import com.unboundid.ldap.sdk.SearchResultEntry;
 import com.unboundid.ldap.sdk.SearchScope;
+import com.unboundid.ldap.sdk.SimpleBindRequest;
+import com.unboundid.ldap.sdk.controls.PasswordExpiredControl;
+import com.unboundid.ldap.sdk.experimental.DraftBeheraLDAPPasswordPolicy10RequestControl;
+import com.unboundid.ldap.sdk.experimental.DraftBeheraLDAPPasswordPolicy10ResponseControl;
 import com.unboundid.ldap.sdk.extensions.StartTLSExtendedRequest;
 
 import io.quorate.spi.authentication.Authenticator;
@@ -151,7 +156,17 @@ final class LdapAuthenticator implements Authenticator {
             return new Decision.Reject("the search did not return exactly one entry and name");
         }
         try {
-            connection.bind(entry.getDN(), password);
+            // Without the control, OpenLDAP does not say that a password must be changed.
+            BindResult bound =
+                    connection.bind(
+                            new SimpleBindRequest(
+                                    entry.getDN(),
+                                    password,
+                                    new DraftBeheraLDAPPasswordPolicy10RequestControl()));
+            if (mustChangePassword(bound)) {
+                return new Decision.Reject(
+                        "the directory requires a new password; change it there");
+            }
         } catch (LDAPException e) {
             if (!BIND_REFUSALS.contains(e.getResultCode())) throw e;
             return new Decision.Reject("the directory refused the bind: " + reason(e, password));
@@ -169,6 +184,13 @@ final class LdapAuthenticator implements Authenticator {
             groups.add(group.getParsedDN().toNormalizedString());
         }
         return settings.roles().decide(name.get(), groups, Optional.empty());
+    }
+
+    /** After such a bind, the directory lets the user do nothing but change the password. */
+    private static boolean mustChangePassword(BindResult bound) throws LDAPException {
+        var policy = DraftBeheraLDAPPasswordPolicy10ResponseControl.get(bound);
+        return (policy != null && policy.getErrorType() != null)
+                || PasswordExpiredControl.get(bound) != null;
     }
 
     private void bindForSearch(LDAPConnection connection) throws LDAPException, IOException {

@@ -4,6 +4,7 @@ import com.unboundid.ldap.sdk.DN;
 import com.unboundid.ldap.sdk.Filter;
 import com.unboundid.ldap.sdk.LDAPException;
 import com.unboundid.ldap.sdk.LDAPURL;
+import com.unboundid.ldap.sdk.RDN;
 
 import io.quorate.api.common.TextFiles;
 import io.quorate.spi.authentication.RoleMapping;
@@ -34,6 +35,7 @@ import javax.net.ssl.TrustManagerFactory;
  * @param startTls whether connections to {@code ldap://} URLs use StartTLS
  * @param bindDn the account that searches the directory; empty to search anonymously
  * @param groupFilter a filter with the placeholders {@code {dn}} and {@code {user}}
+ * @param mappedGroups matches the names of the groups that have a role
  * @param roles maps normalized group DNs to roles
  * @param timeout the limit for one login on one server
  */
@@ -48,6 +50,7 @@ record LdapSettings(
         Filter userFilter,
         String groupBaseDn,
         String groupFilter,
+        Filter mappedGroups,
         RoleMapping roles,
         Duration timeout) {
     private static final Pattern PLACEHOLDER = Pattern.compile("\\{(dn|user)}");
@@ -94,6 +97,8 @@ record LdapSettings(
         if (bindDn.isEmpty() != bindPasswordFile.isEmpty()) {
             throw invalid("bind-dn", "and bind-password-file must be set together");
         }
+        List<Filter> groupNames = new ArrayList<>();
+        RoleMapping mapping = parseRoles(roles, groupNames);
         var result =
                 new LdapSettings(
                         parseUrls(urls),
@@ -106,7 +111,8 @@ record LdapSettings(
                         parseFilter("user-filter", userFilter),
                         requireDn("group-base-dn", groupBaseDn),
                         groupFilter,
-                        parseRoles(roles),
+                        Filter.createORFilter(groupNames),
+                        mapping,
                         timeout);
         try {
             if (!bindDn.isEmpty()) result.bindPasswords();
@@ -121,9 +127,12 @@ record LdapSettings(
         return TextFiles.readSecretCandidates(Path.of(bindPasswordFile));
     }
 
-    /** Returns the filter that matches the groups of a user. */
+    /**
+     * Returns the filter for the mapped groups of a user. Finding all its nested groups can take
+     * seconds.
+     */
     Filter groupFilterFor(String dn, String user) throws LDAPException {
-        return Filter.create(expand(groupFilter, dn, user));
+        return Filter.createANDFilter(mappedGroups, Filter.create(expand(groupFilter, dn, user)));
     }
 
     /** Replaces the placeholders in one pass, with escaped values (RFC 4515, section 3). */
@@ -165,17 +174,25 @@ record LdapSettings(
         }
     }
 
-    private static RoleMapping parseRoles(String text) {
+    private static RoleMapping parseRoles(String text, List<Filter> groupNames) {
         try {
-            return RoleMapping.parse(text, LdapSettings::normalizeDn);
+            return RoleMapping.parse(text, dn -> addGroup(dn, groupNames));
         } catch (IllegalArgumentException e) {
             throw invalid("roles", "is invalid: " + e.getMessage());
         }
     }
 
-    private static String normalizeDn(String dn) {
+    /** Adds a filter for the first attribute of a group's DN, and returns the normalized DN. */
+    private static String addGroup(String dn, List<Filter> groupNames) {
         try {
-            return DN.normalize(dn);
+            var parsed = new DN(dn);
+            RDN name = parsed.getRDN();
+            if (name != null) {
+                groupNames.add(
+                        Filter.createEqualityFilter(
+                                name.getAttributeNames()[0], name.getAttributeValues()[0]));
+            }
+            return parsed.toNormalizedString();
         } catch (LDAPException e) {
             throw new IllegalArgumentException("the group \"" + dn + "\" is not a DN", e);
         }

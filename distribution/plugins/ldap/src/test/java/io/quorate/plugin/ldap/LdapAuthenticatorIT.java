@@ -106,6 +106,18 @@ class LdapAuthenticatorIT extends AuthenticatorContract {
     }
 
     @Test
+    void passwordThatMustBeChangedIsRejected() throws IOException {
+        assertEquals(
+                new Decision.Reject("the directory requires a new password; change it there"),
+                login(settings(), "reset"));
+    }
+
+    @Test
+    void groupsWithoutARoleAreNotSearched() throws IOException {
+        assertEquals(accept("joiner", "app"), login(settings(), "joiner"));
+    }
+
+    @Test
     void ambiguousNameIsRejected() throws IOException {
         assertInstanceOf(Decision.Reject.class, login(settings(), "twin"));
     }

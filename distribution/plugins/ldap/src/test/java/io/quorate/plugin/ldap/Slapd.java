@@ -17,6 +17,8 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * An OpenLDAP server with a self-signed certificate. The password of each user is {@link
@@ -62,6 +64,7 @@ public final class Slapd implements AutoCloseable {
                 include /etc/ldap/schema/inetorgperson.schema
                 modulepath /usr/lib/ldap
                 moduleload back_mdb
+                moduleload ppolicy
                 allow bind_anon_dn
                 TLSCertificateFile %1$s/cert.pem
                 TLSCertificateKeyFile %1$s/key.pem
@@ -69,6 +72,8 @@ public final class Slapd implements AutoCloseable {
                 dbnosync
                 suffix "%2$s"
                 directory %3$s
+                overlay ppolicy
+                ppolicy_default "cn=policy,%2$s"
                 access to attrs=userPassword by anonymous auth
                 access to * by dn.exact="uid=search,ou=people,%2$s" read by anonymous auth
                 """
@@ -113,6 +118,13 @@ public final class Slapd implements AutoCloseable {
         objectClass: organizationalUnit
         ou: people
 
+        dn: cn=policy,%1$s
+        objectClass: device
+        objectClass: pwdPolicy
+        cn: policy
+        pwdAttribute: userPassword
+        pwdMustChange: TRUE
+
         dn: ou=groups,%1$s
         objectClass: organizationalUnit
         ou: groups
@@ -124,12 +136,20 @@ public final class Slapd implements AutoCloseable {
                 + user("uid=bob", "bob")
                 + user("uid=carol", "carol")
                 + user("uid=root", "root")
+                + user("uid=reset", "reset").stripTrailing()
+                + "\npwdReset: TRUE\n\n"
+                + user("uid=joiner", "joiner")
+                + IntStream.range(0, 1_100)
+                        .mapToObj(i -> group("other" + i, "uid=joiner"))
+                        .collect(Collectors.joining())
                 + user("sn=one", "twin")
                 + user("sn=two", "twin")
                 + user(SPECIAL_RDN, SPECIAL_USER)
                 + group(
                         "Developers",
                         aliceIsDeveloper ? "uid=alice" : "uid=search",
+                        "uid=reset",
+                        "uid=joiner",
                         "uid=root",
                         "sn=one",
                         "sn=two",
