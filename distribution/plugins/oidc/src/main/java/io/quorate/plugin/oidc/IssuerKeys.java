@@ -18,6 +18,8 @@ import java.io.IOException;
 import java.net.URI;
 import java.text.ParseException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -31,13 +33,16 @@ import java.util.function.LongSupplier;
  * The signing keys of the issuer. Thread-safe.
  *
  * <p>The keys are fetched when they are first needed, when they are due for a refresh, and when a
- * token refers to an unknown key. Anyone can present such a token, so attempts are rate-limited.
- * Neither that limit nor a fetch by another thread affects a token whose key is cached.
+ * token refers to an unknown key. Anyone can present such a token, so attempts are rate-limited. A
+ * token whose key is cached waits only briefly for a refresh that it has started.
  */
 final class IssuerKeys implements JWKSource<SecurityContext> {
     private static final System.Logger LOG = System.getLogger("io.quorate.plugin.oidc");
 
     private static final int MAX_RESPONSE_BYTES = 512 << 10;
+
+    /** Lets the refresh of a healthy issuer apply to the login that has caused it. */
+    private static final Duration REFRESH_WAIT = Duration.ofMillis(500);
 
     private record CachedKeys(JWKSet keys, long fetchedAtNanos) {}
 
@@ -48,8 +53,8 @@ final class IssuerKeys implements JWKSource<SecurityContext> {
     private volatile @Nullable CachedKeys cached;
     private volatile String lastFailure = "";
 
-    /** Guarded by {@link #fetchLock}. */
-    private long nextFetchNanos;
+    /** Written under {@link #fetchLock}. */
+    private volatile long nextFetchNanos;
 
     IssuerKeys(OidcSettings settings, LongSupplier nanoTime) {
         this.settings = settings;
@@ -69,24 +74,22 @@ final class IssuerKeys implements JWKSource<SecurityContext> {
     @Override
     public List<JWK> get(JWKSelector selector, @Nullable SecurityContext context)
             throws KeySourceException {
-        if (lacksKey(selector, settings.maxKeyAge())) {
-            try {
+        try {
+            if (lacksKey(selector, settings.maxKeyAge())) {
                 fetchLock.lockInterruptibly();
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                throw new KeySourceException("interrupted while the keys were being fetched", e);
+                fetchAndUnlock();
+            } else if (lacksKey(selector, settings.refreshInterval())
+                    && isFetchAllowed()
+                    && !fetchLock.isLocked()) {
+                Thread.startVirtualThread(
+                                () -> {
+                                    if (fetchLock.tryLock()) fetchAndUnlock();
+                                })
+                        .join(REFRESH_WAIT);
             }
-            try {
-                fetchIfAllowed();
-            } finally {
-                fetchLock.unlock();
-            }
-        } else if (lacksKey(selector, settings.refreshInterval()) && fetchLock.tryLock()) {
-            try {
-                fetchIfAllowed();
-            } finally {
-                fetchLock.unlock();
-            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new KeySourceException("interrupted while the keys were being fetched", e);
         }
         JWKSet keys = keysNotOlderThan(settings.maxKeyAge());
         if (keys == null) {
@@ -109,8 +112,19 @@ final class IssuerKeys implements JWKSource<SecurityContext> {
                 : null;
     }
 
-    private void fetchIfAllowed() {
-        if (nanoTime.getAsLong() - nextFetchNanos < 0) return;
+    private boolean isFetchAllowed() {
+        return nanoTime.getAsLong() - nextFetchNanos >= 0;
+    }
+
+    private void fetchAndUnlock() {
+        try {
+            if (isFetchAllowed()) updateCache();
+        } finally {
+            fetchLock.unlock();
+        }
+    }
+
+    private void updateCache() {
         try {
             cached = new CachedKeys(fetchWithinTimeout(), nanoTime.getAsLong());
         } catch (CompletionException e) {
@@ -149,7 +163,24 @@ final class IssuerKeys implements JWKSource<SecurityContext> {
 
     private JWKSet fetch() throws IOException, ParseException {
         URI url = settings.jwksUrl().isPresent() ? settings.jwksUrl().get() : discoverJwksUrl();
-        return JWKSet.parse(download(url));
+        List<Object> entries =
+                JSONObjectUtils.getJSONArray(JSONObjectUtils.parse(download(url)), "keys");
+        if (entries == null) throw new IOException(url + " is not a key set");
+        List<JWK> keys = new ArrayList<>();
+        for (Object entry : entries) {
+            try {
+                keys.add(
+                        JWK.parse(
+                                JSONObjectUtils.getJSONObject(
+                                        Collections.singletonMap("key", entry), "key")));
+            } catch (ParseException | RuntimeException unusable) {
+                // RFC 7517, section 5: the other keys of the set stay valid.
+            }
+        }
+        if (keys.isEmpty() && !entries.isEmpty()) {
+            throw new IOException(url + " has no usable key");
+        }
+        return new JWKSet(keys);
     }
 
     /** Implements OpenID Connect Discovery 1.0, section 4. */

@@ -48,6 +48,7 @@ final class OidcAuthenticator implements Authenticator {
         processor.setJWSTypeVerifier(
                 new DefaultJOSEObjectTypeVerifier<>(
                         JOSEObjectType.JWT,
+                        new JOSEObjectType("application/jwt"),
                         new JOSEObjectType("at+jwt"),
                         new JOSEObjectType("application/at+jwt"),
                         null));
@@ -73,11 +74,30 @@ final class OidcAuthenticator implements Authenticator {
         try {
             JWTClaimsSet claims = processor.process(token, null);
             requirePlausibleTimes(token.getPayload().toJSONObject());
+            requireAuthorizedParty(token, claims);
             return decide(claims);
         } catch (KeySourceException e) {
             throw new IOException(e.getMessage(), e);
         } catch (BadJOSEException | JOSEException e) {
             return new Decision.Reject(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /**
+     * An ID token that was issued to another client can name this one as a further audience. In an
+     * access token, another client is normal.
+     */
+    private void requireAuthorizedParty(SignedJWT token, JWTClaimsSet claims)
+            throws BadJOSEException {
+        Object party = claims.getClaim("azp");
+        boolean isAccessToken =
+                String.valueOf(token.getHeader().getType()).matches("(?i)(application/)?at\\+jwt");
+        if (claims.getAudience().size() > 1
+                && party != null
+                && !party.equals(settings.audience())
+                && !isAccessToken) {
+            throw new BadJOSEException(
+                    "the token has several audiences, and its azp claim names another client; request it for this audience alone");
         }
     }
 
@@ -118,6 +138,12 @@ final class OidcAuthenticator implements Authenticator {
                 && !emailVerified.toString().equals("true")) {
             return new Decision.Reject("the email address is not verified");
         }
+        if (claim(claims, settings.groupsClaim()) == null
+                && (claim(claims, "_claim_names." + settings.groupsClaim()) != null
+                        || Boolean.TRUE.equals(claims.getClaim("hasgroups")))) {
+            return new Decision.Reject(
+                    "the issuer has omitted the groups, because the user has too many; let it send only the groups that are assigned to the application");
+        }
         List<String> groups =
                 switch (claim(claims, settings.groupsClaim())) {
                     case String group -> List.of(group);
@@ -131,12 +157,19 @@ final class OidcAuthenticator implements Authenticator {
         return settings.roles().decide(user, groups, expiry);
     }
 
-    /** Returns the claim with a name, or else the nested claim at that dot-separated path. */
-    private static @Nullable Object claim(JWTClaimsSet claims, String name) {
-        if (claims.getClaims().containsKey(name)) return claims.getClaim(name);
-        Object value = claims.getClaims();
-        for (String key : name.split("\\.", -1)) {
-            value = value instanceof Map<?, ?> object ? object.get(key) : null;
+    private static @Nullable Object claim(JWTClaimsSet claims, String path) {
+        return find(claims.getClaims(), path);
+    }
+
+    /** Follows a dot-separated path whose keys may contain dots. The longest key is tried first. */
+    private static @Nullable Object find(Map<?, ?> object, String path) {
+        Object value = object.get(path);
+        for (int dot = path.lastIndexOf('.');
+                value == null && dot > 0;
+                dot = path.lastIndexOf('.', dot - 1)) {
+            if (object.get(path.substring(0, dot)) instanceof Map<?, ?> nested) {
+                value = find(nested, path.substring(dot + 1));
+            }
         }
         return value;
     }

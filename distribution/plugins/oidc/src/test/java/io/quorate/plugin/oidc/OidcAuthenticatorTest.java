@@ -3,6 +3,7 @@ package io.quorate.plugin.oidc;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
@@ -23,6 +24,7 @@ import io.quorate.spi.authentication.Decision;
 import io.quorate.spi.authentication.Identity;
 import io.quorate.spi.authentication.tck.AuthenticatorContract;
 import io.quorate.spi.plugin.Settings;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -54,7 +56,7 @@ class OidcAuthenticatorTest extends AuthenticatorContract {
     @TempDir static Path directory;
     private static TestIssuer issuer;
 
-    private long nowNanos;
+    private volatile long nowNanos;
     private Authenticator authenticator;
     private String token;
 
@@ -204,7 +206,54 @@ class OidcAuthenticatorTest extends AuthenticatorContract {
         advance(Duration.ofMinutes(4));
         assertAccepted(token);
         advance(Duration.ofMinutes(2));
-        assertRejected(token);
+        Wait.until(() -> verify(token) instanceof Decision.Reject);
+    }
+
+    /** A login that waited for the refresh would see it fail, a minute later. */
+    @Test
+    void silentIssuerDoesNotHoldUpATokenWithACachedKey() throws IOException {
+        configure("timeout", "1m");
+        assertAccepted(token);
+        var answer = new CompletableFuture<Void>();
+        issuer.gate = answer;
+        advance(Duration.ofMinutes(6));
+        try {
+            assertTimeoutPreemptively(Duration.ofSeconds(45), () -> assertAccepted(token));
+        } finally {
+            answer.complete(null);
+        }
+    }
+
+    @Test
+    void unusableKeysDoNotAffectTheOthers() throws IOException {
+        issuer.keys =
+                issuer.keys.replaceFirst("\\[", "[{\"kty\":\"EC\",\"crv\":\"P-256\"},{},7,null,");
+        assertAccepted(token);
+    }
+
+    @Test
+    void tokenOfAnotherClientWithSeveralAudiencesIsRejected() throws IOException {
+        String own = settings().get("audience");
+        assertRejected(issuer.sign(claims().audience(List.of("other", own)).claim("azp", "other")));
+        assertAccepted(issuer.sign(claims().audience(List.of("other", own)).claim("azp", own)));
+        assertAccepted(issuer.sign(claims().claim("azp", "other")));
+    }
+
+    @Test
+    void keyOfANestedClaimMayContainADot() throws IOException {
+        configure("groups-claim", "kubernetes.io.namespace");
+        assertAccepted(
+                issuer.sign(claims().claim("kubernetes.io", Map.of("namespace", "developers"))));
+    }
+
+    @Test
+    void omittedGroupsAreExplained() throws IOException {
+        Decision decision =
+                verify(
+                        issuer.sign(
+                                claims().claim("groups", null)
+                                        .claim("_claim_names", Map.of("groups", "src1"))));
+        assertTrue(decision.toString().contains("has too many"), decision::toString);
     }
 
     @Test

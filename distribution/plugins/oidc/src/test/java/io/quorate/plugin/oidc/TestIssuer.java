@@ -30,6 +30,7 @@ import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
 import javax.net.ssl.KeyManagerFactory;
@@ -43,6 +44,9 @@ public final class TestIssuer implements AutoCloseable {
     volatile String discoveryDocument;
     volatile String keys;
     volatile boolean available;
+
+    /** Responses wait for this. */
+    volatile CompletableFuture<Void> gate = CompletableFuture.completedFuture(null);
 
     private final HttpsServer server;
     private final Path caFile;
@@ -107,6 +111,7 @@ public final class TestIssuer implements AutoCloseable {
     }
 
     private void respond(HttpExchange exchange, String body) throws IOException {
+        gate.join();
         try (exchange) {
             exchange.sendResponseHeaders(available ? 200 : 503, 0);
             exchange.getResponseBody().write(body.getBytes(UTF_8));

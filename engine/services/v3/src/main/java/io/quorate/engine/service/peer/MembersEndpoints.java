@@ -98,7 +98,9 @@ final class MembersEndpoints implements HttpService {
     /** Returns the token of a request, or an empty string. */
     private static String authToken(ServerRequest request) {
         String token = request.headers().first(HeaderNames.AUTHORIZATION).orElse("");
-        return token.startsWith(BEARER_PREFIX) ? token.substring(BEARER_PREFIX.length()) : token;
+        return token.regionMatches(true, 0, BEARER_PREFIX, 0, BEARER_PREFIX.length())
+                ? token.substring(BEARER_PREFIX.length())
+                : token;
     }
 
     private static void sendError(ServerRequest request, ServerResponse response, EtcdError error) {

@@ -50,7 +50,7 @@ public final class Credentials {
         if (token == null) token = firstValue(headers, AUTHORIZATION_HEADER);
         if (token != null) {
             return new Credentials(
-                    token.startsWith(BEARER_PREFIX)
+                    token.regionMatches(true, 0, BEARER_PREFIX, 0, BEARER_PREFIX.length())
                             ? token.substring(BEARER_PREFIX.length())
                             : token,
                     null);
