@@ -11,6 +11,7 @@ import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileAttribute;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -148,6 +149,9 @@ final class Packager {
             DurableFiles.publish(artifact, target);
             log.accept("wrote " + target);
         }
-        DurableFiles.write(checksumFile, checksums.toString().getBytes(StandardCharsets.UTF_8));
+        DurableFiles.write(
+                checksumFile,
+                checksums.toString().getBytes(StandardCharsets.UTF_8),
+                new FileAttribute<?>[0]);
     }
 }
