@@ -66,7 +66,17 @@ final class S3BackupStore implements BackupStore {
         location.call(
                 "write",
                 key,
-                s3 -> s3.putObject(put -> put.bucket(bucket).key(key).contentMD5(md5), body));
+                s3 -> {
+                    String etag =
+                            s3.putObject(put -> put.bucket(bucket).key(key).contentMD5(md5), body)
+                                    .eTag();
+                    // The SDK ignores the body of a 200, which can be an error or a proxy's page.
+                    if (etag == null) {
+                        throw new IOException(
+                                "the response has no ETag, so the object may not be stored; check s3.endpoint and any proxy");
+                    }
+                    return etag;
+                });
     }
 
     @Override
@@ -118,7 +128,12 @@ final class S3BackupStore implements BackupStore {
         List<Listing.Entry> objects = new ArrayList<>();
         List<String> directories = new ArrayList<>();
         Set<String> tokens = new HashSet<>();
-        var request = ListObjectsV2Request.builder().bucket(bucket).prefix(start).delimiter("/");
+        var request =
+                ListObjectsV2Request.builder()
+                        .bucket(bucket)
+                        .prefix(start)
+                        .delimiter("/")
+                        .maxKeys(XmlResponseLimit.MAX_PAGE_KEYS);
         long children = 0;
         while (true) {
             ListObjectsV2Response page = s3.listObjectsV2(request.build());

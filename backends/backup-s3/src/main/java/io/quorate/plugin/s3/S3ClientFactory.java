@@ -2,6 +2,8 @@ package io.quorate.plugin.s3;
 
 import io.quorate.spi.plugin.Settings;
 
+import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.ProfileCredentialsProvider;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.SdkSystemSetting;
@@ -9,7 +11,6 @@ import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.http.apache5.Apache5HttpClient;
 import software.amazon.awssdk.profiles.ProfileFile;
-import software.amazon.awssdk.profiles.ProfileFileSupplier;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
@@ -154,8 +155,11 @@ final class S3ClientFactory {
                                         .addExecutionInterceptor(new XmlResponseLimit()));
         endpoint.ifPresent(builder::endpointOverride);
         region.or(this::defaultRegion).map(Region::of).ifPresent(builder::region);
-        credentialsFile.map(S3ClientFactory::credentials).ifPresent(builder::credentialsProvider);
-        return builder.build();
+        AwsCredentialsProvider source =
+                credentialsFile
+                        .map(S3ClientFactory::credentials)
+                        .orElseGet(() -> DefaultCredentialsProvider.builder().build());
+        return builder.credentialsProvider(new BoundedCredentials(source, timeout)).build();
     }
 
     /** Status 409 means that a write overlapped another one, and not that its condition failed. */
@@ -169,10 +173,14 @@ final class S3ClientFactory {
         return SdkSystemSetting.AWS_REGION.getStringValue().or(() -> Optional.of("us-east-1"));
     }
 
-    private static ProfileCredentialsProvider credentials(Path file) {
+    /** Reads the file for each call, because a replacement can have any date. */
+    private static AwsCredentialsProvider credentials(Path file) {
         return ProfileCredentialsProvider.builder()
-                .profileFile(
-                        ProfileFileSupplier.reloadWhenModified(file, ProfileFile.Type.CREDENTIALS))
+                .profileFile(() ->
+                        ProfileFile.builder()
+                                .content(file)
+                                .type(ProfileFile.Type.CREDENTIALS)
+                                .build())
                 .profileName(PROFILE)
                 .build();
     }

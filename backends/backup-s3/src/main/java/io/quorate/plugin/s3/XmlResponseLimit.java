@@ -11,7 +11,9 @@ import java.util.Optional;
 
 /** Bounds listings and error responses, which the SDK parses into a tree of any size. */
 final class XmlResponseLimit implements ExecutionInterceptor {
-    // A page has at most 1,000 keys, each with up to 1 KiB and about 25 tags.
+    static final int MAX_PAGE_KEYS = 1000;
+
+    // Each key of a page has up to 1 KiB and about 25 tags.
     static final int MAX_BYTES = 2 << 20;
     static final int MAX_TAGS = 50_000;
 

@@ -17,6 +17,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
+import software.amazon.awssdk.core.exception.SdkClientException;
+
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
@@ -28,6 +31,7 @@ import java.time.Instant;
 import java.util.Locale;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
 
 /** Tests the settings, and the reaction to responses that a correct server does not send. */
 class S3BackupStoreTest extends ScriptedServerFixture {
@@ -43,7 +47,7 @@ class S3BackupStoreTest extends ScriptedServerFixture {
 
     @Test
     void uploadIsNotChunkedAndHasDigest() throws IOException {
-        serve(response(200, ""));
+        serve(response(200, "").replace("Connection", "ETag: \"1\"\r\nConnection"));
         try (BackupStore store = open()) {
             store.put("a/b", "abc".getBytes(UTF_8));
         }
@@ -62,9 +66,7 @@ class S3BackupStoreTest extends ScriptedServerFixture {
             store.delete("object");
             Files.writeString(
                     file, Files.readString(file).replace(SeaweedFs.ACCESS_KEY, "rotated"));
-            // The clock of the file system can lag behind the SDK's.
-            Files.setLastModifiedTime(file, FileTime.from(Instant.now().plusSeconds(60)));
-            // The SDK checks the file about once per second.
+            Files.setLastModifiedTime(file, FileTime.from(Instant.EPOCH));
             Wait.until(() -> {
                 store.delete("object");
                 return requests.getLast().contains("Credential=rotated/");
@@ -79,6 +81,60 @@ class S3BackupStoreTest extends ScriptedServerFixture {
             assertThrows(IOException.class, () -> store.delete("object"));
         }
         assertEquals(3, requests.size());
+    }
+
+    @Test
+    void slowDownIsRetried() throws IOException {
+        serve(response(503, "<Error><Code>SlowDown</Code></Error>"), response(200, "abc"));
+        try (BackupStore store = open()) {
+            assertArrayEquals("abc".getBytes(UTF_8), store.get("object").orElseThrow());
+        }
+    }
+
+    @Test
+    void errorInTheBodyOfASuccessFailsAWriteAndAListing() throws IOException {
+        serve(response(200, "<Error><Code>InternalError</Code></Error>"));
+        try (BackupStore store = open()) {
+            assertThrows(IOException.class, () -> store.put("object", new byte[1]));
+            assertThrows(IOException.class, () -> store.list(""));
+        }
+        assertTrue(requests.getLast().contains("max-keys=1000"), requests::toString);
+    }
+
+    @Test
+    void redirectToAnotherRegionNamesTheSetting() throws IOException {
+        serve(response(301, "<Error><Code>PermanentRedirect</Code></Error>"));
+        try (BackupStore store = open()) {
+            Exception e = assertThrows(IOException.class, () -> store.get("object"));
+            assertTrue(e.getMessage().endsWith("check s3.region"), e::toString);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {3600, -1})
+    void silentRenewalLeavesOnlyValidCredentialsInUse(int secondsLeft) {
+        var first =
+                AwsSessionCredentials.builder()
+                        .accessKeyId("id")
+                        .secretAccessKey("secret")
+                        .sessionToken("token")
+                        .expirationTime(Instant.now().plusSeconds(secondsLeft))
+                        .build();
+        var answers = new Semaphore(1);
+        try (var credentials =
+                new BoundedCredentials(
+                        () -> {
+                            answers.acquireUninterruptibly();
+                            return first;
+                        },
+                        Duration.ofSeconds(3))) {
+            assertEquals(first, credentials.resolveCredentials());
+
+            if (secondsLeft > 0) assertEquals(first, credentials.resolveCredentials());
+            else assertThrows(SdkClientException.class, credentials::resolveCredentials);
+        } finally {
+            answers.release();
+        }
     }
 
     @Test
