@@ -76,7 +76,10 @@ class FaultsIT {
             impatient.kv().get("key");
 
             link.cutOff();
-            assertThrows(RequestFailedException.class, () -> impatient.kv().get("key"));
+            // More calls than the client had connections.
+            for (int i = 0; i < 10; i++) {
+                assertThrows(RequestFailedException.class, () -> impatient.kv().get("key"));
+            }
             direct.kv().put("key", "value");
 
             link.reconnect();
