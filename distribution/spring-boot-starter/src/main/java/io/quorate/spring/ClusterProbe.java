@@ -44,11 +44,14 @@ final class ClusterProbe {
     private static Optional<Optional<String>> awaitEither(
             CompletableFuture<AlarmResponse> first, CompletableFuture<AlarmResponse> second) {
         return first.applyToEither(second, ClusterProbe::describeAlarms)
-                .exceptionally(failure ->
-                        Optional.of(Status.fromThrowable(failure).asException().getMessage()))
+                .exceptionally(failure -> Optional.of(describe(Status.fromThrowable(failure))))
                 .thenApply(Optional::of)
                 .completeOnTimeout(Optional.empty(), ATTEMPT_MILLIS, TimeUnit.MILLISECONDS)
                 .join();
+    }
+
+    private static String describe(Status status) {
+        return status.getCode() + ": " + status.getDescription();
     }
 
     private static Optional<String> describeAlarms(AlarmResponse response) {

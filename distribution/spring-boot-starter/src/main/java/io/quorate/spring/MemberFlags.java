@@ -1,6 +1,5 @@
 package io.quorate.spring;
 
-import org.springframework.boot.context.properties.bind.PropertySourcesPlaceholdersResolver;
 import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName.Form;
@@ -76,14 +75,12 @@ final class MemberFlags {
                 propertiesIn(names, spell).forEach(found::putIfAbsent);
             }
         }
-        var placeholders = new PropertySourcesPlaceholdersResolver(environment);
+
         Map<String, Value> flags = new LinkedHashMap<>();
         found.forEach((flag, elements) -> {
             List<String> texts =
                     elements.values().stream()
-                            .map(property ->
-                                    String.valueOf(
-                                            placeholders.resolvePlaceholders(property.getValue())))
+                            .map(property -> QuorateProperties.resolve(property, environment))
                             .map(text -> trim(flag, text))
                             .filter(text -> !text.isEmpty())
                             .toList();

@@ -79,8 +79,9 @@ final class MemberLifecycle
             else builder.restore(snapshot, properties.restoreTime());
         } catch (IllegalStateException e) {
             throw new IllegalStateException(
-                    "cannot restore the member. If it has been restored already, remove quorate.restore-snapshot and quorate.restore-time. Otherwise: "
-                            + e.getMessage(),
+                    "cannot restore the member: "
+                            + e.getMessage()
+                            + ". If it has been restored already, remove quorate.restore-snapshot and quorate.restore-time instead",
                     e);
         }
     }

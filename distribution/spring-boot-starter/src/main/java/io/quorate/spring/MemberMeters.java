@@ -62,6 +62,8 @@ final class MemberMeters implements MeterBinder, AutoCloseable {
                     int space = line.indexOf(' ');
                     values.put(line.substring(0, space), Double.valueOf(line.substring(space + 1)));
                 });
+        // A voter that waits for its peers has no member yet.
+        values.putIfAbsent("etcd_server_has_leader", 0.0);
         values.put(ALARMS, (double) member.alarms().size());
         return values;
     }

@@ -35,7 +35,7 @@ import org.springframework.util.Assert;
 final class QuorateAutoConfiguration {
     @Bean
     static BeanFactoryPostProcessor quoratePropertyCheck(Environment environment) {
-        return beans -> QuorateProperties.rejectUnknown(environment);
+        return beans -> QuorateProperties.check(environment);
     }
 
     @Bean

@@ -42,6 +42,9 @@ import java.util.concurrent.TimeUnit;
 public final class QuorateLockProvider implements ExtensibleLockProvider {
     private static final System.Logger LOG = System.getLogger("io.quorate.spring");
 
+    /** Lets a very short {@code lockAtLeastFor} take its lock. */
+    private static final Duration MIN_PATIENCE = Duration.ofSeconds(1);
+
     private final Client client;
 
     /** Has one task for each held lock. Its thread exits while there is none. */
@@ -72,18 +75,31 @@ public final class QuorateLockProvider implements ExtensibleLockProvider {
             boolean isTaken =
                     hold.whileFree().commit().getSucceeded()
                             && hold.moveToNewLease(hold.whileFree(), end);
-            // After a long wait for the cluster, the task would run without the lock.
-            if (isTaken && timeUntil(end).isPositive()) {
+            if (isTaken && !isTooLate(configuration)) {
                 return Optional.of(new Lock(configuration, hold));
             }
             hold.release();
-            return Optional.empty();
+            if (!isTaken) return Optional.empty();
+            throw new LockException(
+                    "the cluster has granted the lock \""
+                            + configuration.getName()
+                            + "\" too late, so another instance may have run the task; this run is skipped");
         } catch (StatusRuntimeException e) {
             hold.release();
             throw new LockException(
                     "cannot take the lock \"" + configuration.getName() + "\": " + e.getMessage(),
                     e);
         }
+    }
+
+    /** Once the minimum has passed, a free lock no longer shows that nobody has run the task. */
+    private static boolean isTooLate(LockConfiguration configuration) {
+        Duration minimum = configuration.getLockAtLeastFor();
+        Duration delay = minimum.minus(timeUntil(configuration.getLockAtLeastUntil()));
+        return timeUntil(configuration.getLockAtMostUntil()).isNegative()
+                || (minimum.isPositive()
+                        && delay.compareTo(minimum) > 0
+                        && delay.compareTo(MIN_PATIENCE) > 0);
     }
 
     private static Duration timeUntil(Instant time) {
@@ -197,7 +213,7 @@ public final class QuorateLockProvider implements ExtensibleLockProvider {
     private static final class Lock extends AbstractSimpleLock {
         private final Hold hold;
 
-        /** Counts from the acquisition, or instances that an outage has delayed would all run. */
+        /** Counts from the acquisition, so that it covers the other instances of the same run. */
         private final Instant heldAtLeastUntil;
 
         Lock(LockConfiguration configuration, Hold hold) {

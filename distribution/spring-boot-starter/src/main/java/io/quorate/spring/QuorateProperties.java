@@ -5,6 +5,7 @@ import io.quorate.api.client.connection.ClientConfig;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName.Form;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
@@ -80,7 +81,7 @@ record QuorateProperties(
                 "quorate.username and quorate.password belong together; set both or neither");
         Assert.isTrue(
                 restoreTime == null || restoreSnapshot != null,
-                "quorate.restore-time needs quorate.restore-snapshot; set both or neither");
+                "quorate.restore-time needs quorate.restore-snapshot; set that too, or remove the time");
         // Spring takes a bare number as milliseconds, and etcd's TTLs are seconds.
         Assert.isTrue(
                 !sessionTtl.matches("\\s*[+-]?\\d+\\s*"),
@@ -89,10 +90,40 @@ record QuorateProperties(
     }
 
     /**
-     * Fails if a file or an argument has an unknown property. Spring Boot's own check would also
-     * reject a known one whose value is empty.
+     * Fails if a property has an unset variable, or if a file or an argument has an unknown
+     * property. Spring Boot's own check would also reject a known one whose value is empty.
      */
-    static void rejectUnknown(Environment environment) {
+    static void check(Environment environment) {
+        for (String name : List.of("username", "password", "namespace", "owner")) {
+            for (ConfigurationPropertySource source :
+                    ConfigurationPropertySources.get(environment)) {
+                ConfigurationProperty property =
+                        source.getConfigurationProperty(
+                                ConfigurationPropertyName.of("quorate." + name));
+                if (property == null) continue;
+                resolve(property, environment);
+                break;
+            }
+        }
+        rejectUnknown(environment);
+    }
+
+    /**
+     * Returns a property's text. Spring Boot would keep an unset variable as text, even as a
+     * secret.
+     */
+    static String resolve(ConfigurationProperty property, Environment environment) {
+        try {
+            return environment.resolveRequiredPlaceholders(property.getValue().toString());
+        } catch (IllegalArgumentException e) {
+            // The cause quotes the value, which may be a secret.
+            throw new IllegalStateException(
+                    property.getName()
+                            + " has a ${...} placeholder without a value; set that variable, or escape a literal ${ with a backslash");
+        }
+    }
+
+    private static void rejectUnknown(Environment environment) {
         var prefix = ConfigurationPropertyName.of("quorate");
         List<String> known =
                 Stream.of(QuorateProperties.class.getRecordComponents())

@@ -77,6 +77,8 @@ class PropertiesTest {
         "endpoints=a:1 member.name=a, remove one of the two groups",
         "ssl-bundle=b member.name=a, remove one of the two groups",
         "endpoint=a:1, quorate.endpoint is not a property",
+        "member.membership-secret=${UNSET_SECRET_WITH_A_NAME_OF_32_BYTES}, membership-secret has a ${...} placeholder",
+        "endpoints=a:1 namespace=${UNSET}, quorate.namespace has a ${...} placeholder",
         "endpoints=a:1 owner.name=a, quorate.owner.name is not a property",
         "member.name=a, set data-dir",
         "member.data-dri=a, did you mean --data-dir",

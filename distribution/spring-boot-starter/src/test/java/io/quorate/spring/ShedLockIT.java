@@ -34,6 +34,7 @@ import org.springframework.scheduling.annotation.Scheduled;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -113,17 +114,20 @@ class ShedLockIT {
     }
 
     @Test
-    void minimumCountsFromAnAcquisitionThatWasDelayed() {
-        var delayed =
-                new LockConfiguration(
-                        ClockProvider.now().minus(Duration.ofMinutes(30)),
-                        "job",
-                        HOUR,
-                        Duration.ofMinutes(10));
+    void requestThatIsDelayedBeyondItsMinimumIsSkipped() {
+        Instant requested = ClockProvider.now().minus(Duration.ofMinutes(30));
 
-        provider.lock(delayed).orElseThrow().unlock();
+        assertThrows(
+                LockException.class,
+                () ->
+                        provider.lock(
+                                new LockConfiguration(
+                                        requested, "job", HOUR, Duration.ofMinutes(10))));
 
-        assertEquals(Optional.empty(), lock());
+        provider.lock(new LockConfiguration(requested, "job", HOUR, Duration.ofMinutes(31)))
+                .orElseThrow()
+                .unlock();
+        assertEquals(1800, grantedSeconds(), 60);
     }
 
     @Test
@@ -156,8 +160,10 @@ class ShedLockIT {
 
     @Test
     void lockEndsAfterItsMaximumOrItsMinimum() {
-        Wait.value(() -> lock("job", Duration.ofSeconds(1), Duration.ZERO), () -> "");
-        Wait.value(() -> lock("job", HOUR, Duration.ofSeconds(1)), () -> "").unlock();
+        Duration second = Duration.ofSeconds(1);
+        Wait.retry(LockException.class, () -> lock("job", second, Duration.ZERO)).orElseThrow();
+        Wait.retry(LockException.class, () -> Wait.value(() -> lock("job", HOUR, second), () -> ""))
+                .unlock();
         Wait.value(this::lock, () -> "");
     }
 
