@@ -34,6 +34,8 @@ final class ClockIT {
                     // the revision after a restore.
                     "io/quorate/engine/node/runtime/NodeRuntime",
                     "io/quorate/engine/service/v3/V3Services",
+                    // Tells an operator when a lock was requested. No decision depends on it.
+                    "io/quorate/api/client/OwnerLabel",
                     // Log timestamps.
                     "io/quorate/etcd/logging/Log",
                     "io/quorate/gateway/GatewayLog",
