@@ -169,7 +169,12 @@ final class SecurityIT {
         addAdmin(member, "recreated", rootToken);
 
         for (Rpc<?, ?> watch : watches) {
-            assertContains(OLD_AUTH_REVISION_ERROR, watch.send(), "open stream");
+            // The member ends the stream by itself, and may refuse this request first.
+            String refusal = watch.send();
+            assertTrue(
+                    refusal.contains(OLD_AUTH_REVISION_ERROR)
+                            || refusal.contains("the user or its permissions have changed"),
+                    refusal);
         }
         for (String token : List.of(changedUserToken, recreatedUserToken)) {
             for (ManagedChannel channel : channels) {
