@@ -34,6 +34,7 @@ final class StreamReader implements Runnable {
     private final Consumer<Boolean> onOpenChanged;
     private int consecutiveFailures;
     private String lastError = "";
+    private boolean hasSeenTlsError;
 
     /**
      * Creates a reader.
@@ -98,6 +99,7 @@ final class StreamReader implements Runnable {
         if (response.status() != HTTP_OK) return;
         consecutiveFailures = 0;
         lastError = "";
+        hasSeenTlsError = false;
         onOpenChanged.accept(true);
         try (var reservation = context.receiveLimit().newReservation(connection)) {
             StreamType.Decoder decoder =
@@ -121,6 +123,11 @@ final class StreamReader implements Runnable {
         }
         String error = Objects.requireNonNullElse(e.getMessage(), "end of stream");
         boolean peerIsDown = isConnectionLoss(e);
+        // A listener that closes during a handshake can cause one TLS error.
+        if (!peerIsDown && e instanceof SSLException && !hasSeenTlsError) {
+            hasSeenTlsError = true;
+            return;
+        }
         if (peerIsDown ? lastError.isEmpty() : !error.equals(lastError)) {
             LOG.log(
                     peerIsDown ? INFO : WARNING,
