@@ -60,7 +60,8 @@ final class MemberFlags {
     }
 
     /**
-     * Returns the flags by name. An empty value hides those of later sources, and is then omitted.
+     * Returns the flags by name. An empty value hides those of later sources, and is then omitted
+     * unless its default is unsafe.
      *
      * @param knownFlags the server's spellings. The server reports any other name
      */

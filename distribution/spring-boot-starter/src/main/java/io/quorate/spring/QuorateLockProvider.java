@@ -35,15 +35,15 @@ import java.util.concurrent.TimeUnit;
  * ShedLock's locks on a {@link Client}. Thread-safe.
  *
  * <p>A lock is a key under {@code shedlock/NAME/}, which {@link Client#locks} can list and break.
- * It has its own lease for {@code lockAtMostFor}, which is never renewed. Neither an outage nor a
- * wrong clock can therefore end it early. A lease ends late, so a holder that still runs also
- * revokes it on time.
+ * It has its own lease for {@code lockAtMostFor}, which is never renewed. Neither an outage nor
+ * clock skew between hosts can therefore end it early. A lease can expire late, so a running holder
+ * also revokes it on time.
  */
 public final class QuorateLockProvider implements ExtensibleLockProvider {
     private static final System.Logger LOG = System.getLogger("io.quorate.spring");
 
     /** Lets a very short {@code lockAtLeastFor} take its lock. */
-    private static final Duration MIN_PATIENCE = Duration.ofSeconds(1);
+    private static final Duration MIN_ACQUIRE_TIMEOUT = Duration.ofSeconds(1);
 
     private final Client client;
 
@@ -63,8 +63,8 @@ public final class QuorateLockProvider implements ExtensibleLockProvider {
     /**
      * Takes a lock if it is free. It does not wait for another holder.
      *
-     * @throws LockException if the cluster refuses the lock, or does not respond in time. So does
-     *     the extension of a lock
+     * @throws LockException if the cluster refuses the lock, does not respond in time, or grants it
+     *     only after {@code lockAtLeastFor} has passed. An extension fails in the first two cases
      */
     @Override
     public Optional<SimpleLock> lock(LockConfiguration configuration) {
@@ -92,14 +92,16 @@ public final class QuorateLockProvider implements ExtensibleLockProvider {
         }
     }
 
-    /** Once the minimum has passed, a free lock no longer shows that nobody has run the task. */
+    /**
+     * After {@code lockAtLeastFor}, another instance may have run the task and released the lock.
+     */
     private static boolean isTooLate(LockConfiguration configuration) {
         Duration minimum = configuration.getLockAtLeastFor();
         Duration delay = minimum.minus(timeUntil(configuration.getLockAtLeastUntil()));
         return timeUntil(configuration.getLockAtMostUntil()).isNegative()
                 || (minimum.isPositive()
                         && delay.compareTo(minimum) > 0
-                        && delay.compareTo(MIN_PATIENCE) > 0);
+                        && delay.compareTo(MIN_ACQUIRE_TIMEOUT) > 0);
     }
 
     private static Duration timeUntil(Instant time) {

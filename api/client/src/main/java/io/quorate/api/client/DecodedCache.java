@@ -135,7 +135,7 @@ public final class DecodedCache<T> implements AutoCloseable {
         this.raw = raw;
         this.decoder = decoder;
         this.rpc = rpc;
-        // Decodes ahead of the readers, and reports a bad value that nobody reads.
+        // Decodes eagerly, so that a bad value is logged even if it is never read.
         raw.addListener(
                 step -> decodeIfPresent(step.current()),
                 entry -> entry.ifPresent(this::logFailure));

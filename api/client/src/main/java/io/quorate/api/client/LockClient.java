@@ -73,7 +73,8 @@ public final class LockClient {
      * <p>The next waiter gets the lock at once, and the old holder {@linkplain FencedLock#isHeld
      * notices} the loss later. Only fencing keeps their writes apart.
      *
-     * @return false if that holder had already released or lost the lock
+     * @return false if that holder had already released or lost the lock, or ShedLock had extended
+     *     it
      * @throws OutcomeUnknownException if the lock may have been broken. It is safe to call this
      *     again
      */

@@ -3,7 +3,7 @@ package io.quorate.api.client;
 import java.time.Duration;
 
 /**
- * The figures of one client's {@link FencedLock}s and sessions. The totals count from the creation
+ * Statistics of one client's {@link FencedLock}s and sessions. The totals count from the creation
  * of the client.
  *
  * @param held the locks and leaderships that are held now

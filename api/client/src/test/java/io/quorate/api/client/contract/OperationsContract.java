@@ -97,9 +97,9 @@ public abstract class OperationsContract extends ContractBase {
         }
         assertThrows(LockLostException.class, second::close);
         assertTrue(bystander.isHeld());
-        LockStatistics figures = client.lockStatistics();
-        assertEquals(new LockStatistics(1, 0, 3, figures.waitTime(), 1, 0), figures);
-        assertTrue(figures.waitTime().isPositive());
+        LockStatistics statistics = client.lockStatistics();
+        assertEquals(new LockStatistics(1, 0, 3, statistics.waitTime(), 1, 0), statistics);
+        assertTrue(statistics.waitTime().isPositive());
     }
 
     @Test
