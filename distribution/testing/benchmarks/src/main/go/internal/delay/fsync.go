@@ -25,7 +25,8 @@ type response struct {
 }
 
 // AddToSyncs delays each fsync and fdatasync of the processes that the calling thread starts from now on. Other system
-// calls run at full speed, which is not so under strace (findings/strace-seccomp-threads.sh).
+// calls run at full speed, which is not so under strace 6.1 or 7.2: even with --seccomp-bpf, it stops each thread
+// but the main one at every system call, until that thread has made a traced call.
 func (d *Delay) AddToSyncs() {
 	const jumpIfEqual = unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K
 	filter := []unix.SockFilter{

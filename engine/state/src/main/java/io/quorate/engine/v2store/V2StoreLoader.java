@@ -61,7 +61,7 @@ public final class V2StoreLoader {
         setIndex(node.modifiedIndex());
     }
 
-    /** Earlier releases stored a history of any size, so its oldest events may be discarded. */
+    /** A stored history can exceed the size limit, so its oldest events may be discarded. */
     private void add(EventRecord record, int length) {
         storedLengths[V2History.slot(record.event().index())] = length;
         events.put(record.event().index(), record);

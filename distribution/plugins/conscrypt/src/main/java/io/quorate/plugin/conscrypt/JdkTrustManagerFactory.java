@@ -19,8 +19,8 @@ import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
  * Gives libraries the JDK's trust manager, so that the plugin does not change which servers they
- * trust. Unadapted, it rejects every TLS 1.3 server of a Conscrypt client
- * (findings/conscrypt-tls13-fails-with-jdk-trust-manager.sh).
+ * trust. Unadapted, it rejects every TLS 1.3 server of a Conscrypt client, because Conscrypt 2.9.0
+ * names the key exchange {@code GENERIC}, which the JDK does not know.
  */
 public final class JdkTrustManagerFactory extends TrustManagerFactorySpi {
     private final TrustManagerFactory factory;

@@ -16,8 +16,8 @@ import java.util.regex.Pattern;
  *
  * <p>Its 16 letters are replaced with {@code ####} and the {@linkplain LogPoint#digest digest} of
  * the original entry in base64. The entry thus keeps its length, its effect on the state and its
- * link to the next object, also in a history to which some members upload format 1. Deriving the
- * token from the digest means searching its 91 random bits.
+ * link to the next object, also in a history that mixes formats 1 and 2. Deriving the token from
+ * the digest means searching its 91 random bits.
  */
 public final class TokenRedaction {
     private static final int SECRET_BYTES = 16;

@@ -13,8 +13,7 @@ import java.util.regex.Pattern;
  * The record of one configuration, as it was last read or written. Its value is the format version,
  * the state, the writer, a nonce, and the term and index of a committed entry, in hexadecimal, such
  * as {@code 2 held 8e9e05c52164694d 3fa1 7 1c2}. The nonce keeps values, and versions that are
- * derived from them, from recurring. Format 1 has no entry, and is only read: 0.1.0-rc.2 wrote it
- * while its peer had no witness.
+ * derived from them, from recurring. Format 1 has no entry. It is read, but never written.
  *
  * @param writerId the member that wrote it, or 0 if it is absent
  * @param position an entry that a member must have to claim the record, or {@link #NO_POSITION}

@@ -24,7 +24,7 @@ final class PeerMessageTest {
 
     record Sample(PeerMessage message, String hex) {}
 
-    /** The codec of 0.1.0-rc.2 has produced these bytes. Rolling upgrades depend on them. */
+    /** The wire format of each message. Rolling upgrades depend on these bytes. */
     static List<Sample> samples() {
         return List.of(
                 new Sample(

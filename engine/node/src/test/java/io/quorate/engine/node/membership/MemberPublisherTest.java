@@ -29,7 +29,7 @@ final class MemberPublisherTest {
                     },
                     () -> false);
 
-    /** Regression test: retrying immediately after TOO_MANY_REQUESTS starved the apply loop. */
+    /** An immediate retry after TOO_MANY_REQUESTS would starve the apply loop. */
     @Test
     void rejectedProposalIsRetriedAtNextTick() {
         publisher.versionKnown().complete(null);

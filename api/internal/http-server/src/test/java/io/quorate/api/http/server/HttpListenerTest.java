@@ -51,10 +51,7 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 
 final class HttpListenerTest {
-    /**
-     * Regression test: with Nagle's algorithm, about one response in a few hundred was delayed by
-     * 40 ms.
-     */
+    /** Nagle's algorithm would delay an occasional response by 40 ms. */
     @Test
     void tcpNoDelayIsEnabled() {
         var config = HttpListener.webServerBuilder(HttpRouting.builder()).buildPrototype();

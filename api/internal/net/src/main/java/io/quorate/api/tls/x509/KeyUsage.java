@@ -5,8 +5,8 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 
 /**
- * Explains a rule of Bouncy Castle's TLS provider, which reports a violation only as {@code
- * internal_error(80)} (findings/bctls-reports-key-usage-as-internal-error.sh).
+ * Explains a rule of Bouncy Castle's FIPS TLS provider 2.1.25, which rejects a certificate whose
+ * key usage lacks {@code digitalSignature}, and reports only {@code internal_error(80)}.
  */
 public final class KeyUsage {
     private KeyUsage() {}
