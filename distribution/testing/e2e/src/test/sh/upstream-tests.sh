@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs etcd's own test suites against an installation of Quorate, and compares the outcomes with
-# docs/reference/upstream-tests.md. Needs root, Go, and the programs that real-etcd.sh builds.
+# upstream-tests.md in this directory. Needs root, Go, and the programs that real-etcd.sh builds.
 #
 #   upstream-tests.sh INSTALLATION RESULTS [REGEX]
 #
@@ -15,7 +15,7 @@ set -euo pipefail
 
 version=3.7.3
 here=$(cd "$(dirname "$0")" && pwd)
-page=$here/../../../../../../docs/reference/upstream-tests.md
+page=$here/upstream-tests.md
 build=$HOME/.cache/quorate/etcd-tests-$version
 client_suites=(clientv3 clientv3/{concurrency,connectivity,examples,experimental/recipes,lease,naming,watch})
 
@@ -217,4 +217,4 @@ while read -r test; do [ -f "$results/$test.outcome" ] || echo "$test"; done <"$
   xargs -r -n 1 -P "${JOBS:-2}" bash -c 'run_test "$0" 1'
 # One at a time, because most unexpected outcomes are timeouts.
 while read -r test; do repeat_if_unexpected "$test"; done <"$results/selected"
-compare || fail "the outcomes differ from docs/reference/upstream-tests.md; the logs are in $results"
+compare || fail "the outcomes differ from $page; the logs are in $results"

@@ -28,7 +28,7 @@ import java.util.Optional;
 import java.util.concurrent.Semaphore;
 
 /**
- * Produces the benchmark results in the README. Two members in one process alternate between {@code
+ * Compares the speed of two transports. Two members in one process alternate between {@code
  * hazelcast} and {@code tcp}. They exchange 300-byte messages and short replies, like an entry and
  * its acknowledgement, and then a snapshot.
  */

@@ -15,7 +15,7 @@ import java.util.List;
  * @clients 3.4 3.7          the etcdctl versions to run it with; "quorate" for only ours
  * @needs leases             leases 1234 and 5678 exist at the start
  * @needs fresh              the servers are newly started
- * # covers: CT-20 CT-21     the requirements covered; see docs/reference/compatibility.md
+ * # covers: CT-20 CT-21     the requirements covered; see .build/features.tsv
  * # a comment
  * $ put a 'one two'         a command; {rev} and {rev-3} refer to the current revision
  * $ txn
