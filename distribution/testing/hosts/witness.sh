@@ -1,6 +1,6 @@
 # Follows docs/operations/two-hosts.md on hosts 1 and 2, with a continuous backup. Host 3 is the file server.
 witness_setup=(operations/two-hosts.md 'Set up two hosts')
-backup_setup=(operations/backup-and-restore.md 'Enable the backup')
+backup_setup=(operations/backup.md 'Enable the backup')
 
 metric() { "$machines" net curl -fsS --max-time 30 "http://10.0.0.$1:2381/metrics" | awk -v name="$2" '$1 == name { print $2 + 0 }'; }
 

@@ -4,7 +4,7 @@ import io.quorate.spi.authentication.AuthenticationProvider;
 import io.quorate.spi.authentication.Authenticator;
 import io.quorate.spi.plugin.Settings;
 
-/** The {@code ldap} plugin. Its settings are listed in docs/operations/ldap.md. */
+/** The {@code ldap} plugin. Its settings are in docs/operations/external-authentication.md. */
 public final class LdapAuthenticationProvider implements AuthenticationProvider {
     @Override
     public String name() {

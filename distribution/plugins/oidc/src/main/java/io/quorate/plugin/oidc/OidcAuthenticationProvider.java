@@ -4,7 +4,7 @@ import io.quorate.spi.authentication.AuthenticationProvider;
 import io.quorate.spi.authentication.Authenticator;
 import io.quorate.spi.plugin.Settings;
 
-/** The {@code oidc} plugin. Its settings are listed in docs/operations/oidc.md. */
+/** The {@code oidc} plugin. Its settings are in docs/operations/external-authentication.md. */
 public final class OidcAuthenticationProvider implements AuthenticationProvider {
     @Override
     public String name() {

@@ -37,15 +37,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
 /**
- * Runs every command of {@code docs/operations/backup-and-restore.md} and {@code
- * docs/operations/disaster-recovery.md} on three machines with mutual TLS, authentication and a
- * shared backup directory. The procedures follow each other on one cluster, to save time.
+ * Runs every command of {@code docs/operations/backup.md} and {@code docs/operations/restore.md} on
+ * three machines with mutual TLS, authentication and a shared backup directory. The procedures
+ * follow each other on one cluster, to save time.
  */
 @Timeout(900)
 @Tag("nightly")
 final class BackupRunbookIT {
-    private static final String BACKUP = "backup-and-restore.md";
-    private static final String RECOVERY = "disaster-recovery.md";
+    private static final String BACKUP = "backup.md";
+    private static final String RECOVERY = "restore.md";
     private static final String PREFIX = "/orders/";
     private static final int ORDERS = 25;
 
@@ -148,7 +148,7 @@ final class BackupRunbookIT {
 
         // The time is in the past by now, because the backup has later writes.
         awaitBackedUp();
-        assertContains("Restored revision ", follow(first, BACKUP, "Export a snapshot file"));
+        assertContains("Restored revision ", follow(first, RECOVERY, "Export a snapshot file"));
         first.run("'" + Binaries.etcdutl37() + "' snapshot status export.db");
         return revision - 1;
     }
@@ -211,9 +211,9 @@ final class BackupRunbookIT {
     private void restoreFromSnapshotFile(RangeResponse expected) {
         follow(first, BACKUP, "Save a snapshot");
         first.run("systemctl stop etcd");
-        follow(first, BACKUP, "Restore from a data directory");
+        follow(first, RECOVERY, "Restore from a data directory");
         follow(first.withEnv("CLUSTER", entry(first)), RECOVERY, "Stop the members");
-        follow(first, BACKUP, "Restore a cluster");
+        follow(first, RECOVERY, "Restore a snapshot file");
         startAndVerify(List.of(first));
         assertEquals(expected.getKvsList(), read().getKvsList());
     }

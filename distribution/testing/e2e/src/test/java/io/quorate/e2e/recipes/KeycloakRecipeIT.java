@@ -10,7 +10,10 @@ import org.junit.jupiter.api.Test;
 import java.io.IOException;
 import java.util.List;
 
-/** Follows the recipe of {@code docs/operations/oidc.md}, and checks its caveats. */
+/**
+ * Follows the Keycloak recipe of {@code docs/operations/external-authentication.md}, and checks its
+ * caveats.
+ */
 @Tag("nightly")
 final class KeycloakRecipeIT {
     private static final String NO_ROLE = "no group of the user is mapped to a role";
@@ -40,11 +43,11 @@ final class KeycloakRecipeIT {
     void tokensNeedBothMappers() throws IOException {
         try (var host = new Sandbox("login.example.com", "keycloak-26.7.3")) {
             startKeycloak(host);
-            List<String> commands = new Runbook("oidc.md").blocks("Keycloak");
+            List<String> commands = new Runbook("external-authentication.md").blocks("Keycloak");
             host.run(commands.getFirst());
             host.startMember(
                     "distribution/plugins/oidc/target/plugin/oidc",
-                    new Runbook("oidc.md", "yaml").blocks("Keycloak").getFirst()
+                    new Runbook("external-authentication.md", "yaml").blocks("Keycloak").getFirst()
                             + "    ca-file: cert.pem\n    timeout: 50s\n"
                             + "authentication-timeout: 60000000000\n");
             host.enableAuth();

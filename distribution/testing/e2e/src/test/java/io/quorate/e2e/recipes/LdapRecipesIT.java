@@ -7,7 +7,10 @@ import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
 
-/** Follows the recipes of {@code docs/operations/ldap.md}, and checks their caveats. */
+/**
+ * Follows the LDAP recipes of {@code docs/operations/external-authentication.md}, and checks their
+ * caveats.
+ */
 @Tag("nightly")
 final class LdapRecipesIT {
     private static final String NO_ROLE = "no group of the user is mapped to a role";
@@ -109,11 +112,11 @@ final class LdapRecipesIT {
     /** Creates the search account, and starts a member with timeouts for a busy machine. */
     private static void follow(Sandbox host, String heading) {
         host.setEnv("PASSWORD", "Search-secret-1");
-        host.run(new Runbook("ldap.md").blocks(heading).getFirst());
+        host.run(new Runbook("external-authentication.md").blocks(heading).getFirst());
         host.run("echo $PASSWORD >/etc/etcd/ldap-password");
         host.startMember(
                 "distribution/plugins/ldap/target/plugin/ldap",
-                new Runbook("ldap.md", "yaml").blocks(heading).getFirst()
+                new Runbook("external-authentication.md", "yaml").blocks(heading).getFirst()
                         + "    timeout: 50s\nauthentication-timeout: 60000000000\n");
         host.enableAuth();
     }

@@ -108,7 +108,7 @@ public final class CryptoPlugins {
         if (TlsProvider.usesToken()) uses.add("signatures in a PKCS #11 token");
         LOG.log(
                 WARNING,
-                "some cryptography is outside the providers of the plugin; see docs/operations/fips.md",
+                "some cryptography is outside the providers of the plugin; see docs/operations/cryptography.md#fips-mode",
                 LogFields.of("uses", uses));
     }
 }
