@@ -1,4 +1,4 @@
-# Follows "Tarball" and "Copy the commands" in docs/getting-started/install.md on hardened hosts.
+# Follows docs/getting-started/install.md and docs/operations/installation-scripts.md on hardened hosts.
 
 install_encrypted_member() {
   create "$1" trixie
@@ -92,7 +92,7 @@ scenario_commands() {
   local scheme=http commands start='systemd-run --collect --unit=etcd -p Type=notify -p User=etcd -p PrivateTmp=yes etcd --data-dir=/var/lib/etcd'
   create 1 trixie
   harden 1
-  commands=$(block $install_guide 'Copy the commands' 1)
+  commands=$(block operations/installation-scripts.md 'Copy the commands' 1)
   on 1 "cd; ln -s /share/release/etcd-v* .; ${commands%etcd --version}"
   on 1 'useradd --system --home-dir /nonexistent etcd; install -d -m 700 -o etcd /var/lib/etcd'
 

@@ -52,7 +52,7 @@ class ReleaseIT {
 
     @Test
     void everyFileIsSignedAndVerifiesAsTheGuideSays() throws IOException {
-        String guide = release.guide("getting-started/install.md");
+        String guide = release.guide("operations/releases.md");
         Matcher commands =
                 VendorGuideIT.SHELL_BLOCK.matcher(guide.substring(guide.indexOf("## Verify")));
         assertTrue(commands.find());
