@@ -27,6 +27,10 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
+      <artifactId>quorate-api-dns</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
       <artifactId>quorate-api-net</artifactId>
     </dependency>
     <dependency>
@@ -49,7 +53,7 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-common</artifactId>
+      <artifactId>quorate-api-dns</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

@@ -43,7 +43,7 @@
       <artifactId>kotlin-stdlib</artifactId>
       <scope>provided</scope>
     </dependency>
-    <!-- For src/build/Repackage.java. -->
+    <!-- For .build/Repackage.java. -->
     <dependency>
       <groupId>org.ow2.asm</groupId>
       <artifactId>asm-commons</artifactId>
@@ -86,7 +86,8 @@
               <arguments>
                 <argument>--class-path</argument>
                 <argument>${org.ow2.asm:asm:jar}${path.separator}${org.ow2.asm:asm-commons:jar}</argument>
-                <argument>${project.basedir}/src/build/Repackage.java</argument>
+                <argument>${maven.multiModuleProjectDirectory}/.build/Repackage.java</argument>
+                <argument>${project.basedir}/src/build/repackage.properties</argument>
                 <argument>${project.build.outputDirectory}</argument>
                 <argument>${org.jetbrains.xodus:xodus-environment:jar}</argument>
                 <argument>${org.jetbrains.xodus:xodus-openAPI:jar}</argument>

@@ -27,6 +27,10 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
+      <artifactId>quorate-api-dns</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
       <artifactId>quorate-api-http-server</artifactId>
     </dependency>
     <dependency>
@@ -39,7 +43,7 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-common</artifactId>
+      <artifactId>quorate-api-dns</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

@@ -23,11 +23,15 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
+      <artifactId>quorate-api-dns</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
       <artifactId>quorate-api-net</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-common</artifactId>
+      <artifactId>quorate-api-dns</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

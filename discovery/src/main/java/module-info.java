@@ -9,6 +9,7 @@ module io.quorate.discovery {
     requires static transitive org.jspecify;
     requires io.quorate.spi.discovery;
     requires io.quorate.api.common;
+    requires io.quorate.api.dns;
     requires io.quorate.api.client;
     requires io.quorate.api.net;
     // For HttpClient.

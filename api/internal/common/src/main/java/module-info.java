@@ -1,19 +1,17 @@
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Utilities shared by all modules: URLs, Go-compatible value formats, JSON, metrics, DNS lookups,
- * memory accounting and durable file operations.
+ * Utilities shared by all modules: URLs, Go-compatible value formats, JSON, metrics, memory
+ * accounting and durable file operations.
  */
 @NullMarked
 module io.quorate.api.common {
     requires static transitive org.jspecify;
     requires tools.jackson.core;
-    requires java.naming;
 
     exports io.quorate.api.common;
     exports io.quorate.api.common.memory;
     exports io.quorate.api.metrics;
-    exports io.quorate.api.dns;
     exports io.quorate.api.optional;
 
     uses io.quorate.api.optional.CertificateGenerator;

@@ -6,6 +6,7 @@ module io.quorate.etcdctl {
     requires static transitive org.jspecify;
     requires io.quorate.api.client;
     requires io.quorate.api.common;
+    requires io.quorate.api.dns;
     requires io.quorate.api.net;
     requires io.quorate.api.json;
     requires io.quorate.cli;

@@ -11,6 +11,7 @@ module io.quorate.proxy {
     requires transitive io.quorate.api.http.server;
     requires transitive io.quorate.cli;
     requires io.quorate.api.common;
+    requires io.quorate.api.dns;
     requires io.quorate.api.net;
     // For HttpClient.
     requires org.apache.httpcomponents.core5.httpcore5;

@@ -5,6 +5,7 @@ import org.jspecify.annotations.NullMarked;
 module io.quorate.gateway {
     requires static transitive org.jspecify;
     requires io.quorate.api.common;
+    requires io.quorate.api.dns;
     requires io.quorate.api.net;
     requires io.quorate.cli;
     requires jdk.net;

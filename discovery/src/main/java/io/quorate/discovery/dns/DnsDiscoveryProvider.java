@@ -52,12 +52,9 @@ public final class DnsDiscoveryProvider implements DiscoveryProvider {
         String domain = settings.getString("srv", "");
         String clusterName = settings.getString("srv-name", "");
         String nameServer = settings.getString("name-server", "");
-        // "patience" is the former name of "retry-timeout".
-        Duration fallback =
-                settings.getDuration(
-                        "patience", DEFAULT_RETRY_TIMEOUT, Duration.ZERO, Duration.ofHours(1));
         Duration retryTimeout =
-                settings.getDuration("retry-timeout", fallback, Duration.ZERO, Duration.ofHours(1));
+                settings.getDuration(
+                        "retry-timeout", DEFAULT_RETRY_TIMEOUT, Duration.ZERO, Duration.ofHours(1));
         settings.rejectUnknown();
         if (domain.isEmpty()) {
             throw new DiscoveryException("no domain is configured; set --discovery-srv");
@@ -68,9 +65,16 @@ public final class DnsDiscoveryProvider implements DiscoveryProvider {
                             + String.join(",", env.peerUrls())
                             + "; set --initial-advertise-peer-urls to a single URL");
         }
-        DnsResolver resolver =
-                nameServer.isEmpty() ? DnsResolver.SYSTEM : DnsResolver.forServer(nameServer);
-        SrvClusterLookup lookup = new SrvClusterLookup(resolver, domain, clusterName);
+        SrvClusterLookup lookup = new SrvClusterLookup(resolver(nameServer), domain, clusterName);
         return new DnsRetryLoop(clock, retryTimeout).retry(() -> lookup.resolve(env));
+    }
+
+    private static DnsResolver resolver(String nameServer) {
+        try {
+            return nameServer.isEmpty() ? DnsResolver.SYSTEM : DnsResolver.forServer(nameServer);
+        } catch (IllegalArgumentException e) {
+            throw new DiscoveryException(
+                    "invalid name-server \"" + nameServer + "\": " + e.getMessage(), e);
+        }
     }
 }

@@ -53,7 +53,9 @@ final class SrvClusterLookup {
      */
     InitialCluster resolve(DiscoveryEnv env) throws DnsException {
         SortedMap<String, SrvRecord> recordsByUrl = new TreeMap<>();
-        for (SrvRecord target : lookupTargets()) recordsByUrl.put(url(target), target);
+        for (SrvRecord target : resolver.lookupAllServices(SERVICE, clusterName, domain)) {
+            recordsByUrl.put(url(target), target);
+        }
         SortedMap<String, List<String>> members = new TreeMap<>();
         String localUrl = findLocalUrl(env, recordsByUrl);
         String localName = "";
@@ -64,24 +66,6 @@ final class SrvClusterLookup {
             LOG.log(INFO, "got bootstrap from DNS for etcd-server", Map.of("node", url));
         }
         return new InitialCluster(members, env.token(), localName);
-    }
-
-    /** Returns the TLS and the plaintext records. One of the two sets may be absent. */
-    private List<SrvRecord> lookupTargets() throws DnsException {
-        List<SrvRecord> targets = new ArrayList<>();
-        List<DnsException> notFoundErrors = new ArrayList<>();
-        for (boolean secure : new boolean[] {true, false}) {
-            try {
-                targets.addAll(resolver.lookupServices(secure, SERVICE, clusterName, domain));
-            } catch (DnsException e) {
-                if (e.isTemporary()) throw e;
-                notFoundErrors.add(e);
-            }
-        }
-        if (notFoundErrors.size() == 2) {
-            throw DnsException.combine(notFoundErrors.getFirst(), notFoundErrors.getLast());
-        }
-        return targets;
     }
 
     private static String url(SrvRecord target) {

@@ -43,7 +43,7 @@ import javax.net.ssl.SSLSocket;
 /** Tests the flag handling of {@code etcd grpc-proxy start}. */
 @Timeout(120)
 final class ProxyCommandTest {
-    private static final String DNS_SERVER_PROPERTY = "java.naming.provider.url";
+    private static final String DNS_SERVER_PROPERTY = "dns.server";
 
     /** A certificate with CN=alice that is valid for 100 years. */
     private static final String CERTIFICATE_WITH_COMMON_NAME =
@@ -161,7 +161,7 @@ final class ProxyCommandTest {
         var records =
                 Map.of(srvName, List.of(new FakeNameServer.Service(0, 0, 2379, "m1.example.test")));
         try (FakeNameServer server = new FakeNameServer(records)) {
-            System.setProperty(DNS_SERVER_PROPERTY, "dns://127.0.0.1:" + server.port());
+            System.setProperty(DNS_SERVER_PROPERTY, "127.0.0.1:" + server.port());
             assertEquals(
                     "example.test has no secure SRV records; use --insecure-discovery to accept"
                             + " insecure ones, or set --endpoints",

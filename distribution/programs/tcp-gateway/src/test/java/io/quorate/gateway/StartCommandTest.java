@@ -24,7 +24,7 @@ import java.util.Map;
 /** Tests command lines for which the gateway exits immediately. */
 @Timeout(60)
 class StartCommandTest {
-    private static final String DNS_SERVER_PROPERTY = "java.naming.provider.url";
+    private static final String DNS_SERVER_PROPERTY = "dns.server";
 
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
     private final ByteArrayOutputStream err = new ByteArrayOutputStream();
@@ -76,7 +76,7 @@ class StartCommandTest {
     void insecureSrvRecordsRequireInsecureDiscovery() throws IOException {
         try (FakeNameServer dns = new FakeNameServer(Map.of())) {
             dns.serve("_etcd-client._tcp.example.com", new Service(0, 0, 7, "localhost"));
-            System.setProperty(DNS_SERVER_PROPERTY, dns.url());
+            System.setProperty(DNS_SERVER_PROPERTY, "127.0.0.1:" + dns.port());
             String commandLine =
                     "gateway start --discovery-srv=example.com --listen-addr=127.0.0.1:7";
             assertEquals(1, runCommand(commandLine));

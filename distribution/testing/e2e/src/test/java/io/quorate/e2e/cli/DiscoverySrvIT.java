@@ -102,7 +102,7 @@ final class DiscoverySrvIT {
         List<String> command = new ArrayList<>(List.of(Binaries.quorateEtcdctl().toString()));
         command.addAll(List.of(flags));
         command.addAll(List.of(args));
-        String property = "-Djava.naming.provider.url=dns://127.0.0.1:" + dns.port();
+        String property = "-Ddns.server=127.0.0.1:" + dns.port();
         return Exec.runEtcdctl(command, Map.of("QUORATE_JAVA_OPTS", property), "");
     }
 }

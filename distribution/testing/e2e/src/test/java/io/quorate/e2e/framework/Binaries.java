@@ -198,6 +198,10 @@ public final class Binaries {
         return installed("arm64.root", "debian-13-arm64");
     }
 
+    public static Path dnsmasq() {
+        return installed("dnsmasq", "system/dnsmasq");
+    }
+
     private static Path installed(String property, String pathInCache) {
         String defaultPath = CACHE_DIRECTORY.resolve(pathInCache).toString();
         Path program = Path.of(System.getProperty(property, defaultPath));

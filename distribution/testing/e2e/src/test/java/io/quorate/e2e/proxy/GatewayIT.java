@@ -112,8 +112,7 @@ final class GatewayIT {
             dns.serve(
                     "_etcd-client-ssl._tcp.example.com",
                     new FakeNameServer.Service(0, 0, member.clientPort(), "localhost"));
-            var environment =
-                    Map.of("QUORATE_JAVA_OPTS", "-Djava.naming.provider.url=" + dns.url());
+            var environment = Map.of("QUORATE_JAVA_OPTS", "-Ddns.server=127.0.0.1:" + dns.port());
             String srvFlag = "--discovery-srv=example.com";
             String caFlag = "--trusted-ca-file=" + certificates.ca();
             try (Gateway gateway =

@@ -14,7 +14,7 @@ public final class DnsException extends IOException {
     }
 
     /** Combines the failures of two lookups. The result is temporary if either of them is. */
-    public static DnsException combine(DnsException first, DnsException second) {
+    static DnsException combine(DnsException first, DnsException second) {
         return new DnsException(
                 "dns lookup errors: " + first.getMessage() + " and " + second.getMessage(),
                 first.temporary || second.temporary);

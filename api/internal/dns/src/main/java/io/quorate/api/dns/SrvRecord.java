@@ -19,24 +19,6 @@ public record SrvRecord(boolean secure, int priority, int weight, String host, i
                     .thenComparing(SrvRecord::host)
                     .thenComparing(SrvRecord::port);
 
-    /**
-     * Parses {@code priority weight port host.}.
-     *
-     * @throws DnsException if the record is malformed
-     */
-    static SrvRecord parse(boolean secure, String record) throws DnsException {
-        String[] fields = record.split(" ");
-        if (!record.matches("(\\d{1,5} ){3}\\S.*") || Integer.parseInt(fields[2]) > 65_535) {
-            throw new DnsException("malformed SRV record \"" + record + "\"", true);
-        }
-        return new SrvRecord(
-                secure,
-                Integer.parseInt(fields[0]),
-                Integer.parseInt(fields[1]),
-                fields[3],
-                Integer.parseInt(fields[2]));
-    }
-
     /** Returns the target without its trailing dot, as it appears in URLs and certificates. */
     public String hostName() {
         return host.endsWith(".") ? host.substring(0, host.length() - 1) : host;

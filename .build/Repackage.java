@@ -14,67 +14,66 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HashSet;
+import java.util.List;
+import java.util.Properties;
 import java.util.Set;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 
 /**
- * Relocates and patches the classes of Xodus and its libraries. The module's README gives the
- * reasons. Idempotent.
+ * Relocates and patches the classes of libraries, as a module's {@code
+ * src/build/repackage.properties} specifies. It drops their resources and service files.
+ * Idempotent.
  *
  * <p>The Shade Plugin does not fit, because it runs after the compiler, which needs the relocated
- * classes for this module's descriptor.
+ * classes.
  */
 final class Repackage {
     private static final String PREFIX = "quorate.shaded.";
 
-    private static final Pattern RELOCATED_CLASSES =
-            Pattern.compile("(jetbrains/exodus|kotlin|mu)/");
+    private final Properties rules = new Properties();
 
-    /** System properties, JMX domains, and the class that Kotlin loads by name. */
-    private static final Pattern RELOCATED_STRINGS =
-            Pattern.compile("(exodus|jetbrains\\.exodus|kotlin\\.reflect\\.jvm)\\.");
+    private Repackage(Path rulesFile) throws IOException {
+        try (var reader = Files.newBufferedReader(rulesFile)) {
+            rules.load(reader);
+        }
+    }
 
-    private static final Set<String> KEPT_STRINGS =
-            Set.of(
-                    // The name of a store in existing data directories.
-                    "exodus.gc.up",
-                    // The labels of a switch, which is compiled to their hash codes.
-                    "jetbrains.exodus.io.FileDataReaderWriterProvider",
-                    "jetbrains.exodus.io.MemoryDataReaderWriterProvider",
-                    "jetbrains.exodus.io.WatchingFileDataReaderWriterProvider");
-
-    /** Methods that are made to return a new object, constructed from their arguments. */
-    private static final Set<String> PATCHED_METHODS =
-            Set.of(
-                    "jetbrains/exodus/tree/ExpiredLoggableCollection.getEMPTY",
-                    "jetbrains/exodus/core/execution/ThreadJobProcessorPool.getOrCreateJobProcessor");
-
-    private Repackage() {}
-
-    /** Takes the output directory, and then the jars. */
+    /** Takes the file of rules, the output directory, and then the jars. */
     public static void main(String[] arguments) throws IOException {
-        Path output = Files.createDirectories(Path.of(arguments[0]));
-        Set<Path> expected = new HashSet<>(Set.of(output.resolve("module-info.class")));
-        for (String jar : Arrays.asList(arguments).subList(1, arguments.length)) {
+        List<String> jars = Arrays.asList(arguments).subList(2, arguments.length);
+        new Repackage(Path.of(arguments[0])).copy(jars, Path.of(arguments[1]));
+    }
+
+    private void copy(List<String> jars, Path output) throws IOException {
+        Set<Path> expected = new HashSet<>();
+        for (String jar : jars) {
             try (ZipFile zip = new ZipFile(jar)) {
-                for (ZipEntry entry : zip.stream().filter(Repackage::isClass).toList()) {
+                for (ZipEntry entry : zip.stream().filter(this::isCopied).toList()) {
                     Path file = output.resolve(new Relocator().map(entry.getName()));
                     writeIfChanged(file, transform(zip.getInputStream(entry).readAllBytes()));
                     expected.add(file);
                 }
             }
         }
-        deleteOtherFiles(output, expected);
+        deleteOtherFiles(output.resolve(PREFIX.replace('.', '/')), expected);
     }
 
-    private static boolean isClass(ZipEntry entry) {
-        return entry.getName().endsWith(".class") && !entry.getName().startsWith("META-INF/");
+    /** Returns a rule, which is a list of words. */
+    private List<String> rule(String name) {
+        String words = rules.getProperty(name);
+        return words == null ? List.of() : List.of(words.split("\\s+"));
     }
 
-    private static byte[] transform(byte[] original) {
+    private boolean isCopied(ZipEntry entry) {
+        String name = entry.getName();
+        return name.endsWith(".class")
+                && !name.startsWith("META-INF/")
+                && rule("omitted.classes").stream().noneMatch(name::startsWith);
+    }
+
+    private byte[] transform(byte[] original) {
         var reader = new ClassReader(original);
         var writer = new ClassWriter(ClassWriter.COMPUTE_MAXS);
         var relocator = new ClassRemapper(writer, new Relocator());
@@ -98,14 +97,18 @@ final class Repackage {
         }
     }
 
-    private static final class Relocator extends Remapper {
+    private final class Relocator extends Remapper {
+        private final List<String> classes = rule("relocated.classes");
+        private final List<String> strings = rule("relocated.strings");
+        private final List<String> keptStrings = rule("kept.strings");
+
         Relocator() {
             super(Opcodes.ASM9);
         }
 
         @Override
         public String map(String name) {
-            boolean relocated = RELOCATED_CLASSES.matcher(name).lookingAt();
+            boolean relocated = classes.stream().anyMatch(name::startsWith);
             return relocated ? PREFIX.replace('.', '/') + name : name;
         }
 
@@ -113,12 +116,12 @@ final class Repackage {
         public Object mapValue(Object value) {
             if (!(value instanceof String text)) return super.mapValue(value);
             boolean relocated =
-                    RELOCATED_STRINGS.matcher(text).lookingAt() && !KEPT_STRINGS.contains(text);
+                    strings.stream().anyMatch(text::startsWith) && !keptStrings.contains(text);
             return relocated ? PREFIX + text : text;
         }
     }
 
-    private static final class Patcher extends ClassVisitor {
+    private final class Patcher extends ClassVisitor {
         private final String className;
 
         Patcher(String className, ClassVisitor next) {
@@ -130,7 +133,7 @@ final class Repackage {
         public MethodVisitor visitMethod(
                 int access, String name, String descriptor, String signature, String[] exceptions) {
             MethodVisitor next = super.visitMethod(access, name, descriptor, signature, exceptions);
-            if (!PATCHED_METHODS.contains(className + "." + name)) return next;
+            if (!rule("patched.methods").contains(className + "." + name)) return next;
             var code = new GeneratorAdapter(next, access, name, descriptor);
             code.visitCode();
             code.newInstance(code.getReturnType());

@@ -24,12 +24,15 @@ public final class FakeNameServer implements AutoCloseable {
     private static final int TYPE_SRV = 33;
     private static final int CLASS_IN = 1;
     private static final int RESPONSE_FLAGS = 0x8580;
+    private static final int TRUNCATED = 0x0200;
     private static final int NXDOMAIN = 3;
     private static final int TTL_SECONDS = 60;
 
     private final DatagramSocket socket;
     private final Map<String, List<Service>> services = new ConcurrentHashMap<>();
     private final Map<String, List<String>> addresses = new ConcurrentHashMap<>();
+    private final Map<String, Integer> errors = new ConcurrentHashMap<>();
+    private volatile boolean truncating;
     private volatile boolean rotating;
     private int responseCount;
 
@@ -76,12 +79,24 @@ public final class FakeNameServer implements AutoCloseable {
         return this;
     }
 
+    /** Answers the queries for a name with an error code (RFC 1035, section 4.1.1). */
+    public FakeNameServer fail(String name, int code) {
+        errors.put(name, code);
+        return this;
+    }
+
+    /** Truncates each subsequent response after its first record. */
+    public FakeNameServer truncateResponses() {
+        truncating = true;
+        return this;
+    }
+
     /** Returns the bound port. */
     public int port() {
         return socket.getLocalPort();
     }
 
-    /** Returns the server's URL in JNDI format. */
+    /** Returns the server's URL for the setting {@code name-server}. */
     public String url() {
         return "dns://127.0.0.1:" + port();
     }
@@ -120,7 +135,10 @@ public final class FakeNameServer implements AutoCloseable {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         DataOutputStream out = new DataOutputStream(bytes);
         out.writeShort(id);
-        out.writeShort(RESPONSE_FLAGS | (nameExists ? 0 : NXDOMAIN));
+        boolean truncated = truncating && records.size() > 1;
+        if (truncated) records = records.subList(0, 1);
+        int code = errors.getOrDefault(name, nameExists ? 0 : NXDOMAIN);
+        out.writeShort(RESPONSE_FLAGS | (truncated ? TRUNCATED : 0) | code);
         for (int count : List.of(1, records.size(), 0, 0)) out.writeShort(count);
         writeName(out, name);
         out.writeShort(type);
