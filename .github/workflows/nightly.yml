@@ -21,7 +21,7 @@ jobs:
     runs-on: ubuntu-24.04
     # As in test.yml.
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v6

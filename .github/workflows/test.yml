@@ -32,6 +32,9 @@ jobs:
           distribution: temurin
           java-version: 25
           cache: maven
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
       - run: .build/mvn -B verify
 
   # The README's two commands. No real Mac has run this job yet (docs/reference/versions.md).
@@ -47,6 +50,9 @@ jobs:
           distribution: temurin
           java-version: 25
           cache: maven
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
       - run: distribution/start --version
       - run: .build/mvn -B verify
 
@@ -63,6 +69,9 @@ jobs:
           distribution: temurin
           java-version: 25
           cache: maven
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
       - run: .ci/windows-tests mvn
         shell: bash
 
@@ -72,7 +81,7 @@ jobs:
     # The tests need Debian 12's packages, such as etcd 3.4 and Chromium. Without --privileged, those that mount file
     # systems or create namespaces are skipped. Without --init, killed processes remain as zombies.
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v6

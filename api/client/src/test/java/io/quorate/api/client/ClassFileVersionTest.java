@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 
 /**
  * Checks that Java 21 can load every class of the client and of its dependencies. The other tests
- * load only some of them. Maven Enforcer has a rule for this, but it fails on Maven 3.8.
+ * load only some of them.
  */
 final class ClassFileVersionTest {
     private static final int CLASS_FILE_MAGIC = 0xCAFEBABE;

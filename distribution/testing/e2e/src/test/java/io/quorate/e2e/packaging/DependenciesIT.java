@@ -57,7 +57,7 @@ class DependenciesIT {
                   </configuration>
                 </plugin>
                 <plugin>
-                  <groupId>org.springframework.boot</groupId><artifactId>spring-boot-maven-plugin</artifactId><version>4.2.0</version>
+                  <groupId>org.springframework.boot</groupId><artifactId>spring-boot-maven-plugin</artifactId><version>4.2.1</version>
                   <configuration><classifier>boot</classifier></configuration>
                 </plugin>
               </plugins></build>
@@ -187,7 +187,7 @@ class DependenciesIT {
     @ValueSource(
             strings = {
                 "org.springframework.boot:spring-boot-dependencies:4.0.4 org.springframework.grpc:spring-grpc-dependencies:1.0.2",
-                "org.springframework.boot:spring-boot-dependencies:4.2.0",
+                "org.springframework.boot:spring-boot-dependencies:4.2.1",
                 "io.quarkus:quarkus-bom:3.33.2"
             })
     void versionsOfAFrameworkWork(String boms) throws Exception {

@@ -63,7 +63,7 @@ class ExternalProjectsIT {
             <dependencies>%s</dependencies>
             <build><plugins>
               <plugin><artifactId>maven-compiler-plugin</artifactId><version>3.16.0</version></plugin>
-              <plugin><artifactId>maven-surefire-plugin</artifactId><version>3.6.1</version></plugin>
+              <plugin><artifactId>maven-surefire-plugin</artifactId><version>3.7.0</version></plugin>
               <plugin><artifactId>maven-jar-plugin</artifactId><version>3.5.1</version></plugin>
             </plugins></build>
             """;
