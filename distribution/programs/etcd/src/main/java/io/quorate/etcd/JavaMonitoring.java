@@ -2,7 +2,6 @@ package io.quorate.etcd;
 
 import io.quorate.etcd.logging.Log;
 
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
@@ -10,8 +9,6 @@ import java.util.Map;
 final class JavaMonitoring {
     private static final List<String> OPTIONS =
             List.of("-javaagent", "-agentlib", "-agentpath", "com.sun.management", "FlightRecord");
-
-    private static final Duration RECORDING_TIMEOUT = Duration.ofSeconds(10);
 
     private JavaMonitoring() {}
 
@@ -26,17 +23,6 @@ final class JavaMonitoring {
                     variable,
                     "hint",
                     "set it in QUORATE_JAVA_OPTS");
-        }
-    }
-
-    /** Waits up to 10 seconds for the JDK's shutdown hook to write the running recordings. */
-    static void awaitFlightRecordings() {
-        try {
-            for (Thread thread : Thread.getAllStackTraces().keySet()) {
-                if (thread.getName().equals("JFR Shutdown Hook")) thread.join(RECORDING_TIMEOUT);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
         }
     }
 }

@@ -18,13 +18,14 @@ import io.quorate.api.tls.CipherWarmup;
 import io.quorate.cli.ProxyProvider;
 import io.quorate.cli.flag.UsageException;
 import io.quorate.cli.system.DistributionConfig;
+import io.quorate.cli.system.SignalExit;
 import io.quorate.cli.system.SystemdNotify;
 import io.quorate.cli.terminal.Terminal;
 import io.quorate.engine.node.settings.Setting;
 import io.quorate.engine.server.StartException;
+import io.quorate.engine.server.bootstrap.LocalMemberMismatchException;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.CryptoPlugins;
-import io.quorate.engine.server.process.SignalExit;
 import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.engine.server.storage.Ownership;
 import io.quorate.etcd.flags.HelpText;
@@ -194,9 +195,6 @@ public final class Launcher {
         } catch (ConfigException e) {
             logArguments(arguments);
             log.warn("failed to verify flags", "error", e);
-            if (String.valueOf(e.getMessage()).startsWith("--advertise-client-urls is required")) {
-                log.warn("advertise client URLs are not set", "error", e);
-            }
         }
         return Optional.empty();
     }
@@ -235,7 +233,7 @@ public final class Launcher {
             log.fatal("failed to start", "error", error);
             return EXIT_FAILURE;
         } catch (ConfigException e) {
-            logBootstrapHints(config, e);
+            if (e instanceof LocalMemberMismatchException) logBootstrapHints(config, e);
             log.fatal("discovery failed", "error", e);
             return EXIT_FAILURE;
         }
@@ -318,19 +316,11 @@ public final class Launcher {
         if (server.terminated().isDone()) return;
         log.info("received signal; shutting down");
         server.close();
-        JavaMonitoring.awaitFlightRecordings();
-        // A signal's default action cannot kill PID 1, so container tools expect exit code 0.
-        if (ProcessHandle.current().pid() == 1) Runtime.getRuntime().halt(EXIT_OK);
         SignalExit.reraise();
     }
 
     /** Logs which flags were left at their default, the usual cause of bootstrap failures. */
     private void logBootstrapHints(ServerConfig config, RuntimeException failure) {
-        String message = String.valueOf(failure.getMessage());
-        boolean isMembershipError =
-                message.startsWith("couldn't find local name")
-                        || message.startsWith("--initial-cluster has");
-        if (!isMembershipError) return;
         log.error("bootstrap failed", "error", failure);
         String peerUrls =
                 String.join(",", MemberUrl.toStrings(config.get(INITIAL_ADVERTISE_PEER_URLS)));

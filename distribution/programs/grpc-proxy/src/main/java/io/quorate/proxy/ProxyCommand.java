@@ -7,6 +7,7 @@ import io.quorate.cli.Command;
 import io.quorate.cli.Invocation;
 import io.quorate.cli.Program;
 import io.quorate.cli.ProxyProvider.Cryptography;
+import io.quorate.cli.system.SignalExit;
 import io.quorate.cli.terminal.ExitException;
 import io.quorate.cli.terminal.Terminal;
 
@@ -60,7 +61,7 @@ public final class ProxyCommand {
 
     private void start(Invocation invocation) {
         try (GrpcProxy proxy = GrpcProxy.start(configure(invocation))) {
-            Thread shutdownHook = new Thread(proxy::close, "shutdown");
+            Thread shutdownHook = new Thread(() -> stopOnSignal(proxy), "shutdown");
             Runtime.getRuntime().addShutdownHook(shutdownHook);
             onReady.run();
             proxy.terminated().join();
@@ -68,5 +69,10 @@ public final class ProxyCommand {
             terminal.printlnErr(Latin1Strings.encodeUtf8(String.valueOf(e.getMessage())));
             throw ExitException.silently(ExitException.ERROR);
         }
+    }
+
+    private static void stopOnSignal(GrpcProxy proxy) {
+        proxy.close();
+        SignalExit.reraise();
     }
 }

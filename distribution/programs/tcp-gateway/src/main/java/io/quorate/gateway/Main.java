@@ -4,6 +4,7 @@ import io.quorate.api.tls.NetworkDefaults;
 import io.quorate.cli.Command;
 import io.quorate.cli.Program;
 import io.quorate.cli.system.ProcessName;
+import io.quorate.cli.system.SignalExit;
 import io.quorate.cli.system.UncaughtFailures;
 import io.quorate.cli.terminal.Terminal;
 
@@ -20,6 +21,7 @@ public final class Main {
         NetworkDefaults.apply();
         Terminal terminal = Terminal.ofProcess();
         UncaughtFailures.exitProcess(terminal, "out of memory; raise -Xmx in QUORATE_JAVA_OPTS");
+        Runtime.getRuntime().addShutdownHook(new Thread(SignalExit::reraise, "shutdown"));
         int exitCode = program(terminal, System.getenv()).run(Program.rawArguments(arguments));
         Runtime.getRuntime().halt(exitCode);
     }

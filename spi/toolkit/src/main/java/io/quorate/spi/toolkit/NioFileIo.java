@@ -17,6 +17,7 @@ import java.nio.channels.FileLock;
 import java.nio.channels.NonWritableChannelException;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.DirectoryStream;
+import java.nio.file.FileSystemException;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -31,6 +32,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -231,15 +233,32 @@ public final class NioFileIo implements FileIo {
 
     /**
      * Converts a disk-full error to {@link DiskFullException}. Java has no exception type for it,
-     * so the errno message has to be matched.
+     * so the message of the errno has to be matched.
      */
     private static IOException translateDiskFull(IOException e) {
-        String message = String.valueOf(e.getMessage()).toLowerCase(Locale.ROOT);
+        String message = String.valueOf(e.getMessage());
+        String lowerCase = message.toLowerCase(Locale.ROOT);
         boolean isDiskFull =
-                message.contains("no space left")
-                        || message.contains("quota exceeded")
-                        || message.contains("not enough space");
-        return isDiskFull ? new DiskFullException(String.valueOf(e.getMessage()), e) : e;
+                lowerCase.contains("no space left")
+                        || lowerCase.contains("quota exceeded")
+                        || lowerCase.contains("not enough space")
+                        || localizedNoSpaceMessage().filter(message::endsWith).isPresent();
+        return isDiskFull ? new DiskFullException(message, e) : e;
+    }
+
+    /**
+     * Returns the message of {@code ENOSPC} in the locale of the process, which the C library
+     * translates. Every write to {@code /dev/full} fails with it.
+     */
+    private static Optional<String> localizedNoSpaceMessage() {
+        try (var full = FileChannel.open(Path.of("/dev/full"), StandardOpenOption.WRITE)) {
+            full.write(ByteBuffer.allocate(1));
+            return Optional.empty();
+        } catch (FileSystemException noSuchDevice) {
+            return Optional.empty();
+        } catch (IOException e) {
+            return Optional.ofNullable(e.getMessage());
+        }
     }
 
     /**

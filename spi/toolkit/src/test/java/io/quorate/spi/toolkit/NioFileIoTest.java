@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.spi.storage.FileIo;
 import io.quorate.spi.storage.StorageException;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -23,6 +24,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -54,6 +56,33 @@ class NioFileIoTest {
 
         assertThrows(IOException.class, () -> io.exists(loop));
         assertFalse(io.exists(directory.resolve("missing")));
+    }
+
+    /** The C library translates its messages if Debian's libc-l10n is installed. */
+    @Test
+    @Tag("ci")
+    @EnabledOnOs(OS.LINUX)
+    void fullDiskIsRecognizedInAnotherLanguage() throws Exception {
+        String classPath =
+                System.getProperty("java.class.path")
+                        + ":"
+                        + System.getProperty("jdk.module.path", "");
+        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+        var builder = new ProcessBuilder(java, "-cp", classPath, FullDiskWriter.class.getName());
+        builder.environment().putAll(Map.of("LC_ALL", "C.UTF-8", "LANGUAGE", "de"));
+
+        try (var output = builder.redirectErrorStream(true).start().inputReader()) {
+            String error = output.readAllAsString();
+            assertTrue(error.contains("DiskFullException"), error);
+        }
+    }
+
+    static final class FullDiskWriter {
+        static void main() throws IOException {
+            try (var channel = new NioFileIo().open(Path.of("/dev/full"), FileIo.Mode.READ_WRITE)) {
+                channel.write(ByteBuffer.allocate(1), 0);
+            }
+        }
     }
 
     @Test

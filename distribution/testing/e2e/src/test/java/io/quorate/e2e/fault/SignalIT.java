@@ -104,6 +104,35 @@ final class SignalIT {
         assertTrue(member.log().contains("ended by signal 15\n"), member::diagnostics);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "gateway,    ready to proxy client requests",
+        "grpc-proxy, successfully notified init daemon"
+    })
+    void proxiesTerminateBySignal(String command, String readyMessage) throws Exception {
+        Process perl =
+                new ProcessBuilder(
+                                "perl",
+                                "-e",
+                                "system {$ARGV[0]} @ARGV; print \"ended by signal \", $? & 127",
+                                Binaries.quorate().toString(),
+                                command,
+                                "start",
+                                "--listen-addr=127.0.0.1:" + Member.freePort(),
+                                "--endpoints=127.0.0.1:" + Member.freePort())
+                        .redirectErrorStream(true)
+                        .start();
+        try (var output = perl.inputReader()) {
+            assertTrue(output.lines().anyMatch(line -> line.contains(readyMessage)));
+
+            perl.children().forEach(ProcessHandle::destroy);
+
+            assertEquals("ended by signal 15", output.readAllLines().getLast());
+        } finally {
+            perl.descendants().forEach(ProcessHandle::destroyForcibly);
+        }
+    }
+
     /** Starts a member with a shell command that takes the server's command line as arguments. */
     private Member startThrough(String shellCommand) throws IOException {
         Path script = directory.resolve("parent");

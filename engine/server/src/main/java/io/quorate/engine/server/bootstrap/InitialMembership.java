@@ -158,7 +158,7 @@ public final class InitialMembership {
     public void validate(List<MemberUrl> advertised) {
         List<MemberUrl> listed = members.get(localName);
         if (listed == null) {
-            throw new ConfigException(
+            throw new LocalMemberMismatchException(
                     "couldn't find local name \""
                             + localName
                             + "\" in the initial cluster configuration");
@@ -192,7 +192,7 @@ public final class InitialMembership {
         List<String> missingUrls = new ArrayList<>(listedUrls);
         missingUrls.removeAll(advertisedUrls);
         if (!missingUrls.isEmpty()) {
-            throw new ConfigException(
+            throw new LocalMemberMismatchException(
                     "--initial-cluster has "
                             + formatPairs(name, missingUrls)
                             + " but missing from --initial-advertise-peer-urls="

@@ -1,4 +1,4 @@
-package io.quorate.engine.server.process;
+package io.quorate.cli.system;
 
 import io.quorate.api.common.LogFields;
 
@@ -6,6 +6,7 @@ import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 
@@ -18,12 +19,14 @@ public final class SignalExit {
     private static final Map<String, Integer> SIGNAL_BY_THREAD_NAME =
             Map.of("SIGHUP handler", 1, "SIGINT handler", 2, "SIGTERM handler", 15);
 
+    private static final Duration RECORDING_TIMEOUT = Duration.ofSeconds(10);
+
     private SignalExit() {}
 
     /**
-     * Raises the received signal again, which terminates the process immediately. Call this from
-     * the last shutdown hook. Returns if no signal was received or it cannot be raised; the JVM's
-     * exit status then encodes the signal.
+     * Raises the received signal again, which terminates the process. Call this at the end of the
+     * only shutdown hook. Returns if no signal was received or it cannot be raised; the JVM's exit
+     * status then encodes the signal.
      */
     public static void reraise() {
         Optional<Integer> receivedSignal =
@@ -32,10 +35,25 @@ public final class SignalExit {
                         .filter(signal -> signal != null)
                         .findFirst();
         try {
-            if (receivedSignal.isPresent()) raise(receivedSignal.get());
+            if (receivedSignal.isEmpty()) return;
+            awaitFlightRecordings();
+            // A signal's default action cannot kill PID 1, so container tools expect exit code 0.
+            if (ProcessHandle.current().pid() == 1) Runtime.getRuntime().halt(0);
+            raise(receivedSignal.get());
         } catch (Throwable e) {
-            LogFields.logger("io.quorate.engine.server")
+            LogFields.logger("io.quorate.cli")
                     .log(System.Logger.Level.DEBUG, "failed to re-raise the shutdown signal", e);
+        }
+    }
+
+    /** Waits up to 10 seconds for the JDK's shutdown hook to write the running recordings. */
+    private static void awaitFlightRecordings() {
+        try {
+            for (Thread thread : Thread.getAllStackTraces().keySet()) {
+                if (thread.getName().equals("JFR Shutdown Hook")) thread.join(RECORDING_TIMEOUT);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
         }
     }
 
