@@ -134,12 +134,14 @@ final class CollectorClient implements GrpcSender {
         }
     }
 
-    private GrpcResponse export(byte[] request) throws InterruptedException {
+    private GrpcResponse export(byte[] request) throws InterruptedException, IOException {
         try {
             // A deadline would not end a write that is blocked because the collector is not
             // reading.
-            executor.submit(() -> client().call(EXPORT, request))
-                    .get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+            byte[] response =
+                    executor.submit(() -> client().call(EXPORT, request))
+                            .get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+            PartialRejection.check(response);
             return new Response(Status.OK);
         } catch (ExecutionException e) {
             return new Response(describe(Status.fromThrowable(e)));

@@ -133,16 +133,25 @@ final class ExportQueue implements SpanProcessor {
             try {
                 result = delegate.export(spans);
             } catch (RuntimeException e) {
-                finish(bytes, count, false);
+                finish(bytes, count, count);
                 throw e;
             }
-            return result.whenComplete(() -> finish(bytes, count, result.isSuccess()));
+            return result.whenComplete(() -> finish(bytes, count, lostSpans(result, count)));
         }
 
-        private void finish(long bytes, int count, boolean succeeded) {
+        private static long lostSpans(CompletableResultCode result, int count) {
+            Throwable failure = result.getFailureThrowable();
+            if (failure != null && failure.getCause() instanceof PartialRejection rejection) {
+                return Math.min(rejection.rejectedSpans, count);
+            }
+            return result.isSuccess() ? 0 : count;
+        }
+
+        private void finish(long bytes, int count, long lost) {
             pool.release(bytes);
-            if (succeeded || !shuttingDown) unexported.addAndGet(-count);
-            (succeeded ? exported : dropped).add(count);
+            unexported.addAndGet(shuttingDown ? lost - count : -count);
+            exported.add(count - lost);
+            dropped.add(lost);
         }
 
         @Override

@@ -55,6 +55,7 @@ final class OtlpCollector extends TraceServiceGrpc.TraceServiceImplBase implemen
     private final Queue<Received> spans = new ConcurrentLinkedQueue<>();
     private final Server server;
     private volatile boolean stalled;
+    private volatile long rejectedSpans;
 
     /** Starts listening on a loopback port. */
     OtlpCollector(int port) throws IOException {
@@ -68,6 +69,11 @@ final class OtlpCollector extends TraceServiceGrpc.TraceServiceImplBase implemen
 
     String address() {
         return "127.0.0.1:" + server.getPort();
+    }
+
+    /** Reports in each further response that this number of spans was rejected. */
+    void reject(long spans) {
+        rejectedSpans = spans;
     }
 
     /** Leaves all further requests unanswered. */
@@ -88,7 +94,13 @@ final class OtlpCollector extends TraceServiceGrpc.TraceServiceImplBase implemen
                 }
             }
         }
-        response.onNext(ExportTraceServiceResponse.getDefaultInstance());
+        var result = ExportTraceServiceResponse.newBuilder();
+        if (rejectedSpans > 0) {
+            result.getPartialSuccessBuilder()
+                    .setRejectedSpans(rejectedSpans)
+                    .setErrorMessage("span is too old");
+        }
+        response.onNext(result.build());
         response.onCompleted();
     }
 

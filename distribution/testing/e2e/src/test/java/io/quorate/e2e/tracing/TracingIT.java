@@ -503,6 +503,14 @@ class TracingIT {
                                 .span()
                                 .getTraceState());
 
+                double droppedBefore = member.metric("quorate_tracing_spans_dropped_total");
+                lateCollector.reject(1);
+                client.kv.put(put("rejected"));
+                member.awaitLog("the collector rejected 1 spans: span is too old");
+                Wait.until(
+                        () -> member.metric("quorate_tracing_spans_dropped_total") > droppedBefore,
+                        member::diagnostics);
+
                 lateCollector.stall();
                 double dropped = member.metric("quorate_tracing_spans_dropped_total");
                 var watches = client.watch.watch();
