@@ -240,6 +240,12 @@ class OidcAuthenticatorTest extends AuthenticatorContract {
     }
 
     @Test
+    void typeMayBeAFullMediaType() throws Exception {
+        assertAccepted(issuer.signWithType(claims(), "application/jwt"));
+        assertRejected(issuer.signWithType(claims(), "logout+jwt"));
+    }
+
+    @Test
     void keyOfANestedClaimMayContainADot() throws IOException {
         configure("groups-claim", "kubernetes.io.namespace");
         assertAccepted(

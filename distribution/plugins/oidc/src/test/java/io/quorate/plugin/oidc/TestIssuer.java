@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.nimbusds.jose.JOSEException;
+import com.nimbusds.jose.JOSEObjectType;
 import com.nimbusds.jose.JWSAlgorithm;
 import com.nimbusds.jose.JWSHeader;
 import com.nimbusds.jose.crypto.factories.DefaultJWSSignerFactory;
@@ -171,6 +172,16 @@ public final class TestIssuer implements AutoCloseable {
                 .subject(user)
                 .claim("groups", List.of(groups))
                 .claim("exp", Instant.now().getEpochSecond() + 3600);
+    }
+
+    String signWithType(JWTClaimsSet.Builder claims, String type) throws Exception {
+        JWSHeader header = SignedJWT.parse(sign(claims)).getHeader();
+        var jwt =
+                new SignedJWT(
+                        new JWSHeader.Builder(header).type(new JOSEObjectType(type)).build(),
+                        claims.build());
+        jwt.sign(new DefaultJWSSignerFactory().createJWSSigner(signingKey));
+        return jwt.serialize();
     }
 
     String sign(JWTClaimsSet.Builder claims) {

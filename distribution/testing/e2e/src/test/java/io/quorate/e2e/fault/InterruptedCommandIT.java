@@ -346,6 +346,7 @@ final class InterruptedCommandIT {
                             """);
                     runSuccessfully(command);
                     ReleaseArtifacts.sh(outputDirectory, "sha256sum -c SHA256SUMS");
+                    ReleaseArtifacts.sh(outputDirectory, "[ $(stat -c %a SHA256SUMS) = 644 ]");
                     assertEquals(
                             3,
                             fileNames(outputDirectory).size(),

@@ -336,6 +336,7 @@ class AuthServiceTest {
         enableAuth();
         String token = userToken();
         withToken(token, server.kv).put(put("a", "1"));
+        withToken("bEARER " + token, server.kv).put(put("a", "1"));
         withToken("Bearer " + token, server.kv).put(put("a", "2"));
         Metadata gatewayMetadata = new Metadata();
         gatewayMetadata.put(
