@@ -90,17 +90,17 @@ public final class QuorateServer implements AutoCloseable {
     }
 
     /**
-     * Returns a new future that completes when the member first serves requests, which requires a
-     * quorum. It fails if the member stops before that. A learner serves some requests too, so use
-     * {@link #readiness} for health checks and rolling updates.
+     * Returns a read-only future that completes when the member first serves requests, which
+     * requires a quorum. It fails if the member stops before that. A learner serves some requests
+     * too, so use {@link #readiness} for health checks and rolling updates.
      */
     public CompletableFuture<Void> ready() {
         return server.ready();
     }
 
     /**
-     * Returns a new future that completes when the member has stopped and released its ports and
-     * its data directory. It completes normally after {@link #close}, and after the member's
+     * Returns a read-only future that completes when the member has stopped and released its ports
+     * and its data directory. It completes normally after {@link #close}, and after the member's
      * removal from the cluster unless the membership is automatic. After a fatal error, such as a
      * disk failure, it fails with that error.
      */

@@ -4,111 +4,79 @@ import io.quorate.api.common.ContextLoaders;
 
 import org.jspecify.annotations.Nullable;
 
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.List;
-import java.util.Queue;
-import java.util.Set;
-import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.Executor;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 
 /**
- * Hands out independent futures for one event in a member's life. Their dependent stages never run
- * on the thread that reports the event. Thread-safe.
+ * Hands out read-only futures for one event in a member's life. Their dependent stages never run on
+ * the thread that reports the event. Thread-safe.
  *
- * <p>A health check may take a new future every second for years. So a future that nothing depends
- * on can be garbage-collected, and only a stage that blocks occupies a thread.
- *
- * <p>One use is not noticed: passing a future to a method such as {@code allOf} after {@link
- * #RECENT_FUTURES} further calls. The caller must then keep a reference to that future.
+ * <p>A health check may ask for a future every second for years, so callers share a future until it
+ * has a dependent stage. Each future completes in its own task, so a stage that blocks does not
+ * delay later callers.
  */
 final class Milestone {
-    /** A new future is kept for this many further calls, while its caller adds stages. */
-    static final int RECENT_FUTURES = 256;
-
-    /** How long blocked stages delay those of other futures. */
-    private static final Duration PATIENCE = Duration.ofMillis(10);
-
     private final CompletableFuture<Void> source;
-    private final ThreadFactory threads =
-            ContextLoaders.ofCaller(
-                    Thread.ofPlatform().daemon(false).name("quorate-callback").factory());
+    private final Executor executor =
+            new ThreadPoolExecutor(
+                    0,
+                    Integer.MAX_VALUE,
+                    10,
+                    TimeUnit.MILLISECONDS,
+                    new SynchronousQueue<>(),
+                    ContextLoaders.ofCaller(
+                            Thread.ofPlatform().daemon(false).name("quorate-callback").factory()));
 
-    // Guarded by this.
-    private final Set<Copy> reachable = Collections.newSetFromMap(new WeakHashMap<>());
-    private final List<Copy> retained = new ArrayList<>();
-    private List<Copy> recent = new ArrayList<>();
-
-    /** A future that notices its first dependent stage. */
-    private final class Copy extends CompletableFuture<Void> {
-        private boolean hasStage; // guarded by the milestone
-
-        @Override
-        public <U> CompletableFuture<U> newIncompleteFuture() {
-            synchronized (Milestone.this) {
-                if (!hasStage) retained.add(this);
-                hasStage = true;
-            }
-            return new CompletableFuture<>();
-        }
-    }
+    private @Nullable ReadOnlyFuture latest; // guarded by this
 
     Milestone(CompletableFuture<Void> source) {
         this.source = source;
-        var _ = source.whenComplete((_, failure) -> publish(failure));
     }
 
-    /** Returns a new future that completes like the source. */
+    /** Returns a future that completes like the source. */
     synchronized CompletableFuture<Void> future() {
         if (source.isDone()) return source.copy();
-        if (recent.size() == 2 * RECENT_FUTURES) releaseUnused();
-        var copy = new Copy();
-        reachable.add(copy);
-        recent.add(copy);
-        return copy;
-    }
-
-    private void releaseUnused() {
-        retained.removeIf(Copy::isDone);
-        for (Copy copy : recent.subList(0, RECENT_FUTURES)) {
-            // Finds the stages that another future has created, as with allOf.
-            if (!copy.hasStage && copy.getNumberOfDependents() > 0) retained.add(copy);
+        if (latest == null || latest.getNumberOfDependents() > 0) {
+            latest = new ReadOnlyFuture();
+            var _ = source.whenCompleteAsync(latest::settle, executor);
         }
-        recent = new ArrayList<>(recent.subList(RECENT_FUTURES, recent.size()));
+        return latest;
     }
 
-    private synchronized void publish(@Nullable Throwable failure) {
-        Queue<Copy> pending = new ConcurrentLinkedQueue<>(reachable);
-        reachable.clear();
-        retained.clear();
-        recent.clear();
-        if (!pending.isEmpty()) startThread(() -> completeAll(pending, failure));
-    }
-
-    /** Completes the futures in turn, and leaves them to another thread if that takes long. */
-    private void completeAll(Queue<Copy> pending, @Nullable Throwable failure) {
-        while (!pending.isEmpty()) {
-            Thread worker =
-                    startThread(() -> {
-                        for (Copy copy = pending.poll(); copy != null; copy = pending.poll()) {
-                            if (failure == null) copy.complete(null);
-                            else copy.completeExceptionally(failure);
-                        }
-                    });
-            try {
-                worker.join(PATIENCE);
-            } catch (InterruptedException e) {
-                // The futures must complete regardless.
-            }
+    /** A future that no caller can complete for the others. */
+    private static final class ReadOnlyFuture extends CompletableFuture<Void> {
+        void settle(@Nullable Void result, @Nullable Throwable failure) {
+            if (failure == null) super.complete(result);
+            else super.completeExceptionally(failure);
         }
-    }
 
-    private Thread startThread(Runnable task) {
-        Thread thread = threads.newThread(task);
-        thread.start();
-        return thread;
+        @Override
+        public boolean complete(@Nullable Void result) {
+            return false;
+        }
+
+        @Override
+        public boolean completeExceptionally(Throwable failure) {
+            return false;
+        }
+
+        @Override
+        public boolean cancel(boolean mayInterrupt) {
+            return false;
+        }
+
+        @Override
+        public CompletableFuture<Void> orTimeout(long timeout, TimeUnit unit) {
+            return copy().orTimeout(timeout, unit);
+        }
+
+        @Override
+        public CompletableFuture<Void> completeOnTimeout(
+                @Nullable Void result, long timeout, TimeUnit unit) {
+            return copy().completeOnTimeout(result, timeout, unit);
+        }
     }
 }

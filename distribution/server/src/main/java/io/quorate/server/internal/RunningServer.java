@@ -72,12 +72,15 @@ public final class RunningServer implements AutoCloseable {
         else released.completeExceptionally(failure);
     }
 
-    /** Returns a new future that completes when the member first serves requests. */
+    /** Returns a read-only future that completes when the member first serves requests. */
     public CompletableFuture<Void> ready() {
         return ready.future();
     }
 
-    /** Returns a new future that completes when the member has stopped, or fails with its error. */
+    /**
+     * Returns a read-only future that completes when the member has stopped, or fails with its
+     * error.
+     */
     public CompletableFuture<Void> terminated() {
         return terminated.future();
     }

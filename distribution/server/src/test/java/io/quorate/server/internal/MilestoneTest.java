@@ -2,18 +2,18 @@ package io.quorate.server.internal;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-
-import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
-import java.lang.ref.WeakReference;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
 class MilestoneTest {
@@ -35,22 +35,29 @@ class MilestoneTest {
     }
 
     @Test
-    void onlyUnusedFuturesAreCollected() {
-        var polled = new WeakReference<>(milestone.future());
-        CompletableFuture<Void> combined = CompletableFuture.allOf(milestone.future());
-        CompletableFuture<Void> kept = milestone.future();
-        var usedLate = new CompletableFuture<?>[] {milestone.future()};
-        poll();
-        usedLate[0] = usedLate[0].thenRun(() -> {});
-        poll();
-
-        Wait.until(() -> {
-            System.gc();
-            return polled.refersTo(null);
-        });
+    void pollingRetainsNothingAndLosesNoFuture() {
+        CompletableFuture<Void> usedLate = milestone.future();
+        for (int i = 0; i < 10_000; i++) assertFalse(milestone.future().isDone());
+        assertEquals(1, source.getNumberOfDependents());
+        CompletableFuture<Void> combined = CompletableFuture.allOf(usedLate);
+        usedLate = null;
+        System.gc();
 
         source.complete(null);
-        CompletableFuture.allOf(combined, kept, usedLate[0]).join();
+
+        combined.join();
+    }
+
+    @Test
+    void timeoutAffectsOnlyItsCaller() {
+        CompletableFuture<Void> other = milestone.future();
+
+        var timed = milestone.future().orTimeout(1, TimeUnit.NANOSECONDS);
+
+        assertInstanceOf(
+                TimeoutException.class,
+                assertThrows(CompletionException.class, timed::join).getCause());
+        assertFalse(other.isDone());
     }
 
     @Test
@@ -78,11 +85,5 @@ class MilestoneTest {
         member.start();
         member.join();
         assertEquals(Thread.currentThread().getContextClassLoader(), loader.join());
-    }
-
-    private void poll() {
-        for (int i = 0; i < 2 * Milestone.RECENT_FUTURES; i++) {
-            assertFalse(milestone.future().isDone());
-        }
     }
 }
