@@ -10,6 +10,7 @@ import java.net.URLClassLoader;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Callable;
 
@@ -56,7 +57,8 @@ final class GuestHost {
         ClassLoader system = ClassLoader.getSystemClassLoader();
         boolean shared = context == Context.CHILD_WITH_HELIDON;
         Thread thread = Thread.currentThread();
-        try (URLClassLoader loader = shared ? new HelidonFirstLoader() : isolatedLoader()) {
+        try (URLClassLoader loader =
+                shared ? new HelidonFirstLoader() : loaderWithSharedHelidon()) {
             thread.setContextClassLoader(
                     switch (context) {
                         case APPLICATION, CHILD_WITH_HELIDON -> loader;
@@ -85,6 +87,16 @@ final class GuestHost {
 
     private static URLClassLoader isolatedLoader() throws IOException {
         return new URLClassLoader(classPath(), ClassLoader.getPlatformClassLoader());
+    }
+
+    /** Helidon's timer thread keeps Helidon's loader, so the container must provide Helidon. */
+    private static URLClassLoader loaderWithSharedHelidon() throws IOException {
+        URL[] helidon =
+                Arrays.stream(classPath())
+                        .filter(url -> url.getPath().contains("/helidon-"))
+                        .toArray(URL[]::new);
+        var container = new URLClassLoader(helidon, ClassLoader.getPlatformClassLoader());
+        return new URLClassLoader(classPath(), container);
     }
 
     private static URL[] classPath() throws IOException {

@@ -92,6 +92,7 @@ class GuestIT {
         assertTrue(log.contains("io.quorate.engine.node.Node "));
         assertFalse(log.contains("io.helidon.service.registry.ServiceRegistryManager "));
         assertFalse(log.contains("com.google.protobuf.DescriptorProtos "));
+        assertFalse(log.contains("org.xbill.DNS"));
     }
 
     private void run(String classPath, Class<?> main, String... properties)

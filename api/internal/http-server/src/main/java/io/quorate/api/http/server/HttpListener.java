@@ -1,5 +1,6 @@
 package io.quorate.api.http.server;
 
+import io.helidon.http.DateTime;
 import io.helidon.webserver.Router;
 import io.helidon.webserver.WebServer;
 import io.helidon.webserver.WebServerConfig;
@@ -41,7 +42,15 @@ public final class HttpListener implements AutoCloseable {
     private static final Duration DRAIN_POLL_INTERVAL = Duration.ofMillis(20);
 
     static {
-        HelidonDateTimer.prevent();
+        // Starts Helidon's timer thread, which never ends and would keep an application's loader.
+        Thread thread = Thread.currentThread();
+        ClassLoader callerLoader = thread.getContextClassLoader();
+        thread.setContextClassLoader(DateTime.class.getClassLoader());
+        try {
+            var _ = DateTime.timestamp();
+        } finally {
+            thread.setContextClassLoader(callerLoader);
+        }
     }
 
     private final ListenSocket listenSocket;
