@@ -4,6 +4,7 @@ import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
 
 import io.quorate.engine.auth.Authentication;
 import io.quorate.engine.node.codec.CommandCodec;
+import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.command.Command;
@@ -13,20 +14,24 @@ import io.quorate.engine.state.model.EtcdException;
 
 /** Identifies users and checks their permissions against the local state. Thread-safe. */
 public final class Auth {
-    private final NodeComponents node;
+    private final NodeConfig config;
+    private final StateReader state;
+    private final Authentication authentication;
 
     Auth(NodeComponents node) {
-        this.node = node;
+        this.config = node.config;
+        this.state = node.state;
+        this.authentication = node.authentication;
     }
 
     /** Returns the current users and roles, as an immutable snapshot. */
     public AuthState state() {
-        return node.state.auth();
+        return state.auth();
     }
 
     /** Returns the component that issues tokens and resolves them to users. */
     public Authentication tokens() {
-        return node.authentication;
+        return authentication;
     }
 
     /**
@@ -35,7 +40,7 @@ public final class Auth {
      * @throws EtcdException if the caller lacks it
      */
     public void requirePermission(Caller caller, Command command) {
-        node.state.requirePermission(caller, command);
+        state.requirePermission(caller, command);
     }
 
     /**
@@ -44,14 +49,14 @@ public final class Auth {
      */
     public void requireProposable(Caller caller, Command command) {
         if (CommandCodec.encode(Long.MAX_VALUE, command, caller).length
-                > node.config.get(MAX_REQUEST_BYTES)) {
+                > config.get(MAX_REQUEST_BYTES)) {
             throw EtcdError.REQUEST_TOO_LARGE.exception();
         }
-        node.state.checkAllowed(command, caller);
+        state.checkAllowed(command, caller);
     }
 
     /** See {@link StateReader#v2IndexAtAuthEnable}. */
     public long v2IndexAtEnable() {
-        return node.state.v2IndexAtAuthEnable();
+        return state.v2IndexAtAuthEnable();
     }
 }

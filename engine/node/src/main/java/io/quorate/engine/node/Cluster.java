@@ -1,15 +1,29 @@
 package io.quorate.engine.node;
 
+import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.node.membership.LearnerPromoter;
+import io.quorate.engine.node.membership.ReconfigValidator;
 import io.quorate.engine.node.metrics.AppendStatistics;
 import io.quorate.engine.node.peer.PeerClient;
+import io.quorate.engine.node.peer.PeerRoles;
+import io.quorate.engine.node.peer.TransportPeerClient;
+import io.quorate.engine.node.proposal.Proposer;
+import io.quorate.engine.node.raft.LeadershipTransfer;
+import io.quorate.engine.node.raft.LocalRaftState;
 import io.quorate.engine.node.raft.RaftEvent;
+import io.quorate.engine.node.raft.RaftInbox;
+import io.quorate.engine.node.raft.RollbackFence;
+import io.quorate.engine.node.raft.StallDetector;
+import io.quorate.engine.node.storage.DiskSpaceMonitor;
 import io.quorate.engine.node.witness.WitnessController;
 import io.quorate.engine.node.witness.WitnessStatus;
 import io.quorate.engine.raft.ElectionFloor;
 import io.quorate.engine.raft.protocol.EntryId;
 import io.quorate.engine.state.MembershipReader;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
+import io.quorate.spi.storage.LogIdentity;
 
 import java.time.Duration;
 import java.util.Optional;
@@ -17,33 +31,68 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
 
 /** This member's view of the cluster, and changes to its leadership and membership. Thread-safe. */
 public final class Cluster {
-    private final NodeComponents node;
+    private final NodeConfig config;
+    private final LongSupplier nanoTime;
+    private final StateReader state;
+    private final LogIdentity identity;
+    private final DiskSpaceMonitor diskMonitor;
+    private final LocalRaftState raftState;
+    private final RollbackFence rollbackFence;
+    private final RaftInbox inbox;
+    private final PeerRoles roles;
+    private final Proposer proposer;
+    private final Optional<PeerManager> peers;
+    private final AppendStatistics appendStatistics;
+    private final ReconfigValidator reconfigValidator;
+    private final LearnerPromoter promoter;
+    private final LeadershipTransfer leadershipTransfer;
+    private final StallDetector stallDetector;
+    private final Optional<WitnessController> witness;
+    private final TransportPeerClient peerClient;
 
     Cluster(NodeComponents node) {
-        this.node = node;
+        this.config = node.config;
+        this.nanoTime = node.nanoTime;
+        this.state = node.state;
+        this.identity = node.identity;
+        this.diskMonitor = node.diskMonitor;
+        this.raftState = node.raftState;
+        this.rollbackFence = node.rollbackFence;
+        this.inbox = node.inbox;
+        this.roles = node.roles;
+        this.proposer = node.proposer;
+        this.peers = node.peers;
+        this.appendStatistics = node.appendStatistics;
+        this.reconfigValidator = node.reconfigValidator;
+        this.promoter = node.promoter;
+        this.leadershipTransfer = node.leadershipTransfer;
+        this.stallDetector = node.stallDetector;
+        this.witness = node.witness;
+        this.peerClient = node.peerClient;
     }
 
     /** Returns the cluster ID, unsigned. */
     public long clusterId() {
-        return node.identity.clusterId();
+        return identity.clusterId();
     }
 
     /** Returns the member ID, unsigned. */
     public long memberId() {
-        return node.identity.memberId();
+        return identity.memberId();
     }
 
     /** Returns the current Raft term. */
     public long term() {
-        return node.raftState.term();
+        return raftState.term();
     }
 
     /** Returns the ID of the leader, or 0 if none is known. */
     public long leader() {
-        return node.raftState.leader();
+        return raftState.leader();
     }
 
     /**
@@ -51,7 +100,7 @@ public final class Cluster {
      * when the member stops. It runs on the Raft thread, and must neither block nor throw.
      */
     public void onLeaderChange(LongConsumer listener) {
-        node.raftState.onLeaderChange(listener);
+        raftState.onLeaderChange(listener);
     }
 
     /**
@@ -62,8 +111,7 @@ public final class Cluster {
      */
     public boolean expectsLeader() {
 
-        return leader() != 0
-                || node.raftState.hadLeaderContactWithin(2 * electionTimeout().toNanos());
+        return leader() != 0 || raftState.hadLeaderContactWithin(2 * electionTimeout().toNanos());
     }
 
     /**
@@ -71,40 +119,40 @@ public final class Cluster {
      * one.
      */
     public Optional<Duration> leaderAge() {
-        OptionalLong electedAt = node.raftState.leaderChangedAt();
+        OptionalLong electedAt = raftState.leaderChangedAt();
         return electedAt.isEmpty()
                 ? Optional.empty()
-                : Optional.of(Duration.ofNanos(node.nanoTime.getAsLong() - electedAt.getAsLong()));
+                : Optional.of(Duration.ofNanos(nanoTime.getAsLong() - electedAt.getAsLong()));
     }
 
     /** Returns the minimum time without a leader after which this member campaigns. */
     public Duration electionTimeout() {
-        return node.config.electionTimeout();
+        return config.electionTimeout();
     }
 
     /** Returns the timeout of proposals and linearizable reads. */
     public Duration requestTimeout() {
-        return node.config.requestTimeout();
+        return config.requestTimeout();
     }
 
     /** Returns whether this member is a learner in its applied configuration. */
     public boolean isLearner() {
-        return node.raftState.view().conf().learners().contains(node.identity.memberId());
+        return raftState.view().conf().learners().contains(identity.memberId());
     }
 
     /** Returns whether this member runs with {@code --replica}, and is not a voter. */
     public boolean isReplica() {
-        return node.raftState.isReadReplica();
+        return raftState.isReadReplica();
     }
 
     /** Returns whether this member lacks disk space or memory that the others may have. */
     public boolean isOutOfSpace() {
-        return node.raftState.isOutOfSpace();
+        return raftState.isOutOfSpace();
     }
 
     /** Returns this member's leader priority, from 0 to 100; 0 while it is unfit to lead. */
     public int leaderPriority() {
-        return node.roles.local().priority();
+        return roles.local().priority();
     }
 
     /**
@@ -112,12 +160,12 @@ public final class Cluster {
      * Until it is empty, the loss of another member may end the quorum. It then stays empty.
      */
     public Set<Long> missingVoters() {
-        return node.peers.map(PeerManager::missingVoters).orElse(Set.of());
+        return peers.map(PeerManager::missingVoters).orElse(Set.of());
     }
 
     /** Returns the status of the witness, or empty if this member has none. */
     public Optional<WitnessStatus> witnessStatus() {
-        return node.witness.map(WitnessController::status);
+        return witness.map(WitnessController::status);
     }
 
     /**
@@ -125,27 +173,27 @@ public final class Cluster {
      * {@link #witnessStatus}, this does not lag by up to a tick.
      */
     public boolean isAlone() {
-        return node.raftState.isAlone();
+        return raftState.isAlone();
     }
 
     /** Returns the highest log index known to be committed. */
     public long committedIndex() {
-        return node.raftState.view().commit();
+        return raftState.view().commit();
     }
 
     /** Returns the highest log index that is visible to reads. */
     public long appliedIndex() {
-        return node.raftState.applied().index();
+        return raftState.applied().index();
     }
 
     /** Returns the members and the cluster version in the local state. */
     public MembershipReader membership() {
-        return node.state.membership();
+        return state.membership();
     }
 
     /** Returns the cluster protocol version that this member has applied. */
     public int protocolVersion() {
-        return node.state.protocol().version();
+        return state.protocol().version();
     }
 
     /**
@@ -170,10 +218,10 @@ public final class Cluster {
      */
     public CompletableFuture<Result> reconfigure(Command change, String token) {
         return change instanceof Command.MemberPromote promotion
-                ? node.promoter.promote(promotion, token)
-                : node.reconfigValidator
-                        .validate(change, node.inbox::status)
-                        .thenCompose(_ -> node.proposer.propose(change));
+                ? promoter.promote(promotion, token)
+                : reconfigValidator
+                        .validate(change, inbox::status)
+                        .thenCompose(_ -> proposer.propose(change));
     }
 
     /**
@@ -183,22 +231,22 @@ public final class Cluster {
      * @param target the ID of a voting member
      */
     public CompletableFuture<Void> moveLeader(long target) {
-        return node.leadershipTransfer.transferTo(target);
+        return leadershipTransfer.transferTo(target);
     }
 
     /** Returns the client for requests to other members. The caller must not close it. */
     public PeerClient peerClient() {
-        return node.peerClient;
+        return peerClient;
     }
 
     /** Returns the statistics of sent and received append messages. */
     public AppendStatistics appendStatistics() {
-        return node.appendStatistics;
+        return appendStatistics;
     }
 
     /** Returns the last entry of this member's log. */
     public EntryId lastEntry() {
-        return node.raftState.lastEntry();
+        return raftState.lastEntry();
     }
 
     /**
@@ -207,9 +255,9 @@ public final class Cluster {
      */
     public Optional<EntryId> stalledAt() {
         boolean stalled =
-                node.diskMonitor.isDiskFull()
-                        || node.stallDetector.stallReason(node.nanoTime.getAsLong()).isPresent();
-        var applied = node.raftState.applied();
+                diskMonitor.isDiskFull()
+                        || stallDetector.stallReason(nanoTime.getAsLong()).isPresent();
+        var applied = raftState.applied();
         return stalled
                 ? Optional.of(new EntryId(applied.term(), applied.index()))
                 : Optional.empty();
@@ -221,12 +269,12 @@ public final class Cluster {
      * @param floor what it may have forgotten; replaces that of an earlier call
      */
     public void participate(Optional<ElectionFloor> floor) {
-        node.inbox.post(new RaftEvent.Participate(floor));
+        inbox.post(new RaftEvent.Participate(floor));
     }
 
     /** Returns whether this member still waits for {@link #participate}. */
     public boolean isSuspended() {
-        return node.raftState.isSuspended();
+        return raftState.isSuspended();
     }
 
     /**
@@ -234,16 +282,16 @@ public final class Cluster {
      * reporting {@link #lastEntry} to it.
      */
     public void onPeerRestarted(long memberId) {
-        node.rollbackFence.onPeerRestarted(memberId);
+        rollbackFence.onPeerRestarted(memberId);
     }
 
     /** Returns whether the transport is connected to a member. */
     public boolean isConnectedTo(long memberId) {
-        return node.peers.filter(peers -> peers.isConnected(memberId)).isPresent();
+        return peers.filter(peers -> peers.isConnected(memberId)).isPresent();
     }
 
     /** Dials a member at the URL where it has been found, while the membership lists others. */
     public void locate(long memberId, String peerUrl) {
-        node.peers.ifPresent(peers -> peers.locate(memberId, peerUrl));
+        peers.ifPresent(peers -> peers.locate(memberId, peerUrl));
     }
 }

@@ -2,10 +2,16 @@ package io.quorate.engine.node;
 
 import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
 
+import io.quorate.engine.node.admission.AdmissionGate;
+import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.node.maintenance.LocalSpace;
 import io.quorate.engine.node.proposal.ProposalValidator;
 import io.quorate.engine.node.proposal.Validated;
+import io.quorate.engine.node.raft.LocalRaftState;
+import io.quorate.engine.node.raft.RaftInbox;
 import io.quorate.engine.node.raft.Requester;
 import io.quorate.engine.state.KvReader;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Caller;
@@ -16,10 +22,20 @@ import java.util.concurrent.CompletableFuture;
 
 /** Proposes commands and reads keys; the equivalent of etcd's {@code RaftKV}. Thread-safe. */
 public final class Kv {
-    private final NodeComponents node;
+    private final NodeConfig config;
+    private final StateReader state;
+    private final LocalRaftState raftState;
+    private final RaftInbox inbox;
+    private final LocalSpace localSpace;
+    private final AdmissionGate admission;
 
     Kv(NodeComponents node) {
-        this.node = node;
+        this.config = node.config;
+        this.state = node.state;
+        this.raftState = node.raftState;
+        this.inbox = node.inbox;
+        this.localSpace = node.localSpace;
+        this.admission = node.admission;
     }
 
     /**
@@ -47,7 +63,7 @@ public final class Kv {
      */
     public CompletableFuture<Result> propose(
             Validated<?> command, Caller caller, String user, Requester requester) {
-        return node.admission.propose(command, caller, user, requester);
+        return admission.propose(command, caller, user, requester);
     }
 
     /** Validates a command and proposes it. The future also fails if the command is invalid. */
@@ -67,27 +83,27 @@ public final class Kv {
      * ReadIndex round. Fails with an {@link EtcdException}: TIMEOUT or STOPPED.
      */
     public CompletableFuture<Void> readBarrier() {
-        return node.inbox.readBarrier();
+        return inbox.readBarrier();
     }
 
     /** Returns the v3 keys and their history in the local state. */
     public KvReader reader() {
-        return node.state.kv();
+        return state.kv();
     }
 
     /** Returns the current revision of the local state. */
     public long revision() {
-        return node.state.revision();
+        return state.revision();
     }
 
     /** Returns the local v2 store, for reads and watches. */
     public V2StoreReader v2Store() {
-        return node.state.v2Store();
+        return state.v2Store();
     }
 
     /** Returns the maximum size of an encoded proposal, in bytes. */
     public int maxRequestBytes() {
-        return node.config.get(MAX_REQUEST_BYTES);
+        return config.get(MAX_REQUEST_BYTES);
     }
 
     /**
@@ -95,7 +111,7 @@ public final class Kv {
      * then fail with REFUSED, and watches would go stale.
      */
     public boolean isRefusingClients() {
-        return node.raftState.isRefusingClients();
+        return raftState.isRefusingClients();
     }
 
     /**
@@ -105,6 +121,6 @@ public final class Kv {
      * @return removes the listener
      */
     public Runnable whileRefusingClients(Runnable listener) {
-        return node.localSpace.whileRefusingClients(listener);
+        return localSpace.whileRefusingClients(listener);
     }
 }

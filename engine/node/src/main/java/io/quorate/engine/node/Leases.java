@@ -1,7 +1,10 @@
 package io.quorate.engine.node;
 
+import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.node.lease.LeaseManager;
 import io.quorate.engine.node.peer.LeaseTimeToLive;
 import io.quorate.engine.state.LeaseReader;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Caller;
@@ -12,15 +15,19 @@ import java.util.concurrent.CompletableFuture;
 
 /** Grants, renews and reads leases. Only the leader knows their remaining TTL. Thread-safe. */
 public final class Leases {
-    private final NodeComponents node;
+    private final NodeConfig config;
+    private final StateReader state;
+    private final LeaseManager leases;
 
     Leases(NodeComponents node) {
-        this.node = node;
+        this.config = node.config;
+        this.state = node.state;
+        this.leases = node.leases;
     }
 
     /** Returns the leases and their keys in the local state. */
     public LeaseReader reader() {
-        return node.state.leases();
+        return state.leases();
     }
 
     /**
@@ -31,7 +38,7 @@ public final class Leases {
      * @param caller the issuer, whose permissions are checked when the grant is applied
      */
     public CompletableFuture<Result> grant(long id, long ttlSeconds, Caller caller) {
-        return node.leases.grant(id, ttlSeconds, caller);
+        return leases.grant(id, ttlSeconds, caller);
     }
 
     /** Grants a lease without credentials. See {@link #grant(long, long, Caller)}. */
@@ -41,12 +48,12 @@ public final class Leases {
 
     /** Returns the command that {@link #grant(long, long, Caller)} proposes. */
     public Command.LeaseGrant newGrant(long id, long ttlSeconds) {
-        return node.leases.newGrant(id, ttlSeconds);
+        return leases.newGrant(id, ttlSeconds);
     }
 
     /** Returns the minimum lease TTL in seconds, which is 1.5 election timeouts. */
     public long minTtl() {
-        return node.config.minLeaseTtl();
+        return config.minLeaseTtl();
     }
 
     /**
@@ -59,7 +66,7 @@ public final class Leases {
      *     TIMEOUT_WAIT_APPLIED, NO_LEADER or STOPPED
      */
     public CompletableFuture<Long> renew(long id) {
-        return node.leases.renew(id);
+        return leases.renew(id);
     }
 
     /**
@@ -70,11 +77,11 @@ public final class Leases {
      * TIMEOUT_WAIT_APPLIED, NO_LEADER, LEADER_CHANGED or STOPPED.
      */
     public CompletableFuture<Optional<LeaseTimeToLive>> timeToLive(long id) {
-        return node.leases.timeToLive(id);
+        return leases.timeToLive(id);
     }
 
     /** Returns the IDs of the leases in the local state. The leader sorts them by expiry time. */
     public List<Long> ids() {
-        return node.leases.leaseIds();
+        return leases.leaseIds();
     }
 }

@@ -1,42 +1,68 @@
 package io.quorate.engine.node;
 
+import io.quorate.engine.node.maintenance.LocalSpace;
+import io.quorate.engine.node.maintenance.MaintenanceOperations;
+import io.quorate.engine.node.proposal.ProposalSubmitter;
 import io.quorate.engine.node.raft.LocalRaftState;
+import io.quorate.engine.node.raft.RaftInbox;
 import io.quorate.engine.node.raft.RaftStatusJson;
+import io.quorate.engine.node.raft.StallDetector;
 import io.quorate.engine.state.KvReader;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.StorageReader;
 import io.quorate.engine.state.StoreHash;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.mvcc.KvHash;
+import io.quorate.spi.storage.LogIdentity;
 
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
 
 /** Reports this member's status and alarms, and hashes and defragments its store. Thread-safe. */
 public final class Maintenance {
-    private final NodeComponents node;
+    private final LongSupplier nanoTime;
+    private final StateReader state;
+    private final LogIdentity identity;
+    private final ShutdownCoordinator shutdown;
+    private final LocalRaftState raftState;
+    private final RaftInbox inbox;
+    private final LocalSpace localSpace;
+    private final ProposalSubmitter submitter;
+    private final MaintenanceOperations maintenance;
+    private final StallDetector stallDetector;
     private final Cluster cluster;
 
     Maintenance(NodeComponents node, Cluster cluster) {
-        this.node = node;
+        this.nanoTime = node.nanoTime;
+        this.state = node.state;
+        this.identity = node.identity;
+        this.shutdown = node.shutdown;
+        this.raftState = node.raftState;
+        this.inbox = node.inbox;
+        this.localSpace = node.localSpace;
+        this.submitter = node.submitter;
+        this.maintenance = node.maintenance;
+        this.stallDetector = node.stallDetector;
         this.cluster = cluster;
     }
 
     /** Returns the current status of this member. */
     public NodeStatus status() {
-        LocalRaftState.View view = node.raftState.view();
+        LocalRaftState.View view = raftState.view();
         return new NodeStatus(
-                node.identity.clusterId(),
-                node.identity.memberId(),
+                identity.clusterId(),
+                identity.memberId(),
                 view.leader(),
                 view.term(),
                 view.commit(),
                 cluster.appliedIndex(),
                 cluster.isLearner(),
-                node.state.storage().sizeOnDisk(),
-                node.state.storage().sizeInUse(),
+                state.storage().sizeOnDisk(),
+                state.storage().sizeInUse(),
                 cluster.membership().clusterVersion().orElse(""),
-                node.state.membership().members());
+                state.membership().members());
     }
 
     /**
@@ -44,7 +70,7 @@ public final class Maintenance {
      * not replicated and ends with its cause.
      */
     public List<Alarm> alarms() {
-        return node.localSpace.alarms();
+        return localSpace.alarms();
     }
 
     /**
@@ -53,21 +79,21 @@ public final class Maintenance {
      * are not stalls. Never blocks.
      */
     public Optional<String> stallReason() {
-        return node.shutdown.isStopping()
+        return shutdown.isStopping()
                 ? Optional.empty()
-                : node.stallDetector.stallReason(node.nanoTime.getAsLong());
+                : stallDetector.stallReason(nanoTime.getAsLong());
     }
 
     /**
      * Hashes the keys up to a revision; see {@link KvReader#hashKv}. Blocks while it reads them.
      */
     public KvHash hashKv(long revision) {
-        return node.maintenance.hashKv(revision);
+        return maintenance.hashKv(revision);
     }
 
     /** Hashes the whole store; see {@link StorageReader#hash}. */
     public StoreHash hash() {
-        return node.maintenance.hash();
+        return maintenance.hash();
     }
 
     /**
@@ -75,7 +101,7 @@ public final class Maintenance {
      * writes unless the backend blocks its commits. A storage error stops the member.
      */
     public void defragment() {
-        node.maintenance.defragment();
+        maintenance.defragment();
     }
 
     /**
@@ -83,16 +109,16 @@ public final class Maintenance {
      * leader the progress of each member. Fails with STOPPED.
      */
     public CompletableFuture<String> raftStatusJson() {
-        return node.inbox.status().thenApply(RaftStatusJson::of);
+        return inbox.status().thenApply(RaftStatusJson::of);
     }
 
     /** Returns the number of local proposals in flight. */
     public int pendingProposalCount() {
-        return node.submitter.pendingCount();
+        return submitter.pendingCount();
     }
 
     /** Returns the local state store as a whole, for its size and for snapshots. */
     public StorageReader storage() {
-        return node.state.storage();
+        return state.storage();
     }
 }

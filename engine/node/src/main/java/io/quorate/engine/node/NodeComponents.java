@@ -99,8 +99,6 @@ import io.quorate.engine.node.witness.WitnessController;
 import io.quorate.engine.raft.RaftConfig;
 import io.quorate.engine.raft.RaftStatus;
 import io.quorate.engine.raft.RawNode;
-import io.quorate.engine.raft.protocol.Entry;
-import io.quorate.engine.raft.protocol.Message;
 import io.quorate.engine.state.StateOptions;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.StateWriter;
@@ -144,9 +142,6 @@ final class NodeComponents {
     private static final long MAX_MESSAGE_BYTES = 1 << 20;
 
     private static final int MAX_INFLIGHT_MESSAGES = 512;
-
-    /** Staggers the campaigns of an early election: 25 ms apart with the default heartbeat. */
-    private static final int EARLY_CAMPAIGNS_PER_TICK = 4;
 
     final NodeConfig config;
     final LongSupplier nanoTime;
@@ -715,7 +710,17 @@ final class NodeComponents {
                 reads,
                 outbox,
                 new RaftLoop.ModeControllers(stallDetector, hooks, rollbackFence),
-                new RaftCallbacks());
+                new RaftCallbacks(
+                        identity.memberId(),
+                        config.tick(),
+                        state,
+                        applyLoop,
+                        lessor,
+                        versionMonitor,
+                        inbox,
+                        peers,
+                        shutdown,
+                        runtime));
     }
 
     /** Gives the learner promoter access to this member. */
@@ -743,61 +748,6 @@ final class NodeComponents {
         @Override
         public CompletableFuture<Void> readBarrier() {
             return inbox.readBarrier();
-        }
-    }
-
-    /** Forwards the output of the Raft loop to the other components. */
-    private final class RaftCallbacks implements RaftLoop.Callbacks {
-        @Override
-        public void apply(List<Entry> entries, List<Message> responses) {
-            applyLoop.apply(entries, responses);
-        }
-
-        @Override
-        public void onLeaderReady(long term) {
-            lessor.promote(term);
-            versionMonitor.updateIfNeeded();
-        }
-
-        @Override
-        public void onLeadershipLost() {
-            lessor.demote();
-        }
-
-        @Override
-        public void onHeartbeat() {
-            lessor.onHeartbeat();
-        }
-
-        @Override
-        public void onLeaderAppend(List<Entry> entries) {
-            lessor.onAppended(entries);
-        }
-
-        @Override
-        public boolean isNativeProtocol() {
-            return !state.protocol().isEtcdCompatible();
-        }
-
-        @Override
-        public void scheduleEarlyCampaign(int rank) {
-            Runnable campaign = () -> inbox.post(RaftEvent.Signal.CAMPAIGN_EARLY);
-            long delayNanos = rank * config.tick().toNanos() / EARLY_CAMPAIGNS_PER_TICK;
-            if (rank == 0) campaign.run();
-            else runtime.workers().executeAfter(delayNanos, "early-campaign", campaign);
-        }
-
-        @Override
-        public void onMembershipChanged() {
-            peers.ifPresent(present -> present.updatePeers(state.membership().members()));
-            if (state.membership().isRemoved(identity.memberId())) {
-                shutdown.onRemoved();
-            }
-        }
-
-        @Override
-        public void onFailure(Throwable cause) {
-            shutdown.fail(cause);
         }
     }
 

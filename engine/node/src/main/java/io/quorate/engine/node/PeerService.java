@@ -2,6 +2,9 @@ package io.quorate.engine.node;
 
 import com.google.protobuf.ByteString;
 
+import io.quorate.engine.node.lease.LeaseManager;
+import io.quorate.engine.node.membership.IdentityGate;
+import io.quorate.engine.node.membership.LearnerPromoter;
 import io.quorate.engine.node.peer.LeaseTimeToLive;
 import io.quorate.engine.node.peer.PeerClient;
 import io.quorate.engine.node.peer.TransportPeerClient;
@@ -20,27 +23,31 @@ import java.util.concurrent.CompletableFuture;
  * leader.
  */
 public final class PeerService implements TransportPeerClient.Service {
-    private final NodeComponents node;
+    private final IdentityGate identityGate;
+    private final LeaseManager leases;
+    private final LearnerPromoter promoter;
 
     PeerService(NodeComponents node) {
-        this.node = node;
+        this.identityGate = node.identityGate;
+        this.leases = node.leases;
+        this.promoter = node.promoter;
     }
 
     /** Serves {@link PeerClient#renew}. */
     public CompletableFuture<Long> renew(long leaseId) {
-        return node.leases.renewAsLeader(leaseId);
+        return leases.renewAsLeader(leaseId);
     }
 
     /** Serves {@link PeerClient#renewAll}. Fails with OVERLOADED if too many are pending. */
     @Override
     public CompletableFuture<long[]> renewAll(long[] leaseIds) {
-        return node.leases.renewAllAsLeader(leaseIds);
+        return leases.renewAllAsLeader(leaseIds);
     }
 
     /** Serves {@link PeerClient#timeToLive}. */
     @Override
     public CompletableFuture<Optional<LeaseTimeToLive>> timeToLive(long leaseId) {
-        return node.leases.timeToLiveAsLeader(leaseId);
+        return leases.timeToLiveAsLeader(leaseId);
     }
 
     /**
@@ -48,21 +55,19 @@ public final class PeerService implements TransportPeerClient.Service {
      * on if this member is not the leader.
      */
     public CompletableFuture<Void> promote(long learnerId, String token) {
-        return node.promoter
-                .promote(new Command.MemberPromote(learnerId), token)
-                .thenAccept(_ -> {});
+        return promoter.promote(new Command.MemberPromote(learnerId), token).thenAccept(_ -> {});
     }
 
     /** Serves {@link PeerClient#checkPromotion}. Fails with NOT_LEADER on other members. */
     @Override
     public CompletableFuture<Void> checkPromotion(long learnerId) {
-        return node.promoter.checkPromotable(new Command.MemberPromote(learnerId));
+        return promoter.checkPromotable(new Command.MemberPromote(learnerId));
     }
 
     /** Tests whether the encoded identity in a request is that of another cluster (ADR 41). */
     public boolean isOtherCluster(ByteString clusterIdentity) {
         try {
-            return node.identityGate.conflictsWith(clusterIdentity);
+            return identityGate.conflictsWith(clusterIdentity);
         } catch (IllegalArgumentException malformed) {
             return true;
         }
