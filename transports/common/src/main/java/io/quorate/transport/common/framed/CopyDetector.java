@@ -12,7 +12,7 @@ import java.util.SequencedMap;
  * have run at once, and the other stays refused until it is found at the peer's URL.
  */
 final class CopyDetector {
-    /** The process ID of a release that sends none. */
+    /** Stands for the process ID while there is no dialed connection. */
     static final long UNKNOWN = 0;
 
     private static final int MAX_SUSPECTS = 16;
@@ -31,7 +31,7 @@ final class CopyDetector {
 
     /** Returns whether to refuse a process that connects at this {@link System#nanoTime}. */
     synchronized boolean refuses(long processId, long nowNanos) {
-        if (processId != UNKNOWN && dialedProcessId != UNKNOWN && processId != dialedProcessId) {
+        if (dialedProcessId != UNKNOWN && processId != dialedProcessId) {
             suspects.putIfAbsent(processId, new Suspect(nowNanos, false));
             if (suspects.size() > MAX_SUSPECTS) suspects.pollFirstEntry();
         }

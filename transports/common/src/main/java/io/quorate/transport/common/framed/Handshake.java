@@ -49,11 +49,12 @@ record Handshake(
         return ByteBuffer.allocate(1 + Long.BYTES).putLong(1, processId).array();
     }
 
-    /** Returns the process ID in a WELCOME frame. Earlier releases send their version instead. */
-    static long decodeWelcome(byte[] payload) {
-        return payload.length > Long.BYTES && payload[0] == 0
-                ? ByteBuffer.wrap(payload).getLong(1)
-                : CopyDetector.UNKNOWN;
+    /** Returns the process ID in a WELCOME frame. */
+    static long decodeWelcome(byte[] payload) throws IOException {
+        if (payload.length <= Long.BYTES || payload[0] != 0) {
+            throw new IOException("malformed handshake");
+        }
+        return ByteBuffer.wrap(payload).getLong(1);
     }
 
     static Handshake decode(byte[] payload) throws IOException {
@@ -67,7 +68,7 @@ record Handshake(
             for (int count = in.readUnsignedByte(); count > 0; count--) {
                 urls.add(in.readUTF());
             }
-            long processId = in.available() >= Long.BYTES ? in.readLong() : CopyDetector.UNKNOWN;
+            long processId = in.readLong();
             return new Handshake(clusterId, new Peer(from, urls), to, version, type, processId);
         } catch (IllegalArgumentException | ArrayIndexOutOfBoundsException e) {
             throw new IOException("malformed handshake", e);

@@ -4,6 +4,7 @@ import static io.quorate.transport.common.framed.CopyDetector.UNKNOWN;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -45,7 +46,7 @@ final class CopyDetectorTest {
     }
 
     @Test
-    void earlierReleaseHasNoProcessIdAndIsAdmitted() throws IOException {
+    void handshakeWithoutAProcessIdIsMalformed() throws IOException {
         byte[] hello =
                 new Handshake(
                                 1,
@@ -56,13 +57,11 @@ final class CopyDetectorTest {
                                 OTHER)
                         .encode();
         assertEquals(OTHER, Handshake.decode(hello).processId());
-        assertEquals(
-                UNKNOWN,
-                Handshake.decode(Arrays.copyOf(hello, hello.length - Long.BYTES)).processId());
+        assertThrows(
+                IOException.class,
+                () -> Handshake.decode(Arrays.copyOf(hello, hello.length - Long.BYTES)));
         assertEquals(OTHER, Handshake.decodeWelcome(Handshake.encodeWelcome(OTHER)));
-        assertEquals(UNKNOWN, Handshake.decodeWelcome("3.7.5-alpha.0".getBytes(UTF_8)));
-
-        detector.setDialedProcess(ORIGINAL);
-        assertFalse(detector.refuses(UNKNOWN, 10));
+        assertThrows(
+                IOException.class, () -> Handshake.decodeWelcome("3.7.5-alpha.0".getBytes(UTF_8)));
     }
 }

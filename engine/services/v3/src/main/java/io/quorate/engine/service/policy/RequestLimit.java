@@ -34,10 +34,6 @@ public record RequestLimit(
         ALL
     }
 
-    /** The current names of settings, by their former names. */
-    private static final Map<String, String> RENAMED_SETTINGS =
-            Map.of("calls", "requests", "open", "concurrency");
-
     private static final String SYNTAX_HELP =
             "expected a scope (user:NAME, role:NAME, prefix:KEY_PREFIX or all) followed by limits,"
                     + " for example user:alice requests=100 bytes=4MiB concurrency=10";
@@ -61,9 +57,7 @@ public record RequestLimit(
         for (int i = 1; i < tokens.length; i++) {
             int equalsIndex = tokens[i].indexOf('=');
             if (equalsIndex < 1) throw invalidLimitError(text);
-            String key = tokens[i].substring(0, equalsIndex);
-            values.put(
-                    RENAMED_SETTINGS.getOrDefault(key, key), tokens[i].substring(equalsIndex + 1));
+            values.put(tokens[i].substring(0, equalsIndex), tokens[i].substring(equalsIndex + 1));
         }
         if (values.isEmpty()) throw invalidLimitError(text);
         Settings settings = new Settings("limit \"" + tokens[0] + "\"", values);

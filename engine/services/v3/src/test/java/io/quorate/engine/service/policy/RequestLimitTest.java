@@ -23,13 +23,6 @@ class RequestLimitTest {
                 new RequestLimit(Scope.ALL, "", 5, 0, 0), RequestLimit.parse("all requests=5"));
     }
 
-    @Test
-    void acceptsFormerSettingNames() {
-        assertEquals(
-                RequestLimit.parse("all requests=5 concurrency=2"),
-                RequestLimit.parse("all calls=5 open=2"));
-    }
-
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
