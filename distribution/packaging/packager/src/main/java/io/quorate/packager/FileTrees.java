@@ -57,10 +57,6 @@ final class FileTrees {
         Files.writeString(file, text);
     }
 
-    static void deleteRecursively(Path tree) throws IOException {
-        for (Path entry : walk(tree).reversed()) Files.delete(entry);
-    }
-
     /** Sets all entries to the fixed timestamp and to modes that do not depend on the umask. */
     static void normalizeModesAndTimestamps(Path tree) throws IOException {
         for (Path entry : walk(tree)) {

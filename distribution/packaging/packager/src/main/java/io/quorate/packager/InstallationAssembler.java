@@ -1,5 +1,7 @@
 package io.quorate.packager;
 
+import io.quorate.api.common.DurableFiles;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,7 +50,7 @@ final class InstallationAssembler {
         for (String plugin : recipe.plugins()) installPlugin(plugin);
         // Only now, because the recipe's plugins can be Maven artifacts.
         if (recipe.excludedModules().contains(ModuleRemover.RESOLVER_MODULE)) {
-            FileTrees.deleteRecursively(home.resolve("maven"));
+            DurableFiles.deleteTree(home.resolve("maven"));
         }
         recipe.distributionConfig().writeTo(home);
         checkDefaultPluginsInstalled();

@@ -3,6 +3,7 @@ package io.quorate.transport.common;
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.MemberScope;
+import io.quorate.api.common.Threads;
 import io.quorate.spi.transport.TransportEnv;
 import io.quorate.spi.transport.TransportException;
 
@@ -117,19 +118,7 @@ public final class PeerListeners implements AutoCloseable {
         closed = true;
         serverSockets.forEach(PeerListeners::closeQuietly);
         // An address is released only when no thread is blocked in accept().
-        acceptThreads.forEach(PeerListeners::joinUninterruptibly);
-    }
-
-    private static void joinUninterruptibly(Thread thread) {
-        boolean interrupted = false;
-        while (thread.isAlive()) {
-            try {
-                thread.join();
-            } catch (InterruptedException e) {
-                interrupted = true;
-            }
-        }
-        if (interrupted) Thread.currentThread().interrupt();
+        acceptThreads.forEach(Threads::joinUninterruptibly);
     }
 
     private static void closeQuietly(ServerSocket serverSocket) {

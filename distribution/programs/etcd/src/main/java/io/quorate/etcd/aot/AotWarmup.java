@@ -2,6 +2,7 @@ package io.quorate.etcd.aot;
 
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.connection.ClientTlsConfig;
+import io.quorate.api.common.DurableFiles;
 import io.quorate.api.optional.OptionalModules;
 import io.quorate.api.tls.SelfSignedCertificates;
 import io.quorate.api.tls.SelfSignedCertificates.CertificateFiles;
@@ -21,13 +22,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Training run from which the JVM records its AOT cache. Starts three members on loopback ports in
@@ -72,7 +71,7 @@ public final class AotWarmup {
             Log.process().warn("AOT training run ended early", "error", e);
         } finally {
             servers.forEach(RunningServer::close);
-            deleteTree(directory);
+            DurableFiles.deleteTree(directory);
         }
     }
 
@@ -181,11 +180,5 @@ public final class AotWarmup {
     private static String reserveUrl(String scheme, List<ServerSocket> sockets) throws IOException {
         sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
         return scheme + "://127.0.0.1:" + sockets.getLast().getLocalPort();
-    }
-
-    private static void deleteTree(Path directory) throws IOException {
-        try (Stream<Path> tree = Files.walk(directory)) {
-            for (Path path : tree.sorted(Comparator.reverseOrder()).toList()) Files.delete(path);
-        }
     }
 }

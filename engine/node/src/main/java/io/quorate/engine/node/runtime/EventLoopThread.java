@@ -1,6 +1,7 @@
 package io.quorate.engine.node.runtime;
 
 import io.quorate.api.common.MemberScope;
+import io.quorate.api.common.Threads;
 
 import org.jspecify.annotations.Nullable;
 
@@ -94,17 +95,7 @@ public final class EventLoopThread implements Workers.Worker {
 
     @Override
     public void join() {
-        boolean interrupted = false;
-        while (runningThread != Thread.currentThread() && thread.isAlive()) {
-            try {
-                thread.join();
-            } catch (InterruptedException e) {
-                // Keep waiting: the storage must not be closed while the thread is using it.
-                interrupted = true;
-            }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
+        // Ignores interrupts: the storage must not be closed while the thread is using it.
+        if (runningThread != Thread.currentThread()) Threads.joinUninterruptibly(thread);
     }
 }

@@ -11,6 +11,7 @@ import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.state.model.KeySpan;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.model.ZeroCopyBytes;
@@ -53,13 +54,6 @@ final class KvTokenStore implements TokenStore {
         return ("/_etcd/registry/" + token + "/" + name).getBytes(StandardCharsets.UTF_8);
     }
 
-    /** Returns the range end of a prefix that ends with a slash. */
-    private static byte[] prefixEnd(byte[] prefix) {
-        byte[] end = prefix.clone();
-        end[end.length - 1]++;
-        return end;
-    }
-
     @Override
     public void create(String token, int size, Duration ttl) {
         Result leaseGrant = propose(leases.newGrant(0, ttl.toSeconds()));
@@ -74,7 +68,7 @@ final class KvTokenStore implements TokenStore {
     public TokenState read(String token) {
         awaitReadIndex();
         byte[] prefix = key(token, "");
-        var result = kv.reader().range(RangeQuery.range(prefix, prefixEnd(prefix)));
+        var result = kv.reader().range(RangeQuery.range(prefix, KeySpan.prefixEnd(prefix)));
         Optional<Entry> sizeEntry =
                 result.kvs().stream()
                         .map(stored -> toEntry(stored, prefix.length))
@@ -138,7 +132,7 @@ final class KvTokenStore implements TokenStore {
         Semaphore signals = new Semaphore(0);
         long deadline = System.nanoTime() + timeout.toNanos();
         try (WatchStream stream = watches.open(signals::release)) {
-            stream.create(0, WatchQuery.range(prefix, prefixEnd(prefix), revision));
+            stream.create(0, WatchQuery.range(prefix, KeySpan.prefixEnd(prefix), revision));
             do {
                 for (WatchMessage message = stream.next();
                         message != null;

@@ -1,5 +1,7 @@
 package io.quorate.engine.state.index;
 
+import static com.google.protobuf.CodedOutputStream.computeUInt64SizeNoTag;
+
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -152,7 +154,7 @@ public final class IndexEntry {
     /** Returns the length of the encoded record, whether or not it is cached. */
     public int recordBytes() {
         // The record of a tombstone has only the key field: a tag, a length and the key.
-        return tombstone ? 1 + VersionCodec.varintBytes(key.length) + key.length : recordBytes;
+        return tombstone ? 1 + computeUInt64SizeNoTag(key.length) + key.length : recordBytes;
     }
 
     /** Returns the version that this one replaced, or null if there is none in the index. */

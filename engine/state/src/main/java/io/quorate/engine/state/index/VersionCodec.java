@@ -1,5 +1,7 @@
 package io.quorate.engine.state.index;
 
+import static com.google.protobuf.CodedOutputStream.computeUInt64SizeNoTag;
+
 import java.util.Arrays;
 
 /**
@@ -110,7 +112,9 @@ final class VersionCodec {
 
     /** Returns the most that a tombstone takes if its revisions do not exceed the given ones. */
     static int tombstoneBytes(long mainRevision, int subRevision) {
-        return 1 + varintBytes(mainRevision >>> LOW_BITS) + varintBytes(subRevision);
+        return 1
+                + computeUInt64SizeNoTag(mainRevision >>> LOW_BITS)
+                + computeUInt64SizeNoTag(subRevision);
     }
 
     /**
@@ -130,10 +134,6 @@ final class VersionCodec {
     boolean isBefore(long otherMainRevision, int otherSubRevision) {
         return mainRevision < otherMainRevision
                 || (mainRevision == otherMainRevision && subRevision < otherSubRevision);
-    }
-
-    static int varintBytes(long value) {
-        return (Long.SIZE - Long.numberOfLeadingZeros(value | 1) + 6) / 7;
     }
 
     private long readVarint() {

@@ -3,6 +3,7 @@ package io.quorate.engine.state.model;
 import org.jspecify.annotations.Nullable;
 
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -23,6 +24,11 @@ public record KeySpan(byte[] from, byte @Nullable [] to) {
         byte[] end = Arrays.copyOf(prefix, length);
         end[length - 1]++;
         return new KeySpan(prefix, end);
+    }
+
+    /** Returns the {@code range_end} of etcd's API for all keys with the given prefix. */
+    public static byte[] prefixEnd(byte[] prefix) {
+        return Objects.requireNonNullElse(prefix(prefix).to, new byte[] {0});
     }
 
     /** Returns the span that contains only the given key. */

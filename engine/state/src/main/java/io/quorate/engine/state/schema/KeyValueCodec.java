@@ -1,5 +1,7 @@
 package io.quorate.engine.state.schema;
 
+import static com.google.protobuf.CodedOutputStream.computeUInt64SizeNoTag;
+
 import com.google.protobuf.ByteString;
 
 import io.quorate.engine.state.index.IndexEntry;
@@ -109,7 +111,7 @@ public final class KeyValueCodec {
 
     /** Returns the tag and the length of a length-delimited field with a number from 1 to 15. */
     public static byte[] fieldHeader(int fieldNumber, long length) {
-        byte[] header = new byte[1 + varintSize(length)];
+        byte[] header = new byte[1 + computeUInt64SizeNoTag(length)];
         header[0] = (byte) (fieldNumber << 3 | 2);
         putVarint(header, 1, length);
         return header;
@@ -117,7 +119,7 @@ public final class KeyValueCodec {
 
     /** Returns the size of a length-delimited field, including its {@link #fieldHeader}. */
     public static int fieldSize(int length) {
-        return 1 + varintSize(length) + length;
+        return 1 + computeUInt64SizeNoTag(length) + length;
     }
 
     public static KeyValue decode(byte[] record) {
@@ -285,15 +287,11 @@ public final class KeyValueCodec {
     }
 
     private static int bytesFieldSize(byte[] bytes) {
-        return bytes.length == 0 ? 0 : 1 + varintSize(bytes.length) + bytes.length;
+        return bytes.length == 0 ? 0 : 1 + computeUInt64SizeNoTag(bytes.length) + bytes.length;
     }
 
     private static int varintFieldSize(long number) {
-        return number == 0 ? 0 : 1 + varintSize(number);
-    }
-
-    private static int varintSize(long number) {
-        return (70 - Long.numberOfLeadingZeros(number | 1)) / 7;
+        return number == 0 ? 0 : 1 + computeUInt64SizeNoTag(number);
     }
 
     private static int putBytesField(byte[] record, int offset, int tag, byte[] bytes) {

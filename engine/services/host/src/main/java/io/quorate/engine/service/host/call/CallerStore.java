@@ -26,6 +26,7 @@ import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.TxnResponse;
 import io.quorate.api.proto.WatchCreateRequest;
 import io.quorate.api.proto.WatchRequest;
+import io.quorate.engine.state.model.KeySpan;
 import io.quorate.spi.service.KeyValue;
 import io.quorate.spi.service.Page;
 import io.quorate.spi.service.Store;
@@ -215,10 +216,6 @@ final class CallerStore implements Store {
     }
 
     private static ByteString endOf(String prefix) {
-        if (prefix.isEmpty()) return ZERO;
-        byte[] end = prefix.getBytes(StandardCharsets.UTF_8);
-        // UTF-8 never contains 0xff, so there is no carry.
-        end[end.length - 1]++;
-        return ByteString.copyFrom(end);
+        return ByteString.copyFrom(KeySpan.prefixEnd(prefix.getBytes(StandardCharsets.UTF_8)));
     }
 }

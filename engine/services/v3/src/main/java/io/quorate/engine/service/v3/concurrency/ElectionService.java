@@ -26,6 +26,7 @@ import io.quorate.engine.service.v3.rpc.Route;
 import io.quorate.engine.state.KvReader;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.KeySpan;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.RangeResult;
 import io.quorate.engine.state.model.ZeroCopyBytes;
@@ -309,7 +310,7 @@ public final class ElectionService {
 
         /** Waits for a candidate and sends it. Returns null if the start revision is compacted. */
         private @Nullable Leader sendFirstCandidate(long startRevision) {
-            byte[] end = LockQueue.prefixEnd(prefix);
+            byte[] end = KeySpan.prefixEnd(prefix);
             KeyValue leader;
             try (WatchStream stream = watches.open(wakeup::signal)) {
                 stream.create(
@@ -380,7 +381,7 @@ public final class ElectionService {
         }
 
         private void checkAccess() {
-            if (caller != null && !caller.mayRead(prefix, LockQueue.prefixEnd(prefix))) {
+            if (caller != null && !caller.mayRead(prefix, KeySpan.prefixEnd(prefix))) {
                 throw new AccessRevokedException();
             }
         }

@@ -23,6 +23,7 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.state.model.KeySpan;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.model.RangeResult;
@@ -455,7 +456,7 @@ public final class LockQueue {
      */
     private static RangeQuery firstKeyByCreateRevision(
             byte[] prefix, SortOrder order, long maxCreateRevision) {
-        return RangeQuery.range(prefix, prefixEnd(prefix))
+        return RangeQuery.range(prefix, KeySpan.prefixEnd(prefix))
                 .with(query ->
                         query.setLimit(1)
                                 .setSortOrder(order)
@@ -468,13 +469,6 @@ public final class LockQueue {
         byte[] prefix = Arrays.copyOf(name, name.length + 1);
         prefix[name.length] = '/';
         return prefix;
-    }
-
-    /** Returns the range end of a prefix that ends with a slash. */
-    static byte[] prefixEnd(byte[] prefix) {
-        byte[] end = prefix.clone();
-        end[end.length - 1]++;
-        return end;
     }
 
     private static byte[] entryKey(byte[] prefix, long lease) {
