@@ -1,5 +1,6 @@
 package io.quorate.discovery.dns;
 
+import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.dns.DnsResolver;
 import io.quorate.spi.discovery.DiscoveryEnv;
 import io.quorate.spi.discovery.DiscoveryException;
@@ -72,9 +73,11 @@ public final class DnsDiscoveryProvider implements DiscoveryProvider {
     private static DnsResolver resolver(String nameServer) {
         try {
             return nameServer.isEmpty() ? DnsResolver.SYSTEM : DnsResolver.forServer(nameServer);
-        } catch (IllegalArgumentException e) {
+        } catch (InvalidValueException e) {
             throw new DiscoveryException(
-                    "invalid name-server \"" + nameServer + "\": " + e.getMessage(), e);
+                    "invalid name-server \"%s\"; use dns://HOST or dns://HOST:PORT"
+                            .formatted(nameServer),
+                    e);
         }
     }
 }

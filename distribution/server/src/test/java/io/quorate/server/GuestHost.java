@@ -10,7 +10,8 @@ import java.net.URLClassLoader;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.Collections;
+import java.util.Enumeration;
 import java.util.List;
 import java.util.concurrent.Callable;
 
@@ -20,6 +21,7 @@ import java.util.concurrent.Callable;
  */
 final class GuestHost {
     private static final String APPLICATION = "io.quorate.server.GuestApplication";
+    private static final String HELIDON_TIME = "io.helidon.http.DateTime";
 
     /** Shorter than the lifetime of a pooled HTTP connection, whose timer must be cancelled. */
     private static final Duration UNLOAD_TIMEOUT = Duration.ofSeconds(40);
@@ -58,7 +60,7 @@ final class GuestHost {
         boolean shared = context == Context.CHILD_WITH_HELIDON;
         Thread thread = Thread.currentThread();
         try (URLClassLoader loader =
-                shared ? new HelidonFirstLoader() : loaderWithSharedHelidon()) {
+                shared ? new HelidonFirstLoader() : loaderWithoutHelidonsTimer()) {
             thread.setContextClassLoader(
                     switch (context) {
                         case APPLICATION, CHILD_WITH_HELIDON -> loader;
@@ -89,14 +91,31 @@ final class GuestHost {
         return new URLClassLoader(classPath(), ClassLoader.getPlatformClassLoader());
     }
 
-    /** Helidon's timer thread keeps Helidon's loader, so the container must provide Helidon. */
-    private static URLClassLoader loaderWithSharedHelidon() throws IOException {
-        URL[] helidon =
-                Arrays.stream(classPath())
-                        .filter(url -> url.getPath().contains("/helidon-"))
-                        .toArray(URL[]::new);
-        var container = new URLClassLoader(helidon, ClassLoader.getPlatformClassLoader());
-        return new URLClassLoader(classPath(), container);
+    /**
+     * Helidon's timer thread never ends, and would hide any leak of Quorate. So the parent of the
+     * returned loader has the timer's classes, and has started it.
+     */
+    private static URLClassLoader loaderWithoutHelidonsTimer() throws Exception {
+        var parent =
+                new URLClassLoader(classPath(), ClassLoader.getPlatformClassLoader()) {
+                    @Override
+                    protected Class<?> findClass(String name) throws ClassNotFoundException {
+                        if (name.startsWith(HELIDON_TIME)) return super.findClass(name);
+                        throw new ClassNotFoundException(name);
+                    }
+
+                    @Override
+                    public URL findResource(String name) {
+                        return null;
+                    }
+
+                    @Override
+                    public Enumeration<URL> findResources(String name) {
+                        return Collections.emptyEnumeration();
+                    }
+                };
+        parent.loadClass(HELIDON_TIME).getMethod("timestamp").invoke(null);
+        return new URLClassLoader(classPath(), parent);
     }
 
     private static URL[] classPath() throws IOException {

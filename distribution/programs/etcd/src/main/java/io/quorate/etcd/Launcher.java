@@ -23,7 +23,7 @@ import io.quorate.cli.system.SystemdNotify;
 import io.quorate.cli.terminal.Terminal;
 import io.quorate.engine.node.settings.Setting;
 import io.quorate.engine.server.StartException;
-import io.quorate.engine.server.bootstrap.LocalMemberMismatchException;
+import io.quorate.engine.server.config.LocalMemberMismatchException;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.CryptoPlugins;
 import io.quorate.engine.server.storage.MemberLayout;

@@ -40,16 +40,19 @@ final class Milestone {
     synchronized CompletableFuture<Void> future() {
         if (source.isDone()) return source.copy();
         if (latest == null || latest.getNumberOfDependents() > 0) {
-            latest = new ReadOnlyFuture();
-            var _ = source.whenCompleteAsync(latest::settle, executor);
+            var future = new ReadOnlyFuture();
+            var _ =
+                    source.whenComplete(
+                            (_, failure) -> executor.execute(() -> future.settle(failure)));
+            latest = future;
         }
         return latest;
     }
 
     /** A future that no caller can complete for the others. */
     private static final class ReadOnlyFuture extends CompletableFuture<Void> {
-        void settle(@Nullable Void result, @Nullable Throwable failure) {
-            if (failure == null) super.complete(result);
+        void settle(@Nullable Throwable failure) {
+            if (failure == null) super.complete(null);
             else super.completeExceptionally(failure);
         }
 

@@ -141,7 +141,7 @@ final class CollectorClient implements GrpcSender {
             byte[] response =
                     executor.submit(() -> client().call(EXPORT, request))
                             .get(timeout.toNanos(), TimeUnit.NANOSECONDS);
-            PartialRejection.check(response);
+            PartialRejectionException.check(response);
             return new Response(Status.OK);
         } catch (ExecutionException e) {
             return new Response(describe(Status.fromThrowable(e)));

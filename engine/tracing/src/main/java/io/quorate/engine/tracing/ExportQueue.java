@@ -141,7 +141,8 @@ final class ExportQueue implements SpanProcessor {
 
         private static long lostSpans(CompletableResultCode result, int count) {
             Throwable failure = result.getFailureThrowable();
-            if (failure != null && failure.getCause() instanceof PartialRejection rejection) {
+            if (failure != null
+                    && failure.getCause() instanceof PartialRejectionException rejection) {
                 return Math.min(rejection.rejectedSpans, count);
             }
             return result.isSuccess() ? 0 : count;

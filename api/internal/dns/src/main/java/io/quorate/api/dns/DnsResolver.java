@@ -1,6 +1,7 @@
 package io.quorate.api.dns;
 
 import io.quorate.api.common.GoUrl;
+import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.dns.NameServers.Answer;
 
 import quorate.shaded.org.xbill.DNS.AAAARecord;
@@ -43,14 +44,17 @@ public final class DnsResolver {
      * Returns a resolver that queries only one name server, without a search list.
      *
      * @param nameServerUrl such as {@code dns://127.0.0.1:8600}; the default port is 53
-     * @throws IllegalArgumentException if the URL is invalid
+     * @throws InvalidValueException if the URL is invalid
      */
     public static DnsResolver forServer(String nameServerUrl) {
         GoUrl url = GoUrl.parse(nameServerUrl);
-        if (!url.scheme().equals("dns") || url.host().isEmpty()) {
-            throw new IllegalArgumentException("it must be dns://HOST or dns://HOST:PORT");
+        if (!url.scheme().equals("dns")
+                || url.host().isEmpty()
+                || !url.port().matches("\\d{0,5}")) {
+            throw new InvalidValueException("not the URL of a name server");
         }
         int port = url.port().isEmpty() ? DEFAULT_PORT : Integer.parseInt(url.port());
+        if (port > 65_535) throw new InvalidValueException("the port is out of range");
         var server = new InetSocketAddress(url.host(), port);
         return new DnsResolver(Optional.of(new NameServers(List.of(server), List.of(), 1)));
     }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.dns.testing.FakeNameServer;
 import io.quorate.api.dns.testing.FakeNameServer.Service;
 
@@ -178,7 +179,7 @@ class DnsResolverTest {
         assertFalse(
                 assertThrows(DnsException.class, () -> members(resolver, "a..b")).isTemporary());
         for (String url : List.of("127.0.0.1:53", "http://a", "dns://", "dns://a:99999")) {
-            assertThrows(IllegalArgumentException.class, () -> DnsResolver.forServer(url), url);
+            assertThrows(InvalidValueException.class, () -> DnsResolver.forServer(url), url);
         }
     }
 

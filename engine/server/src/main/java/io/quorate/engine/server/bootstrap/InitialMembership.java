@@ -8,6 +8,7 @@ import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.engine.node.membership.ExistingCluster;
+import io.quorate.engine.server.config.LocalMemberMismatchException;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.discovery.InitialCluster;

@@ -73,6 +73,7 @@ class FrameCodecFuzzTest {
                     out.write(Handshake.ConnectionType.SNAPSHOT.ordinal());
                     out.write(1);
                     out.writeUTF("https://a:2380");
+                    out.writeLong(4);
                 });
         byte[] rejectionPart =
                 FrameCodec.encodePayload(out -> {

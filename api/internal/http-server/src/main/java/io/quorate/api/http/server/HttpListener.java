@@ -1,6 +1,5 @@
 package io.quorate.api.http.server;
 
-import io.helidon.http.DateTime;
 import io.helidon.webserver.Router;
 import io.helidon.webserver.WebServer;
 import io.helidon.webserver.WebServerConfig;
@@ -40,18 +39,6 @@ public final class HttpListener implements AutoCloseable {
     public static final Duration DRAIN_IDLE_TIME = Duration.ofSeconds(1);
 
     private static final Duration DRAIN_POLL_INTERVAL = Duration.ofMillis(20);
-
-    static {
-        // Starts Helidon's timer thread, which never ends and would keep an application's loader.
-        Thread thread = Thread.currentThread();
-        ClassLoader callerLoader = thread.getContextClassLoader();
-        thread.setContextClassLoader(DateTime.class.getClassLoader());
-        try {
-            var _ = DateTime.timestamp();
-        } finally {
-            thread.setContextClassLoader(callerLoader);
-        }
-    }
 
     private final ListenSocket listenSocket;
     private final ConnectionAcceptor acceptor;

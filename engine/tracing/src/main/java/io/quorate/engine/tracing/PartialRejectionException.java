@@ -6,7 +6,7 @@ import com.google.protobuf.UnknownFieldSet;
 import java.io.IOException;
 
 /** Thrown if a collector has accepted only some spans of a request (OTLP, "Partial Success"). */
-final class PartialRejection extends IOException {
+final class PartialRejectionException extends IOException {
     private static final long serialVersionUID = 1;
 
     // The field numbers of ExportTraceServiceResponse and ExportTracePartialSuccess.
@@ -16,7 +16,7 @@ final class PartialRejection extends IOException {
 
     final long rejectedSpans;
 
-    private PartialRejection(long rejectedSpans, String reason) {
+    private PartialRejectionException(long rejectedSpans, String reason) {
         super("the collector rejected " + rejectedSpans + " spans: " + reason);
         this.rejectedSpans = rejectedSpans;
     }
@@ -32,7 +32,8 @@ final class PartialRejection extends IOException {
                         bytes(UnknownFieldSet.parseFrom(response), PARTIAL_SUCCESS));
         for (long spans : result.getField(REJECTED_SPANS).getVarintList()) {
             if (spans > 0)
-                throw new PartialRejection(spans, bytes(result, ERROR_MESSAGE).toStringUtf8());
+                throw new PartialRejectionException(
+                        spans, bytes(result, ERROR_MESSAGE).toStringUtf8());
         }
     }
 

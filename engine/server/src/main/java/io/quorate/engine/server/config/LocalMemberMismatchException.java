@@ -1,4 +1,4 @@
-package io.quorate.engine.server.bootstrap;
+package io.quorate.engine.server.config;
 
 import io.quorate.api.common.ConfigException;
 
@@ -6,7 +6,7 @@ import io.quorate.api.common.ConfigException;
 public final class LocalMemberMismatchException extends ConfigException {
     private static final long serialVersionUID = 1;
 
-    LocalMemberMismatchException(String message) {
+    public LocalMemberMismatchException(String message) {
         super(message);
     }
 }
