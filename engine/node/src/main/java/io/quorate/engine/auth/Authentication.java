@@ -210,6 +210,19 @@ public final class Authentication {
         return awaitApplied(requiredIndex.getAsLong()).thenApply(ignored -> resolve(token));
     }
 
+    /**
+     * Makes this member reject a token. Other members are not told, and a restart forgets that a
+     * JWT was revoked. Does nothing for a token that is invalid, or that a plugin verifies.
+     *
+     * @throws EtcdException {@code OVERLOADED} if too many revoked JWTs have yet to expire
+     */
+    public void revoke(String token) {
+        if (tokenProvider.hasOwnFormat(token)
+                && tokenProvider.resolveCaller(token, authRevision).isPresent()) {
+            tokenProvider.revoke(token);
+        }
+    }
+
     /** Returns whether {@link #resolveCaller} may wait for a plugin or for the log. */
     public boolean mayWaitFor(String token) {
         return (plugins != null && !tokenProvider.hasOwnFormat(token))

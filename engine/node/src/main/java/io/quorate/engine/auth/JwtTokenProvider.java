@@ -39,11 +39,16 @@ final class JwtTokenProvider implements TokenProvider {
     /** The heap that a cached token retains, apart from its text and that of its claims. */
     private static final int ENTRY_BYTES = 512;
 
+    private static final int MAX_REVOKED = 4096;
+
     /**
      * Claims of tokens whose signature was valid. A token is checked for every request and every
      * lease renewal, and verifying an ECDSA signature takes milliseconds.
      */
     private final Map<String, Map<?, ?>> claimsCache = new ConcurrentHashMap<>();
+
+    /** The expiry of each revoked token, in seconds since the epoch, by its signed part. */
+    private final Map<String, Long> revoked = new ConcurrentHashMap<>();
 
     private final AtomicLong cachedBytes = new AtomicLong();
     private final long maxBytes;
@@ -94,7 +99,15 @@ final class JwtTokenProvider implements TokenProvider {
 
     private String sign(JsonWriter claims) {
         if (!keys.canSign()) throw EtcdError.VERIFY_ONLY.exception();
-        return keys.sign(new Payload(claims.toString())).serialize();
+        String token = keys.sign(new Payload(claims.toString())).serialize();
+        // All logins of a user within one second have the same claims.
+        revoked.remove(signedPart(token));
+        return token;
+    }
+
+    /** Identifies a token. The same claims can have several valid signatures. */
+    private static String signedPart(String token) {
+        return token.substring(0, token.lastIndexOf('.'));
     }
 
     @Override
@@ -173,6 +186,9 @@ final class JwtTokenProvider implements TokenProvider {
 
     private Caller verifyAndGetCaller(String token) {
         Map<?, ?> claims = verifiedClaims(token);
+        if (!revoked.isEmpty() && revoked.containsKey(signedPart(token))) {
+            throw new IllegalArgumentException("token has been revoked");
+        }
         long now = wallClock.instant().getEpochSecond();
         if (claims.get("exp") instanceof Number expiry && now >= expiry.doubleValue()) {
             throw new IllegalArgumentException("token has invalid claims: token is expired");
@@ -221,6 +237,12 @@ final class JwtTokenProvider implements TokenProvider {
     }
 
     @Override
+    public void revoke(String token) {
+        if (revoked.size() >= MAX_REVOKED) throw EtcdError.OVERLOADED.exception();
+        revoked.put(signedPart(token), sessionExpiry(token));
+    }
+
+    @Override
     public void invalidate(String user) {
         // The token's auth revision is already stale.
     }
@@ -233,6 +255,7 @@ final class JwtTokenProvider implements TokenProvider {
 
     @Override
     public void purgeExpired() {
-        // There is no stored state to purge.
+        long now = wallClock.instant().getEpochSecond();
+        revoked.values().removeIf(expiry -> now > expiry);
     }
 }

@@ -195,6 +195,11 @@ final class SimpleTokenProvider implements TokenProvider {
     }
 
     @Override
+    public void revoke(String token) {
+        tokens.remove(token);
+    }
+
+    @Override
     public void invalidate(String user) {
         tokens.values().removeIf(entry -> entry.session == null && entry.user.equals(user));
     }

@@ -82,6 +82,9 @@ interface TokenProvider {
      */
     long sessionExpiry(String token);
 
+    /** Invalidates one token that has been resolved. */
+    default void revoke(String token) {}
+
     /** Invalidates the tokens of a user. */
     void invalidate(String user);
 

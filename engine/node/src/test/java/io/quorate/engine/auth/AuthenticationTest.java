@@ -114,6 +114,30 @@ class AuthenticationTest {
     }
 
     @Test
+    void revokedSimpleTokenIsRejected() {
+        checkRevocation();
+    }
+
+    @Test
+    void revokedJwtIsRejected() {
+        useJwt();
+        checkRevocation();
+    }
+
+    private void checkRevocation() {
+        enableAuth();
+        String otherToken = login("root");
+        String token = login("u");
+        authentication.revoke("malformed");
+        authentication.revoke(token);
+        nowNanos += Duration.ofSeconds(2).toNanos();
+        authentication.tick();
+        assertRejected(EtcdError.INVALID_AUTH_TOKEN, authentication.resolveCaller(token));
+        assertEquals("root", resolveImmediately(otherToken).user());
+        assertEquals("u", resolveImmediately(login("u")).user());
+    }
+
+    @Test
     void loginFloodEvictsOnlyIdleTokensOfThatUser() {
         enableAuth();
         String otherUsersToken = login("root");
