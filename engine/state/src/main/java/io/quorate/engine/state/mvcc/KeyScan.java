@@ -89,6 +89,11 @@ public final class KeyScan {
             return entry.tombstone();
         }
 
+        /** Returns the length of the value of a put, without reading the value. */
+        public int valueBytes() {
+            return KeyValueCodec.valueBytes(entry);
+        }
+
         /** Returns the value of a put. May read from disk. */
         public byte[] value() {
             long readRevision = Math.max(entry.mainRevision, snapshot.compactRevision());

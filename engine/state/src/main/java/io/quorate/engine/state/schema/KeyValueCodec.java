@@ -122,6 +122,20 @@ public final class KeyValueCodec {
         return 1 + computeUInt64SizeNoTag(length) + length;
     }
 
+    /** Returns the length of the value of a put, which follows from the length of its record. */
+    public static int valueBytes(IndexEntry entry) {
+        int fieldBytes =
+                entry.recordBytes()
+                        - bytesFieldSize(entry.key)
+                        - varintFieldSize(entry.createRevision())
+                        - varintFieldSize(entry.mainRevision)
+                        - varintFieldSize(entry.version())
+                        - varintFieldSize(entry.lease());
+        int length = fieldBytes;
+        while (length > 0 && fieldSize(length) > fieldBytes) length--;
+        return length;
+    }
+
     public static KeyValue decode(byte[] record) {
         return new KeyValueCodec().read(record).keyValue();
     }
