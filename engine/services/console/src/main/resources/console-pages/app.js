@@ -1,13 +1,17 @@
 // The application shell: login, navigation, theme and keyboard shortcuts.
-import { logIn, onLogout, query } from './core/api.js';
+import { heartbeat, logIn, logOut, query } from './core/api.js';
+import { hasDrafts } from './core/drafts.js';
+import { escapeText } from './core/text.js';
 import {
-  html, navigate, render, useAction, useEffect, useEvent, useQuery, useRef, useRoute, useState,
+  html, navigate, render, useAction, useDialog, useEffect, useEvent, useQuery, useRef, useRoute, useState,
 } from './core/hooks.js';
-import { ErrorMessage, Icon, QueryResult } from './components/common.js';
+import { Confirm, ErrorMessage, Icon } from './components/common.js';
 import Cluster from './screens/cluster.js';
 
 // The server writes the name of the distribution into the title of the page.
 const PRODUCT = document.title;
+
+const HEARTBEAT_MILLIS = 3000;
 
 // Each screen is the default export of screens/NAME.js, which is loaded on first use.
 const SCREENS = [
@@ -23,27 +27,36 @@ const SCREENS = [
 ];
 
 function App() {
-  const session = useQuery(signal => query('session', {}, signal), []);
-  const [loggedOut, setLoggedOut] = useState(false);
-  useEffect(() => onLogout(() => setLoggedOut(true)), []);
-  const locked = loggedOut || session.error?.status === 401;
-  const unlock = () => {
-    setLoggedOut(false);
-    session.reload();
+  const [session, setSession] = useState();
+  const [locked, setLocked] = useState(false);
+  const firstLoad = useQuery(async signal => session ?? setSession(await query('session', {}, signal)), []);
+  const member = useQuery(heartbeat, [], HEARTBEAT_MILLIS);
+  const begin = next => {
+    if (next?.user !== session?.user) dispatchEvent(new Event('userchange'));
+    setSession(next);
+    setLocked(!next);
   };
-  // The layout stays mounted behind the login form, so that unsaved edits survive token expiry.
+  const logout = useAction(async () => {
+    begin();
+    await logOut();
+  });
+  useEvent('expired', () => setLocked(true));
+  // A page that the browser restores from its cache must show nothing of the session.
+  useEvent('pagehide', () => session?.auth && logout.run());
+  const isAuthDisabled = member.data?.auth === false && (locked || session?.auth);
+  useEffect(() => void (isAuthDisabled && logIn(undefined, begin).catch(() => {})), [member.data]);
+  // The layout stays mounted behind the login form, so that unsaved edits survive token expiry. Another user gets a new one.
   return html`
-    ${locked && html`<${Login} onDone=${unlock} />`}
+    ${locked && html`<${Login} onSession=${begin} isLogoutUnconfirmed=${!session && logout.error} />`}
     <div hidden=${locked}>
-      <${QueryResult} result=${session}>${data => html`<${Layout} key=${data.user} session=${data} />`}<//>
+      ${session
+        ? html`<${Layout} key=${session.user} session=${session} member=${member} onLogout=${logout.run} />`
+        : html`<${ErrorMessage} error=${firstLoad.error} />`}
     </div>`;
 }
 
-function Login({ onDone }) {
-  const login = useAction(async ({ target: form }) => {
-    await logIn(form.user.value, form.password.value);
-    onDone();
-  });
+function Login({ onSession, isLogoutUnconfirmed }) {
+  const login = useAction(({ target: form }) => logIn({ name: form.user.value, password: form.password.value }, onSession));
   // The form is modal, because a dialog that was open when the token expired would otherwise make it inert.
   const dialog = useRef();
   const show = () => dialog.current?.showModal();
@@ -54,6 +67,8 @@ function Login({ onDone }) {
         <img src="logo.svg" alt="" width="44" height="44" />
         <h1>Log in to ${PRODUCT}</h1>
         <p class="muted">Your roles determine what you can see. Closing or reloading this page logs you out.</p>
+        ${isLogoutUnconfirmed && html`
+          <p class="note warn">This page has discarded its token, but the member did not confirm that it has revoked it.</p>`}
         <label>User<input name="user" autocomplete="username" autocapitalize="none" required autofocus /></label>
         <label>Password<input name="password" type="password" autocomplete="current-password" required /></label>
         <${ErrorMessage} error=${login.error} />
@@ -62,8 +77,12 @@ function Login({ onDone }) {
     </dialog>`;
 }
 
-function Layout({ session }) {
-  const route = useRoute();
+function Layout({ session, member, onLogout }) {
+  const [dialog, open] = useDialog();
+  const askBefore = proceed => open(DiscardDraft, { proceed });
+  const route = useRoute(askBefore);
+  // What a screen keeps while another is open.
+  const retained = useRef({}).current;
   const screens = SCREENS.filter(screen => session.root || !screen.root);
   const { name, title } = screens.find(screen => screen.name === route.screen) ?? screens[0];
   const module = useQuery(() => import(`./screens/${name}.js`), [name]);
@@ -81,17 +100,29 @@ function Layout({ session }) {
             </a>`)}
         </nav>
         <footer>
-          <span class="muted grow truncate">${session.auth ? session.user : 'Auth disabled'}</span>
-          ${session.auth && html`<button onClick=${() => location.reload()}>Log out</button>`}
+          <span class="muted grow truncate">${session.auth ? escapeText(session.user) : 'Auth disabled'}</span>
+          ${session.auth && html`<button onClick=${() => (hasDrafts() ? askBefore(onLogout) : onLogout())}>Log out</button>`}
           <button aria-label="Toggle dark mode" onClick=${toggleTheme}><${Icon} name="theme" /></button>
         </footer>
       </aside>
       <main key=${name}>
         <${ErrorMessage} error=${module.error} />
-        ${Screen && html`<${Screen} session=${session} keyOrPrefix=${route.keyOrPrefix} />`}
+        <div class="contents">${name !== 'cluster' && html`<${StaleDataWarning} ...${member} />`}</div>
+        ${Screen && html`<${Screen} session=${session} keyOrPrefix=${route.keyOrPrefix} retained=${retained} />`}
       </main>
-    </div>`;
+    </div>
+    ${dialog}`;
 }
+
+function StaleDataWarning({ data, error }) {
+  const cause = error ? 'does not respond' : data?.hasLeader === false ? 'has no leader' : data?.lagging && 'lags behind the cluster';
+  return cause && html`<p class="note warn" role="status">This member ${cause}, so this screen may be out of date.</p>`;
+}
+
+const DiscardDraft = ({ proceed, onClose }) => html`
+  <${Confirm} title="Discard your draft?" confirmLabel="Discard" danger action=${async () => void proceed()} onClose=${onClose}>
+    <p>The value that you typed is not saved.</p>
+  <//>`;
 
 function handleShortcut(event, screens) {
   const isTyping = event.target.closest('input, textarea, select, dialog, form');

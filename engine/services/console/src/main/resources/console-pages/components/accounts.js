@@ -1,9 +1,9 @@
 // The dialogs that change users and roles.
-import { rpc } from '../core/api.js';
+import { query, rpc } from '../core/api.js';
 import { rangeOf } from '../core/prefix.js';
 import { escapeBytes, escapeText, fromText, pluralize, prefixEnd } from '../core/text.js';
-import { html, useState } from '../core/hooks.js';
-import { Badge, Checkbox, Confirm, SegmentedControl } from './common.js';
+import { html, useQuery, useState } from '../core/hooks.js';
+import { Badge, Checkbox, Confirm, QueryResult, SegmentedControl } from './common.js';
 
 const PERMISSION_TYPES = ['read', 'write', 'read, write'];
 
@@ -22,6 +22,9 @@ const SCOPES = {
 /** Returns nothing, so that the dialog closes. */
 const change = async (path, body) => void (await rpc(`auth/${path}`, body));
 
+/** A dialog shows the current users and roles, not those from when the screen was opened. */
+const useAccounts = () => useQuery(signal => query('accounts', {}, signal), []);
+
 const Name = ({ of }) => html`<strong>${escapeText(of.name)}</strong>`;
 
 export const Permission = ({ permission: { type, key, rangeEnd } }) => html`
@@ -39,6 +42,7 @@ const PasswordFields = () => html`
 
 function passwordOf({ newPassword, repeated }) {
   if (newPassword.value !== repeated.value) throw new Error('The passwords do not match.');
+  if (fromText(newPassword.value).length > 72) throw new Error('A password can have at most 72 bytes. Choose a shorter one.');
   return newPassword.value;
 }
 
@@ -69,32 +73,38 @@ export function ChangePassword({ user, onClose }) {
     <//>`;
 }
 
-export function EditRoles({ user, roles, onClose }) {
-  // Each grant is a separate request. This tracks the successful ones, so that Save can be repeated after a failure.
-  const [granted] = useState(() => new Set(user.roles));
+export function EditRoles({ user, protectRoot, onClose }) {
+  const accounts = useAccounts();
+  // Whether to grant each role whose checkbox was changed.
+  const [choices] = useState(() => new Map());
+  const rolesIn = ({ users }) => users.find(({ name }) => name === user.name)?.roles ?? [];
   // The role root can be granted even if it was never added. It comes last, because a user who gives it up
   // cannot make further changes.
-  const names = [...roles.map(role => role.name).filter(name => name !== 'root'), 'root'];
-  const save = async ({ elements }) => {
-    for (const [i, role] of names.entries()) {
-      const { checked } = elements[`role${i}`];
-      if (checked === granted.has(role)) continue;
-      if (checked) {
-        await change('user/grant', { user: user.name, role });
-        granted.add(role);
-      } else {
-        await change('user/revoke', { name: user.name, role });
-        granted.delete(role);
+  const namesIn = ({ roles }) => [...roles.map(role => role.name).filter(name => name !== 'root'), 'root'];
+  const save = async () => {
+    try {
+      const granted = rolesIn(await query('accounts'));
+      if (JSON.stringify(granted) !== JSON.stringify(rolesIn(accounts.data))) {
+        throw new Error('The roles of this user have changed, so nothing was saved. Check them, and save again.');
       }
+      for (const role of namesIn(accounts.data)) {
+        if (!choices.has(role) || choices.get(role) === granted.includes(role)) continue;
+        await (choices.get(role) ? change('user/grant', { user: user.name, role }) : change('user/revoke', { name: user.name, role }));
+      }
+    } catch (error) {
+      accounts.reload();
+      throw error;
     }
   };
+  const checkbox = (role, i) => html`
+    <${Checkbox} key=${role} name="role${i}" checked=${choices.get(role) ?? rolesIn(accounts.data).includes(role)}
+      disabled=${protectRoot && user.name === 'root' && role === 'root'} onChange=${event => choices.set(role, event.target.checked)}>
+      ${escapeText(role)}${role === 'root' && ' (full access, including users and members)'}
+    <//>`;
   return html`
-    <${Confirm} title="Edit roles" confirmLabel="Save" action=${save} onClose=${onClose}>
+    <${Confirm} title="Edit roles" confirmLabel="Save" disabled=${!accounts.data} action=${save} onClose=${onClose}>
       <p>Select the roles of <${Name} of=${user} />.</p>
-      ${names.map((role, i) => html`
-        <${Checkbox} name="role${i}" defaultChecked=${user.roles.includes(role)}>
-          ${escapeText(role)}${role === 'root' && ' (full access, including users and members)'}
-        <//>`)}
+      <${QueryResult} result=${accounts}>${data => namesIn(data).map(checkbox)}<//>
     <//>`;
 }
 
@@ -110,12 +120,15 @@ export const AddRole = ({ onClose }) => html`
     <label>Name<input name="account" autocomplete="off" autocapitalize="none" required /></label>
   <//>`;
 
-export function DeleteRole({ role, users, onClose }) {
-  const holders = users.filter(user => user.roles.includes(role.name));
+export function DeleteRole({ role, onClose }) {
+  const accounts = useAccounts();
+  const holders = users => pluralize(users.filter(user => user.roles.includes(role.name)).length, 'user');
   return html`
-    <${Confirm} title="Delete role" confirmLabel="Delete" danger onClose=${onClose}
+    <${Confirm} title="Delete role" confirmLabel="Delete" danger disabled=${!accounts.data} onClose=${onClose}
       action=${() => change('role/delete', { role: role.name })}>
-      <p>This deletes the role <${Name} of=${role} /> and revokes it from ${pluralize(holders.length, 'user')}.</p>
+      <${QueryResult} result=${accounts}>
+        ${({ users }) => html`<p>This deletes the role <${Name} of=${role} /> and revokes it from ${holders(users)}.</p>`}
+      <//>
     <//>`;
 }
 

@@ -1,6 +1,7 @@
 // Basic components shared by all screens.
+import { useDraft } from '../core/drafts.js';
 import { escapeBytes, number, pluralize } from '../core/text.js';
-import { html, link, useAction, useLayoutEffect, useRef } from '../core/hooks.js';
+import { html, link, useAction, useLayoutEffect, useRef, useState } from '../core/hooks.js';
 
 const circle = (x, y, r) => `M${x - r} ${y}a${r} ${r} 0 1 0 ${2 * r} 0a${r} ${r} 0 1 0 ${-2 * r} 0`;
 const ICONS = {
@@ -22,14 +23,26 @@ const ICONS = {
 const HINTS = new Map([
   ['etcdserver: permission denied', 'Your roles must permit this for all affected keys; see Users & roles.'],
   ['etcdserver: no leader', 'This needs a quorum of members.'],
-  ['etcdserver: request timed out', 'The cluster may have no quorum. A write may still be applied.'],
+  ['etcdserver: request timed out', 'The cluster may have no quorum.'],
+  ['etcdserver: rpc not supported for learner', 'This member is a learner. Open the console of a voting member.'],
+  ['etcdserver: mvcc: database space exceeded', 'The store is full; the Cluster screen shows how to recover.'],
+  ['etcdserver: request is too large', 'The member needs a larger --max-request-bytes for this value.'],
+  ['etcdserver: requested lease not found', 'The lease has expired, or its ID is wrong.'],
+  ['etcdserver: invalid auth management', 'While authentication is enabled, the user root must exist and keep the role root.'],
+  ['bcrypt: password length exceeds 72 bytes', 'Use a shorter password.'],
 ]);
+
+export const hintFor = error => HINTS.get(error.message.split(', ')[0]);
+
+function describeError(error) {
+  const nextSteps = [hintFor(error), error.uncertain && 'The change may still be applied.'].filter(Boolean);
+  return nextSteps.length ? [error.message.replace(/\.?$/, '.'), ...nextSteps].join(' ') : error.message;
+}
 
 export const Icon = ({ name }) => html`<svg class="icon" viewBox="0 0 24 24" aria-hidden="true"><path d=${ICONS[name]} /></svg>`;
 export const Badge = ({ tone = '', children }) => html`<span class="badge ${tone}">${children}</span>`;
 export const Empty = ({ children }) => html`<p class="empty">${children}</p>`;
-export const ErrorMessage = ({ error }) => error && html`
-  <p class="note bad" role="alert">${error.message}${HINTS.has(error.message) && `. ${HINTS.get(error.message)}`}</p>`;
+export const ErrorMessage = ({ error }) => error && html`<p class="note bad" role="alert">${describeError(error)}</p>`;
 export const KeyLink = ({ name }) => html`<a class="mono" href=${link('keys', name)}>${escapeBytes(name)}</a>`;
 export const Meter = ({ ratio }) => html`<span class="meter"><span style=${{ width: `${Math.min(100, ratio * 100)}%` }} /></span>`;
 
@@ -46,17 +59,21 @@ export const QueryResult = ({ result, children }) => html`
     ${result.data ? children(result.data) : !result.error && html`<p class="empty loading">Loading…</p>`}
   </div>`;
 
-/** Each row is an array of cells. */
-export function Table({ columns, rows, empty }) {
+/** Each row is an array of cells. With `wrap`, a narrow screen shows the cells of a row on several lines. */
+export function Table({ columns, rows, empty, wrap }) {
   if (!rows.length) return html`<${Empty}>${empty}<//>`;
   return html`
     <div class="scroll">
-      <table>
+      <table class=${wrap && 'wrapping'}>
         ${columns && html`<thead><tr>${columns.map(name => html`<th>${name}</th>`)}</tr></thead>`}
-        <tbody>${rows.map(cells => html`<tr>${cells.map(cell => html`<td>${cell}</td>`)}</tr>`)}</tbody>
+        <tbody>${rows.map(cells => html`<tr>${cells.map((cell, i) => html`<td data-column=${columns?.[i]}>${cell}</td>`)}</tr>`)}</tbody>
       </table>
     </div>`;
 }
+
+/** The button that continues a usePagedQuery result. */
+export const ShowMore = ({ pages }) => pages.data?.next && html`
+  <button type="button" class="item more" onClick=${pages.more}>Show more</button>`;
 
 export const SegmentedControl = ({ label, options, value, onChange }) => html`
   <div class="segmented" role="group" aria-label=${label}>
@@ -87,32 +104,43 @@ export const TypeToConfirm = ({ text }) => html`
 
 /**
  * A confirmation dialog. On submit, it shows the result of action(form), or closes if the action returns nothing.
- * With onStop, a running action can be stopped, and the dialog stays open to show its outcome.
+ * Without an action, it only shows its content. With onStop, a running action can be stopped, and the dialog
+ * stays open to show its outcome.
  */
 export function Confirm({ title, confirmLabel, busyLabel, danger, disabled, action, onStop, onClose, children }) {
   const dialog = useRef();
-  const submit = useAction(async event => (await action(event.target)) ?? dialog.current?.close());
+  // A text area holds a draft. Escape asks once before it discards that.
+  const [draft, setDraft] = useState(null);
+  const submit = useAction(async event => {
+    const result = await action(event.target);
+    setDraft(null);
+    return result ?? dialog.current?.close();
+  });
+  useDraft(draft !== null && !submit.busy);
   useLayoutEffect(() => dialog.current.showModal(), []);
   const canStop = onStop && submit.busy;
   const cancel = event => {
     event.preventDefault();
     if (canStop) onStop();
+    else if (event.type === 'cancel' && draft === 'typed') setDraft('warned');
     else dialog.current.close();
   };
-  const cancelLabel = canStop ? 'Stop' : submit.result || submit.busy ? 'Close' : 'Cancel';
+  const cancelLabel = canStop ? 'Stop' : submit.result || submit.busy || !action ? 'Close' : 'Cancel';
   // The cancel event of a file input bubbles, and must not close the dialog.
   return html`
     <dialog ref=${dialog} class="card" aria-label=${title} onClose=${onClose}
       onCancel=${event => event.target === dialog.current && cancel(event)}>
-      <form class="stack" onSubmit=${submit.run}>
+      <form class="stack" onSubmit=${submit.run}
+        onInput=${({ target }) => target.matches('textarea') && setDraft(target.value ? 'typed' : null)}>
         <h1>${title}</h1>
         ${submit.result
           ? html`<div class="note good stack" role="status">${submit.result}</div>`
           : html`<fieldset class="stack" disabled=${submit.busy}>${children}</fieldset>`}
         <${ErrorMessage} error=${submit.error} />
+        ${draft === 'warned' && html`<p class="note warn" role="alert">The value is not saved. To discard it, select Cancel.</p>`}
         <div class="row end">
           <button type="button" onClick=${cancel}>${cancelLabel}</button>
-          ${!submit.result && html`
+          ${action && !submit.result && html`
             <button class=${danger ? 'danger' : 'primary'} disabled=${submit.busy || disabled}>
               ${submit.busy ? (busyLabel ?? 'In progress…') : confirmLabel}
             </button>`}

@@ -2,7 +2,7 @@
 import { escapeBytes, number, pluralize, size } from '../core/text.js';
 import { importKeys, parseFile } from '../core/transfer.js';
 import { html, useEffect, useQuery, useRef, useState } from '../core/hooks.js';
-import { Checkbox, Confirm, ErrorMessage, KeySample } from './common.js';
+import { Checkbox, Confirm, ErrorMessage, hintFor, KeySample } from './common.js';
 
 const SAMPLE_KEYS = 5;
 
@@ -10,6 +10,7 @@ export function Import({ onClose }) {
   const [file, setFile] = useState();
   const [overwrite, setOverwrite] = useState(false);
   const [includeLeased, setIncludeLeased] = useState(false);
+  const [valuesAreEmpty, setValuesAreEmpty] = useState(false);
   const [progress, setProgress] = useState(0);
   const controller = useRef();
   const stop = () => controller.current?.abort();
@@ -17,6 +18,12 @@ export function Import({ onClose }) {
   const { data: entries = [], error } = useQuery(async () => file && parseFile(file), [file]);
   const selected = entries.filter(entry => includeLeased || !entry.leased);
   const leasedCount = entries.filter(entry => entry.leased).length;
+  // etcdctl omits an empty value, so such a file looks like the output of --keys-only.
+  const lacksValues = entries.length > 0 && !entries.some(entry => entry.hasValue);
+  const selectFile = event => {
+    setFile(event.target.files[0]);
+    setValuesAreEmpty(false);
+  };
   const run = async () => {
     controller.current = new AbortController();
     setProgress(0);
@@ -26,13 +33,19 @@ export function Import({ onClose }) {
     return `Import complete: ${describeCounts(outcome, overwrite)}, ${number(skipped)} with a lease skipped.`;
   };
   return html`
-    <${Confirm} title="Import keys" confirmLabel="Import" danger=${overwrite} disabled=${!selected.length}
+    <${Confirm} title="Import keys" confirmLabel="Import" danger=${overwrite}
+      disabled=${!selected.length || (lacksValues && !valuesAreEmpty)}
       busyLabel="${number(progress)} of ${number(selected.length)}…" action=${run} onStop=${stop} onClose=${onClose}>
       <label>An export of the console, or the output of etcdctl get -w json
-        <input type="file" accept=".json" required onChange=${event => setFile(event.target.files[0])} />
+        <input type="file" accept=".json" required onChange=${selectFile} />
       </label>
       <${ErrorMessage} error=${error} />
       ${entries.length > 0 && html`<${Contents} entries=${entries} />`}
+      ${lacksValues && html`
+        <p class="note warn">The file has no values. If it comes from <code>--keys-only</code>, export it again without that flag.</p>
+        <${Checkbox} name="empty" checked=${valuesAreEmpty} onChange=${event => setValuesAreEmpty(event.target.checked)}>
+          The values are really empty
+        <//>`}
       <${Checkbox} name="overwrite" checked=${overwrite} onChange=${event => setOverwrite(event.target.checked)}>
         Overwrite existing keys, and detach them from their leases
       <//>
@@ -59,6 +72,7 @@ function describeFailure(outcome, entries, overwrite) {
     `The import stopped at ${escapeBytes(entries[done].name)}${error ? `: ${error.message.replace(/\.$/, '')}` : ''}.`,
     `Before that key: ${describeCounts(outcome, overwrite)}.`,
     uncertain ? `The next ${pluralize(uncertain, 'key')} may or may not have been written.` : '',
-    `Not imported: ${pluralize(entries.length - done - uncertain, 'key')}. You can import the same file again.`,
+    `Not imported: ${pluralize(entries.length - done - uncertain, 'key')}.`,
+    error?.isRejected ? `${hintFor(error) ?? 'Correct the cause.'} Then import the same file again.` : 'You can import the same file again.',
   ].join(' ');
 }

@@ -5,7 +5,7 @@ import { ABSENT, compareAndSwap, read } from '../core/store.js';
 import { escapeBytes, number } from '../core/text.js';
 import { html, useAction, useDialog, useEffect, usePagedQuery, useQuery, useState } from '../core/hooks.js';
 import { Badge, Card, Confirm, Empty, ErrorMessage, QueryResult } from './common.js';
-import { Editor, JsonWarning } from './editor.js';
+import { Editor, JsonWarning, Saved } from './editor.js';
 import { Diff, Value } from './value.js';
 
 export function Key({ name, reloadKey, onChange }) {
@@ -18,15 +18,15 @@ export function Key({ name, reloadKey, onChange }) {
     <${QueryResult} result=${latest}>${current => html`
       <${CurrentValue} ...${shared} current=${current} />
       <${QueryResult} result=${history}>
-        ${page => page.rows.length > 0 && html`<${History} key=${current.revision} ...${shared} ...${page} current=${current} more=${history.more} />`}
+        ${page => page.rows.length > 0 && html`<${History} key="${current.revision}:${reloadKey}" ...${shared} ...${page} current=${current} more=${history.more} />`}
       <//>`}
     <//>`;
 }
 
 function CurrentValue({ name, current, writable, onChange }) {
   const [mode, setMode] = useState();
-  const done = () => {
-    setMode();
+  const done = isSaved => {
+    setMode(isSaved && 'saved');
     onChange();
   };
   const write = (expected, value) => compareAndSwap(name, expected, value);
@@ -43,11 +43,13 @@ function CurrentValue({ name, current, writable, onChange }) {
             Modified at revision ${number(current.revision)} · created at ${number(current.created)}
             ${current.lease && ` · lease ${formatLeaseId(current.lease)}`}
           </p>`}
+        ${mode === 'saved' && html`<${Saved} />`}
         ${mode === 'edit' ? html`<${Editor} initial=${current} write=${write} onDone=${done} />` : viewer}
       </div>
     <//>
     ${mode === 'delete' && html`
-      <${Confirm} title="Delete key" confirmLabel="Delete" danger action=${() => compareAndSwap(name, current, null)} onClose=${done}>
+      <${Confirm} title="Delete key" confirmLabel="Delete" danger action=${() => compareAndSwap(name, current, null)}
+        onClose=${() => done(false)}>
         <p>This deletes <code>${escapeBytes(name)}</code>, unless it has changed since you loaded it. You can restore it from its history
           until the next compaction.</p>
       <//>`}`;
@@ -62,11 +64,18 @@ function History({ name, current, rows, next, compacted, writable, more, onChang
     signal => Promise.all([rows[index + 1], change].map(row => (row ? read(name, row.readRevision, signal) : ABSENT))),
     [change.readRevision, rows[index + 1]?.readRevision]);
   const [dialog, open] = useDialog(onChange);
-  const restore = useAction(async value => {
+  const restore = useAction(async ({ value, lease }) => {
     const write = () => compareAndSwap(name, current, value);
     const problem = jsonRegression(current.value, value);
-    if (problem) open(RestoreInvalidJson, { problem, write });
-    else await write().then(onChange);
+    if (problem) return open(RestoreInvalidJson, { problem, write });
+    try {
+      // A deleted key gets the lease back that it had.
+      await (current.revision ? write() : compareAndSwap(name, { ...current, lease }, value));
+      onChange();
+    } catch (error) {
+      if (error.message !== 'etcdserver: requested lease not found') throw error;
+      open(RestoreWithoutLease, { write });
+    }
   });
   const caption = rows[index + 1] ? `Changes in revision ${number(change.revision)}` : `Value at revision ${number(change.revision)}`;
   return html`
@@ -88,7 +97,7 @@ function History({ name, current, rows, next, compacted, writable, more, onChang
               <span class="muted grow">${compareWithCurrent ? 'Changes if restored' : caption}</span>
               <label class="check"><input type="checkbox" checked=${compareWithCurrent} onChange=${() => setCompareWithCurrent(!compareWithCurrent)} />Compare with current</label>
               ${writable && !change.deleted && change.revision !== current.revision && html`
-                <button disabled=${restore.busy} onClick=${() => restore.run(after.value)}>Restore</button>`}
+                <button disabled=${restore.busy} onClick=${() => restore.run(after)}>Restore</button>`}
             </div>
             <${ErrorMessage} error=${restore.error} />
             <${Diff} before=${(compareWithCurrent ? current : before).value} after=${after.value} />`}
@@ -98,6 +107,11 @@ function History({ name, current, rows, next, compacted, writable, more, onChang
     <//>
     ${dialog}`;
 }
+
+const RestoreWithoutLease = ({ write, onClose }) => html`
+  <${Confirm} title="Restore value" confirmLabel="Restore without expiry" danger action=${write} onClose=${onClose}>
+    <p>This key was to expire, but its lease has ended. If you restore it, it is permanent.</p>
+  <//>`;
 
 const RestoreInvalidJson = ({ problem, write, onClose }) => html`
   <${Confirm} title="Restore value" confirmLabel="Restore anyway" danger action=${write} onClose=${onClose}>

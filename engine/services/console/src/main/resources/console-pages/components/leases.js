@@ -1,9 +1,9 @@
-// The dialogs that grant, renew and revoke leases.
-import { rpc, stream } from '../core/api.js';
+// The dialogs that grant, inspect, renew and revoke leases.
+import { query, rpc, stream } from '../core/api.js';
 import { formatLeaseId, parseLeaseId } from '../core/leases.js';
-import { duration } from '../core/text.js';
-import { html } from '../core/hooks.js';
-import { Confirm, KeySample } from './common.js';
+import { duration, pluralize } from '../core/text.js';
+import { html, usePagedQuery } from '../core/hooks.js';
+import { Confirm, KeyLink, QueryResult, ShowMore } from './common.js';
 
 export function GrantLease({ onClose }) {
   const grant = async ({ elements }) => {
@@ -33,12 +33,33 @@ export function RenewLease({ lease, onClose }) {
     <//>`;
 }
 
-export function RevokeLease({ lease: { id, keys, firstKeys }, onClose }) {
-  const revoke = async () => void (await rpc('lease/revoke', { ID: parseLeaseId(id) }));
+const KeyList = ({ pages }) => html`
+  <${QueryResult} result=${pages}>${({ rows, count }) => html`
+    <div class="inset scroll key-list" role="status">
+      <strong>${pluralize(count, 'key')}</strong> attached
+      ${rows.map(key => html`<div><${KeyLink} name=${atob(key)} /></div>`)}
+      <${ShowMore} pages=${pages} />
+    </div>`}
+  <//>`;
+
+export const LeaseKeys = ({ lease: { id }, onClose }) => html`
+  <${Confirm} title="Keys of lease ${id}" onClose=${onClose}><${KeyList} pages=${usePagedQuery('lease-keys', { id })} /><//>`;
+
+export function RevokeLease({ lease: { id }, onClose }) {
+  const pages = usePagedQuery('lease-keys', { id });
+  const revoke = async () => {
+    // The API has no conditional revocation, so this is checked directly before it.
+    const { count, checksum } = await query('lease-keys', { id });
+    if (count !== pages.data.count || checksum !== pages.data.checksum) {
+      pages.reload();
+      throw new Error('The keys of this lease have changed, so it was not revoked. Check them, and confirm again.');
+    }
+    await rpc('lease/revoke', { ID: parseLeaseId(id) });
+  };
   return html`
-    <${Confirm} title="Revoke lease" confirmLabel="Revoke" danger action=${revoke} onClose=${onClose}>
-      <p>This revokes lease <code>${id}</code> and deletes all keys that are attached to it. Its client loses any lock
-        or leadership that it holds, and may keep working until it notices.</p>
-      <${KeySample} count=${keys} names=${firstKeys.map(key => atob(key))} caption="attached" />
+    <${Confirm} title="Revoke lease" confirmLabel="Revoke" danger disabled=${!pages.data} action=${revoke} onClose=${onClose}>
+      <p>This revokes lease <code>${id}</code> and deletes all keys that are attached to it. Its client loses all its locks,
+        and may keep working until it notices. To free only one lock, use its Break button.</p>
+      <${KeyList} pages=${pages} />
     <//>`;
 }

@@ -29,7 +29,7 @@ export function Backup({ backup }) {
     ['Lag', lagSeconds ? duration(lagSeconds) : 'less than 1 s'],
     ['Last revision', revision > 0 ? number(revision) : 'none'],
     ['Last snapshot', snapshotSeconds > 0 ? new Date(snapshotSeconds * 1000).toLocaleString() : 'none'],
-    ['This member', uploading ? 'uploads' : 'is on standby'],
+    ['This member', uploading ? 'uploads' : failures ? 'does not upload; its log shows the last failure' : 'is on standby'],
     ['Failures since start', number(failures)],
     ['Gaps since start', number(gaps)],
   ];

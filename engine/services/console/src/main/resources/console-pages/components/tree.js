@@ -1,8 +1,8 @@
 // The key tree and the search results.
 import { query } from '../core/api.js';
-import { escapeBytes, fromText, number, pluralize } from '../core/text.js';
-import { html, link, sleep, useEffect, usePagedQuery, useState, useTask } from '../core/hooks.js';
-import { Badge, Empty, ErrorMessage, Icon, QueryResult } from './common.js';
+import { escapeBytes, excerpt, fromText, number, pluralize } from '../core/text.js';
+import { html, link, sleep, useEffect, usePagedQuery, useQuery, useState, useTask } from '../core/hooks.js';
+import { Badge, Empty, ErrorMessage, Icon, QueryResult, ShowMore } from './common.js';
 
 const DEBOUNCE_MILLIS = 150;
 const REQUESTS_MAX = 10;
@@ -11,15 +11,23 @@ const RESULTS_PER_RUN = 100;
 /** Lists the direct children of a prefix. A new reloadKey reloads them. */
 export function Tree({ prefix, selected, reloadKey }) {
   const pages = usePagedQuery('children', { key: btoa(prefix) }, reloadKey);
+  // The child that contains the selected key is shown even if it is on a later page.
+  const next = pages.data?.next;
+  const isOnLaterPage = Boolean(next) && selected.startsWith(prefix) && selected >= atob(next);
+  const child = isOnLaterPage && selected.slice(0, selected.indexOf('/', Math.max(1, prefix.length)) + 1 || undefined);
+  const { data: selectedRow } = useQuery(async signal => {
+    const page = child && (await query('children', { key: btoa(prefix), from: btoa(child) }, signal));
+    return page && page.rows.find(row => atob(row.key) === child);
+  }, [child, reloadKey]);
   const item = row => {
     const name = atob(row.key);
     const shared = { key: row.key, name, label: escapeBytes(name.slice(prefix.length)) || '(the prefix itself)', selected };
     return row.directory ? html`<${Directory} ...${shared} keys=${row.keys} reloadKey=${reloadKey} />` : html`<${Leaf} ...${shared} />`;
   };
   return html`
-    <${QueryResult} result=${pages}>${({ rows, next }) => html`
+    <${QueryResult} result=${pages}>${({ rows }) => html`
       ${!rows.length && html`<${Empty}>No keys to show.<//>`}
-      <ul>${rows.map(item)}${next && html`<li><button class="item more" onClick=${pages.more}>Show more</button></li>`}</ul>`}
+      <ul>${rows.map(item)}<li><${ShowMore} pages=${pages} /></li>${selectedRow && item(selectedRow)}</ul>`}
     <//>`;
 }
 
@@ -35,16 +43,18 @@ function Directory({ name, label, keys, selected, reloadKey }) {
     </li>`;
 }
 
-const Leaf = ({ name, label, selected, excerpt, deleted }) => html`
+const reveal = element => element?.scrollIntoView({ block: 'nearest' });
+
+const Leaf = ({ name, label, selected, excerpt: match, deleted }) => html`
   <li>
-    <a class="item" href=${link('keys', name)} title=${label} aria-current=${name === selected}>
+    <a class="item" href=${link('keys', name)} title=${label} aria-current=${name === selected} ref=${name === selected ? reveal : null}>
       <${Icon} name="leaf" />
-      <span class="mono grow truncate">${label}${excerpt && html`<br /><small>${escapeBytes(atob(excerpt))}</small>`}</span>
+      <span class="mono grow truncate">${label}${match && html`<br /><small>${excerpt(atob(match))}</small>`}</span>
       ${deleted && html`<${Badge} tone="bad">deleted<//>`}
     </a>
   </li>`;
 
-/** Runs one search. The parent remounts this component when the text changes, which aborts the previous request. */
+/** Runs one search. The parent remounts this component when the text changes and on Refresh, which aborts the previous request. */
 export function SearchResults({ text, values, selected }) {
   const [found, setFound] = useState({ rows: [], busy: true });
   const [run, setRun] = useState();

@@ -1,78 +1,97 @@
 // Requests to the member. The auth token is held only in this variable, never in a cookie, web storage or a URL.
+// The window gets the event 'expired' when a login is needed, and 'login' after one.
+import { readJson, readJsonLines, send } from './http.js';
+
 let token = '';
 let authError = null;
-let logoutListener = () => {};
+
+/** The timeout of a request whose failure tells the user that the screen is out of date. */
+export const PROBE_TIMEOUT_MILLIS = 8000;
 
 // The v3 API returns these errors with status 400, but they require a new login.
 const NEEDS_LOGIN = /user name is empty|revision of auth store is old/;
+// These errors have a status of 5xx, but the request had no effect.
+const REFUSED = /too many requests|out of disk space|exceeds 72 bytes/;
+const WRITES = /^v3\/(?!kv\/range|watch|auth\/authenticate|maintenance\/snapshot)/;
 
-/** Like fetch, with an error message for users. */
-export const send = (url, options) =>
-  fetch(url, options).catch(() => {
-    throw new Error('Cannot reach the member. Check that it is running, or open the console of another member.');
-  });
-
-/** Parses a JSON response. Stops the download and throws the given message if it is larger than maxBytes. */
-export async function readJson(response, maxBytes, tooLargeMessage) {
-  const reader = response.body.getReader();
-  const chunks = [];
-  let bytes = 0;
-  for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
-    bytes += chunk.value.length;
-    if (bytes > maxBytes) {
-      await reader.cancel();
-      throw new Error(tooLargeMessage);
-    }
-    chunks.push(chunk.value);
+/** Sends a request. An error has a `status` if the member responded, and is `uncertain` if a write may be applied. */
+async function request(path, body, credential, { headers, ...options } = {}) {
+  try {
+    const response = await send(path, {
+      method: 'POST',
+      headers: { 'X-Quorate-Console': '1', ...(credential && { Authorization: credential }), ...headers },
+      body: JSON.stringify(body),
+      ...options,
+    });
+    if (response.ok) return response;
+    const { status } = response;
+    const details = await readJson(response).catch(() => ({}));
+    const message = details.message ?? details.error?.message ?? `The member returned HTTP status ${status}.`;
+    throw Object.assign(new Error(message), { status });
+  } catch (error) {
+    const isRejected = (error.status < 500 && ![408, 499].includes(error.status)) || REFUSED.test(error.message);
+    throw Object.assign(error, { isRejected, uncertain: !isRejected && WRITES.test(path) });
   }
-  return JSON.parse(await new Blob(chunks).text());
 }
 
-/** Sends a request with the user's token, and returns the response if it is successful. */
-export async function post(path, body, signal, extraHeaders) {
+/** Sends a request with the user's token, and returns the response if it is successful. The options are those of send. */
+export async function post(path, body, signal, options) {
   // Screens keep polling behind the login form. Fail locally, so that the audit log is not filled with rejected requests.
-  if (authError && path !== 'v3/auth/authenticate') throw authError;
+  if (authError) throw authError;
   const sentToken = token;
-  const headers = { 'X-Quorate-Console': '1', ...(token && { Authorization: token }), ...extraHeaders };
-  const response = await send(path, { method: 'POST', headers, body: JSON.stringify(body), signal });
-  if (response.ok) return response;
-  const details = await response.json().catch(() => ({ message: `The member returned HTTP status ${response.status}.` }));
-  const error = Object.assign(new Error(details.message ?? details.error?.message), { status: response.status });
-  if (sentToken === token && (error.status === 401 || NEEDS_LOGIN.test(error.message))) {
-    token = '';
-    authError = error;
-    logoutListener();
+  try {
+    return await request(path, body, token, { signal, ...options });
+  } catch (error) {
+    if (sentToken === token && !authError && (error.status === 401 || NEEDS_LOGIN.test(error.message))) {
+      // A JWT that predates a change of roles is still valid for managing users.
+      logOut(error).catch(() => {});
+      dispatchEvent(new Event('expired'));
+    }
+    throw error;
   }
-  throw error;
 }
 
-/** Sends one of the console's read-only queries. */
-export const query = async (name, body = {}, signal) => (await post(`query/${name}`, body, signal)).json();
+/** Sends one of the console's own queries. */
+export const query = async (name, body = {}, signal, options) => readJson(await post(`query/${name}`, body, signal, options));
 
 /** Calls a unary RPC through etcd's JSON API. */
-export const rpc = async (path, body = {}, signal) => (await post(`v3/${path}`, body, signal)).json();
+export const rpc = async (path, body = {}, signal, options) => readJson(await post(`v3/${path}`, body, signal, options));
 
 /** Calls a server-streaming RPC through etcd's JSON API and yields its responses. */
-export async function* stream(path, body, signal, extraHeaders) {
-  const reader = (await post(`v3/${path}`, body, signal, extraHeaders)).body.pipeThrough(new TextDecoderStream()).getReader();
-  let partialLine = '';
-  for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
-    const lines = (partialLine + chunk.value).split('\n');
-    partialLine = lines.pop();
-    for (const line of lines) {
-      const { result, error } = JSON.parse(line);
-      if (error) throw new Error(error.message);
-      yield result;
-    }
+export async function* stream(path, body, signal, options) {
+  for await (const { result, error } of readJsonLines(await post(`v3/${path}`, body, signal, options))) {
+    if (error) throw new Error(error.message);
+    yield result;
   }
 }
 
-export async function logIn(name, password) {
-  token = (await rpc('auth/authenticate', { name, password })).token;
+export const clusterReport = signal => query('cluster', {}, signal, { timeoutMillis: PROBE_TIMEOUT_MILLIS });
+
+/** Returns {auth, hasLeader, lagging}. It sends no token, so it does not keep the session alive. */
+export const heartbeat = async signal =>
+  readJson(await request('heartbeat', {}, '', { signal, timeoutMillis: PROBE_TIMEOUT_MILLIS }), 1024);
+
+/**
+ * Logs in, or continues anonymously if there are no credentials. The token is not used until its user is known,
+ * because the open screen may belong to another user. onSession(session) is called first.
+ */
+export async function logIn(credentials, onSession) {
+  const newToken = credentials && (await readJson(await request('v3/auth/authenticate', credentials))).token;
+  onSession(await readJson(await request('query/session', {}, newToken)));
+  token = newToken ?? '';
   authError = null;
   dispatchEvent(new Event('login'));
 }
 
-export function onLogout(listener) {
-  logoutListener = listener;
+/** Discards the token, and revokes it on the member. Requests fail with the given error until the next login. */
+export async function logOut(reason = Object.assign(new Error('You have logged out.'), { status: 401 })) {
+  const oldToken = token;
+  token = '';
+  authError = reason;
+  if (!oldToken) return;
+  try {
+    await request('query/logout', { token: oldToken }, oldToken, { keepalive: true, timeoutMillis: PROBE_TIMEOUT_MILLIS });
+  } catch (error) {
+    if (error.status !== 401) throw error;
+  }
 }

@@ -35,8 +35,8 @@ function jsonError(bytes) {
   }
 }
 
-/** Returns the syntax error if a write would replace valid JSON with invalid JSON, or null otherwise. */
-export const jsonRegression = (before, after) => (jsonError(before) ? null : jsonError(after));
+/** Returns the syntax error if a write would replace a JSON object or array with invalid JSON, or null otherwise. */
+export const jsonRegression = (before, after) => (json(before) === null ? null : jsonError(after));
 
 export const toHex = bytes => Array.from(bytes, hex).join(' ');
 

@@ -1,17 +1,29 @@
 // Re-exports Preact and defines the hooks that all screens share.
 import { html, useEffect, useLayoutEffect, useMemo, useState } from '../lib/standalone.module.js';
 import { query } from './api.js';
+import { discardDrafts, hasDrafts } from './drafts.js';
 import { hex } from './text.js';
 
 export * from '../lib/standalone.module.js';
+
+const DEBOUNCE_MILLIS = 200;
 
 /** Returns the URL fragment for a screen and an optional key or prefix. */
 export const link = (screen, keyOrPrefix) => `#${screen}${keyOrPrefix ? '=' + keyOrPrefix.replace(/[^\w/.-]/g, c => `%${hex(c)}`) : ''}`;
 export const navigate = (screen, keyOrPrefix) => location.assign(link(screen, keyOrPrefix));
 
-export function useRoute() {
+/** Returns {screen, keyOrPrefix}. If a navigation would lose a draft, it is undone and onBlocked(proceed) is called. */
+export function useRoute(onBlocked) {
   const [hash, setHash] = useState(location.hash);
-  useEvent('hashchange', () => setHash(location.hash));
+  useEvent('hashchange', () => {
+    if (!hasDrafts()) return setHash(location.hash);
+    const target = location.hash;
+    history.pushState(null, '', hash || '#');
+    onBlocked(() => {
+      discardDrafts();
+      location.assign(target || '#');
+    });
+  });
   const [, screen, keyOrPrefix] = hash.match(/^#?(\w*)=?(.*)/);
   return { screen, keyOrPrefix: keyOrPrefix.replace(/%([\da-f]{2})/gi, (_, code) => String.fromCharCode(parseInt(code, 16))) };
 }
@@ -36,7 +48,7 @@ export function useTask(task, inputs) {
 
 /**
  * Calls load(signal) and returns {data, error, reload}. Results for earlier inputs are discarded. If pollMillis is set, polls at
- * that interval while the tab is visible.
+ * that interval while the tab is visible. After an error, the last data is kept, unless the user may no longer see it.
  */
 export function useQuery(load, inputs, pollMillis) {
   const result = useMemo(() => ({}), inputs);
@@ -46,7 +58,7 @@ export function useQuery(load, inputs, pollMillis) {
     while (!signal.aborted) {
       const outcome = await load(signal).then(data => ({ data, error: null }), error => ({ error }));
       if (signal.aborted) return;
-      Object.assign(result, outcome);
+      Object.assign(result, outcome, outcome.error?.status === 403 && { data: undefined });
       redraw({});
       if (!pollMillis) return;
       do await sleep(pollMillis);
@@ -57,31 +69,46 @@ export function useQuery(load, inputs, pollMillis) {
     result.error = null;
     setAttempt({});
   };
-  useEvent('login', () => result.error && reload());
+  useEvent('login', reload);
   return { ...result, reload };
 }
 
-/** Like useQuery, for a paginated query. more() appends the next page, and a new reloadKey reloads all pages. */
-export function usePagedQuery(name, body, reloadKey) {
+/**
+ * Like useQuery, for a paginated query. more() appends a page. A poll, or a new reloadKey, loads all rows again.
+ * A page can be empty if its scan ran out of time, so pages are loaded until there are new rows.
+ */
+export function usePagedQuery(name, body, reloadKey, pollMillis) {
   const id = JSON.stringify(body);
-  const loaded = useMemo(() => ({ pageCount: 1, pages: [], reloadKey }), [id]);
+  const state = useMemo(() => ({ wantedRows: 1, reloadKey }), [id]);
   const result = useQuery(async signal => {
-    const { pages } = loaded;
-    while (pages.length < loaded.pageCount && pages.at(-1)?.next !== null) {
-      pages.push(await query(name, { ...body, from: pages.at(-1)?.next }, signal));
+    let data = state.continueFrom ?? { rows: [] };
+    state.continueFrom = null;
+    while (data.rows.length < state.wantedRows && data.next !== null) {
+      const page = await query(name, { ...body, from: data.next }, signal);
+      data = { ...page, rows: [...data.rows, ...page.rows], loadedAt: performance.now() };
     }
-    return { ...pages.at(-1), rows: pages.flatMap(page => page.rows) };
-  }, [id]);
+    return data;
+  }, [id], pollMillis);
   useEffect(() => {
-    if (loaded.reloadKey === reloadKey) return;
-    Object.assign(loaded, { reloadKey, pages: [] });
+    if (state.reloadKey === reloadKey) return;
+    state.reloadKey = reloadKey;
     result.reload();
   }, [reloadKey]);
   const more = () => {
-    loaded.pageCount++;
+    Object.assign(state, { wantedRows: result.data.rows.length + 1, continueFrom: result.data });
     result.reload();
   };
   return { ...result, more };
+}
+
+/** Returns the value once it has stopped changing, so that typing does not send a query for each character. */
+export function useDebounced(value) {
+  const [settled, setSettled] = useState(value);
+  useEffect(() => {
+    const timer = setTimeout(() => setSettled(value), DEBOUNCE_MILLIS);
+    return () => clearTimeout(timer);
+  }, [value]);
+  return settled;
 }
 
 /** Tracks an action that the user starts. Returns {run, busy, result, error}. */
@@ -100,7 +127,7 @@ export function useDialog(onClosed) {
   const [current, setCurrent] = useState();
   const close = () => {
     setCurrent();
-    onClosed();
+    onClosed?.();
   };
   const dialog = current && html`<${current.Dialog} ...${current.props} onClose=${close} />`;
   return [dialog, (Dialog, props) => setCurrent({ Dialog, props })];

@@ -3,6 +3,7 @@ export const formatLeaseId = decimal => BigInt(decimal).toString(16);
 
 export function parseLeaseId(text) {
   const [, sign, digits] = text.trim().match(/^(-?)([\da-f]{1,16})$/i) ?? [];
-  if (!digits) throw new Error('A lease ID consists of up to 16 hexadecimal digits.');
-  return sign + BigInt(`0x${digits}`);
+  const id = digits && BigInt(sign + BigInt(`0x${digits}`));
+  if (!id || id !== BigInt.asIntN(64, id)) throw new Error('A lease ID is a hexadecimal number from 1 to 7fffffffffffffff.');
+  return String(id);
 }

@@ -22,8 +22,12 @@ export async function compareAndSwap(name, expected, value) {
     success: [value === null ? { request_delete_range: { key } } : { request_put: { key, value: btoa(value), lease: expected.lease } }],
     failure: [{ request_range: { key } }],
   });
-  if (response.succeeded) return;
-  const latest = version(response.responses[0].response_range);
-  const reason = expected.revision ? `Another client has ${latest.revision ? 'modified' : 'deleted'} this key` : 'This key already exists';
-  throw Object.assign(new Error(`${reason}, so nothing was written.`), { latest });
+  if (!response.succeeded) settleConflict(expected, value, version(response.responses[0].response_range));
+}
+
+/** Throws the error for a failed comparison, unless the key is as intended: the response to an earlier attempt can be lost. */
+export function settleConflict(expected, value, latest) {
+  if (expected.revision && value === (latest.revision ? latest.value : null)) return;
+  const change = latest.revision ? 'has changed since it was loaded' : 'has expired or been deleted';
+  throw Object.assign(new Error(`This key ${expected.revision ? change : 'already exists'}, so nothing was written.`), { latest });
 }

@@ -21,11 +21,27 @@ export function toText(bytes) {
   }
 }
 
-/** Formats a byte string on one line, escaping invisible and bidirectional control characters. */
+// A browser hides or collapses these: a space at either end or next to another, other blanks, and control characters.
+const HIDDEN = /^ | $| (?= )|(?<= ) |(?! )[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}\\]/gu;
+const SHORT_ESCAPES = { ' ': '\\x20', '\n': '\\n', '\\': '\\\\' };
+
+const escapeCharacter = c => SHORT_ESCAPES[c] ?? `\\u{${hex(c)}}`;
+
+/** Formats a key or name on one line, with escapes for what cannot be seen, so that different names look different. */
 export function escapeBytes(bytes) {
   const text = toText(bytes);
-  if (text === null) return bytes.replace(/[^ -~]/g, c => `\\x${hex(c)}`);
-  return text.replaceAll('\n', '\\n').replace(/\p{C}/gu, c => `\\u{${hex(c)}}`);
+  if (text === null) return bytes.replace(/^ | $| (?= )|(?<= ) |\\|[^ -~]/g, c => SHORT_ESCAPES[c] ?? `\\x${hex(c)}`);
+  const escaped = text.replace(HIDDEN, escapeCharacter);
+  // A letter with a combining mark looks like its composed form.
+  return text === text.normalize() ? escaped : escaped.replace(/\p{M}/gu, escapeCharacter);
+}
+
+/** Formats the start of a value on one line. It is cut between UTF-8 characters. */
+export function excerpt(bytes, maxBytes = Infinity) {
+  let end = Math.min(bytes.length, maxBytes);
+  while (end > maxBytes - 3 && (bytes.charCodeAt(end) & 0xc0) === 0x80) end--;
+  const start = bytes.slice(0, end);
+  return (toText(start)?.replace(/\p{C}/gu, escapeCharacter) ?? escapeBytes(start)) + (end < bytes.length ? '…' : '');
 }
 
 /** Like escapeBytes, for a name that the member returns as text. */

@@ -1,6 +1,7 @@
 // Export and import. A file has the layout of `etcdctl get -w json`: {"kvs": [{key, value, lease}]}, in base64.
-import { post, readJson, rpc } from './api.js';
+import { post, rpc } from './api.js';
 import { sleep } from './hooks.js';
+import { readJson } from './http.js';
 import { rangeOf } from './prefix.js';
 import { escapeBytes, number, size } from './text.js';
 
@@ -49,7 +50,7 @@ export async function exportKeys(prefix, onProgress, signal) {
   return { parts: [head, lines.join(''), '\n]}\n'], count: lines.length, revision: +request.revision };
 }
 
-/** Validates a whole file. Returns its entries as {name, value, leased}, where name and value are byte strings. */
+/** Validates a whole file. Returns its entries as {name, value, leased, hasValue}, where name and value are byte strings. */
 export async function parseFile(file) {
   if (file.size > FILE_BYTES_MAX) throw new Error(`The file is larger than ${size(FILE_BYTES_MAX)}.`);
   const kvs = await file.text().then(text => JSON.parse(text).kvs).catch(() => {
@@ -57,10 +58,6 @@ export async function parseFile(file) {
   });
   if (!Array.isArray(kvs) || !kvs.length) {
     throw new Error('The file has no keys. Use an export of the console, or the output of etcdctl get -w json.');
-  }
-  // Such a file would overwrite every value with an empty one. An export of the console has the field even if it is empty.
-  if (kvs.every(kv => kv?.value === undefined)) {
-    throw new Error('The file has no values. Run etcdctl get without --keys-only, or use an export of the console.');
   }
   const names = new Set();
   return kvs.map((kv, index) => {
@@ -74,7 +71,7 @@ export async function parseFile(file) {
 function parseEntry(kv, index) {
   const [name, value] = [kv?.key, kv?.value ?? ''].map(fromBase64);
   if (!name || value === null) throw new Error(`Entry ${number(index + 1)} needs a key and a value in base64.`);
-  return { name, value, leased: +(kv.lease ?? 0) !== 0 };
+  return { name, value, leased: +(kv.lease ?? 0) !== 0, hasValue: kv.value !== undefined };
 }
 
 function fromBase64(text) {
@@ -101,8 +98,7 @@ export async function importKeys(entries, overwrite, onProgress, signal) {
       done += batch.length;
       onProgress(done);
     } catch (error) {
-      const isRejected = [400, 401, 403].includes(error.status) || /too many requests/.test(error.message);
-      if (!isRejected) return { done, existing, error, uncertain: batch.length };
+      if (!error.isRejected) return { done, existing, error, uncertain: batch.length };
       if (batch.length === 1) return { done, existing, error, uncertain: 0 };
       // Smaller batches either satisfy the member's request limits, or identify the key that it rejects.
       batchKeys = Math.ceil(batch.length / 2);
@@ -124,6 +120,19 @@ async function writeBatch(entries, overwrite) {
     const compare = [{ key, target: 'CREATE', result: 'EQUAL', create_revision: 0 }];
     return overwrite ? [{ request_txn: { compare } }, put] : [{ request_txn: { compare, success: [put] } }];
   });
-  const { responses } = await rpc('kv/txn', { success });
-  return responses.filter(({ response_txn }) => response_txn && !response_txn.succeeded).length;
+  try {
+    const { responses } = await rpc('kv/txn', { success });
+    return responses.filter(({ response_txn }) => response_txn && !response_txn.succeeded).length;
+  } catch (error) {
+    if (entries.length > 1 || error.message !== 'etcdserver: request is too large') throw error;
+    return writeWithoutTransaction(entries[0], overwrite);
+  }
+}
+
+/** A value at the member's size limit fits only in a plain put. */
+async function writeWithoutTransaction({ name, value }, overwrite) {
+  const key = btoa(name);
+  const { count = 0 } = await rpc('kv/range', { key, count_only: true });
+  if (overwrite || !+count) await rpc('kv/put', { key, value: btoa(value) });
+  return +count;
 }

@@ -1,6 +1,6 @@
 // Requests to the member's v2 API. Paths and values are byte strings, and a version is {value, revision, ttl}.
-import { readJson, send } from './api.js';
-import { ABSENT } from './store.js';
+import { readJson, send } from './http.js';
+import { ABSENT, settleConflict } from './store.js';
 import { fromText, hex, size, toText } from './text.js';
 
 /** The v2 API has no pagination. */
@@ -11,7 +11,7 @@ const CONFLICTS = [KEY_NOT_FOUND, 101, 105];
 
 // The v2 API does not accept tokens. Like the token, its credentials are held only in memory.
 let authorization = '';
-addEventListener('login', () => (authorization = ''));
+addEventListener('userchange', () => (authorization = ''));
 
 export const hasCredentials = () => authorization !== '';
 
@@ -38,7 +38,7 @@ async function request(method, path, parameters, signal) {
     signal,
   });
   if (response.ok) return (await readJson(response, RESPONSE_BYTES_MAX, TOO_LARGE)).node;
-  const { errorCode, message, cause } = await response.json().catch(() => ({}));
+  const { errorCode, message, cause } = await readJson(response).catch(() => ({}));
   const text = `${message ?? `The v2 API returned HTTP status ${response.status}.`}${cause ? ` (${cause})` : ''}`;
   throw Object.assign(new Error(text), { status: response.status, errorCode });
 }
@@ -67,8 +67,7 @@ export async function compareAndSwap(path, expected, value) {
     else await request('PUT', path, { ...condition, value, ...(ttl && { ttl }) });
   } catch (error) {
     if (!CONFLICTS.includes(error.errorCode)) throw error;
-    const reason = expected.revision ? 'This key has changed since it was loaded' : 'This key already exists';
-    throw Object.assign(new Error(`${reason}, so nothing was written.`), { latest: await read(path) });
+    settleConflict(expected, value, await read(path));
   }
 }
 

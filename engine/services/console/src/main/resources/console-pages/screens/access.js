@@ -8,8 +8,8 @@ export default function Access({ session }) {
   const result = useQuery(signal => query('accounts', {}, signal), []);
   const [dialog, openDialog] = useDialog(result.reload);
   // Only root can change users and roles.
-  const open = session.root && ((Dialog, props) => openDialog(Dialog, { ...result.data, ...props }));
-  const description = session.root ? 'Users, roles and their permissions.' : 'Your roles and permissions.';
+  const open = session.root && openDialog;
+  const description = session.root ? 'Users, roles and their permissions.' : 'Your roles and permissions. To change your password, ask a user with the role root.';
   return html`
     <${Heading} title="Users & roles" description=${description} />
     ${!session.auth && html`
@@ -29,7 +29,7 @@ export default function Access({ session }) {
 function Users({ users, open, protectRoot }) {
   const actions = (user, name) => html`
     <div class="actions">
-      <${RowAction} label="Roles" of=${name} onClick=${() => open(accounts.EditRoles, { user })} />
+      <${RowAction} label="Roles" of=${name} onClick=${() => open(accounts.EditRoles, { user, protectRoot })} />
       <${RowAction} label="Password" of=${name} onClick=${() => open(accounts.ChangePassword, { user })} />
       <${RowAction} label="Delete" of="user ${name}" disabled=${protectRoot && user.name === 'root'}
         onClick=${() => open(accounts.DeleteUser, { user })} />
@@ -40,7 +40,7 @@ function Users({ users, open, protectRoot }) {
     open && actions(user, escapeText(user.name)),
   ];
   const add = open && html`<button onClick=${() => open(accounts.AddUser)}>New user…</button>`;
-  return html`<${Card} title="Users" aside=${add}><${Table} rows=${users.map(row)} empty="No users." /><//>`;
+  return html`<${Card} title="Users" aside=${add}><${Table} wrap rows=${users.map(row)} empty="No users." /><//>`;
 }
 
 function Roles({ roles, open }) {
@@ -64,7 +64,7 @@ function Roles({ roles, open }) {
     return [html`<strong class="wrap account">${name}</strong>`, role.permissions.map(grant), isEditable && actions];
   };
   const add = open && html`<button onClick=${() => open(accounts.AddRole)}>New role…</button>`;
-  return html`<${Card} title="Roles" aside=${add}><${Table} rows=${roles.map(row)} empty="No roles." /><//>`;
+  return html`<${Card} title="Roles" aside=${add}><${Table} wrap rows=${roles.map(row)} empty="No roles." /><//>`;
 }
 
 function PermissionCheck({ users }) {

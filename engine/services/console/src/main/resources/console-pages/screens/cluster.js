@@ -1,4 +1,4 @@
-import { query } from '../core/api.js';
+import { clusterReport } from '../core/api.js';
 import { escapeText, number, pluralize, size } from '../core/text.js';
 import { html, useQuery } from '../core/hooks.js';
 import { Badge, Card, Heading, Meter, QueryResult, Table } from '../components/common.js';
@@ -8,14 +8,14 @@ import { Automation, Backup, Memory, Witness } from '../components/resources.js'
 const MEMBER_COLUMNS = ['Member', 'Status', 'Version', 'URLs', 'Term', 'Lag', 'DB size', 'Clock offset'];
 
 export default function Cluster() {
-  const result = useQuery(signal => query('cluster', {}, signal), [], 2000);
+  const result = useQuery(clusterReport, [], 2000);
   return html`
     <${QueryResult} result=${withConnectionState(result)}>${({ status, warnings }) => html`
       <${Heading} title="Cluster" description="Cluster ${status.id}, as reported by ${status.members.find(member => member.self)?.name}">
         ${result.error ? html`<${Badge} tone="large">Last known status<//>` : html`<${HealthBadge} warnings=${warnings} />`}
       <//>
       <div class="contents">${warnings.map(warning => html`<${HealthWarning} ...${warning} />`)}</div>
-      <${Summary} ...${status} />
+      <${Summary} ...${status} isStale=${!!result.error} />
       ${status.automation && html`<${Automation} ...${status.automation} members=${status.members} />`}
       ${status.witness && html`<${Witness} ...${status.witness} />`}
       <${Card} title="Members">
@@ -54,11 +54,11 @@ const HealthWarning = ({ critical, summary, remediation, command, lastResort }) 
 const Stat = ({ title, value, children }) => html`
   <div class="card stat"><span class="muted">${title}</span><strong class="truncate">${value}</strong><small>${children}</small></div>`;
 
-const Summary = ({ members, term, revision, compacted, alarms, disk }) => html`
+const Summary = ({ members, term, revision, compacted, alarms, disk, isStale }) => html`
   <div class="grid four">
-    <${Stat} title="Leader" value=${members.find(member => member.leader)?.name ?? 'none'}>in term ${number(term)}<//>
-    <${Stat} title="Members up" value="${members.filter(member => member.reachable).length} of ${members.length}">
-      ${alarms.join(', ') || 'no alarms'}
+    <${Stat} title="Leader" value=${isStale ? 'unknown' : (members.find(member => member.leader)?.name ?? 'none')}>in term ${number(term)}<//>
+    <${Stat} title="Members up" value="${isStale ? '?' : members.filter(member => member.reachable).length} of ${members.length}">
+      ${[...new Set(alarms.map(alarm => alarm.type))].join(', ') || 'no alarms'}
     <//>
     <${Stat} title="Revision" value=${number(revision)}>${compacted > 0 ? `compacted up to ${number(compacted)}` : 'never compacted'}<//>
     <${Stat} title="DB size" value=${size(disk.bytes)}>

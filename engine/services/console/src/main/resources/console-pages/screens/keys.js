@@ -11,8 +11,8 @@ import { handleArrowKeys, SearchResults, Tree } from '../components/tree.js';
 export default function Keys({ keyOrPrefix }) {
   const [text, setText] = useState('');
   const [scope, setScope] = useState('Keys');
-  const [reloadKey, setReloadKey] = useState();
-  const refresh = () => setReloadKey({});
+  const [reloadKey, setReloadKey] = useState(0);
+  const refresh = () => setReloadKey(last => last + 1);
   const [dialog, open] = useDialog(refresh);
   return html`
     <${Heading} title="Keys" description="An edit is saved only if the key has not changed since it was loaded.">
@@ -28,7 +28,7 @@ export default function Keys({ keyOrPrefix }) {
         ${text && html`<${SegmentedControl} label="Search in" options=${['Keys', 'Keys and values']} value=${scope} onChange=${setScope} />`}
         <div class="scroll tree" key="${scope}:${text}">
           ${text
-            ? html`<${SearchResults} text=${text} values=${scope !== 'Keys'} selected=${keyOrPrefix} />`
+            ? html`<${SearchResults} key=${reloadKey} text=${text} values=${scope !== 'Keys'} selected=${keyOrPrefix} />`
             : html`<${Tree} prefix="" selected=${keyOrPrefix} reloadKey=${reloadKey} />`}
         </div>
       </section>

@@ -1,18 +1,34 @@
 // Each operation has a confirmation dialog, which uses the cluster status from the time it was opened.
-import { query, rpc, stream } from '../core/api.js';
-import { number, size, toArray } from '../core/text.js';
-import { download, html, useQuery, useState } from '../core/hooks.js';
-import { Card, Confirm, Heading, QueryResult } from '../components/common.js';
+import { clusterReport, query, rpc, stream } from '../core/api.js';
+import { escapeText, number, size, toArray } from '../core/text.js';
+import { download, html, useAction, useQuery, useRef, useState, useUnmountSignal } from '../core/hooks.js';
+import { Card, Confirm, ErrorMessage, Heading, QueryResult } from '../components/common.js';
 
 const TASKS = [
   { title: 'Snapshot', Dialog: Snapshot, description: 'Download a backup that etcdutl can verify and restore.' },
-  { title: 'Compaction', Dialog: Compaction, description: 'Discard the history before a revision on all members.' },
+  { title: 'Compaction', Dialog: Compaction, description: 'Discard the history before a revision on all members.', disabledReason: compactionDisabledReason },
   { title: 'Defragmentation', Dialog: Defragmentation, description: 'Return the unused space of this member to the file system.' },
+  { title: 'Recover space', Dialog: RecoverSpace, description: 'Compact, defragment and clear the NOSPACE alarm.', disabledReason: recoveryDisabledReason },
   { title: 'Transfer leadership', Dialog: TransferLeadership, description: 'Make another member the leader before you stop this one.', disabledReason: transferDisabledReason },
   { title: 'Add a member', Dialog: AddMember, description: 'Register a new member and get its startup flags.' },
 ];
 
+// The time of these operations grows with the size of the store.
+const SLOW = { timeoutMillis: 600_000 };
+
+const currentStatus = async () => (await query('cluster')).status;
+const compact = revision => rpc('kv/compaction', { revision, physical: true }, undefined, SLOW);
+const defragment = () => rpc('maintenance/defragment', {}, undefined, SLOW);
+const lacksSpace = ({ alarms }) => alarms.some(alarm => alarm.type === 'NOSPACE');
 const transferees = members => members.filter(member => !member.leader && !member.learner && member.reachable);
+
+function compactionDisabledReason({ revision, compacted }) {
+  return compacted >= revision ? `There is no history to discard: it is compacted up to the current revision, ${number(revision)}.` : null;
+}
+
+function recoveryDisabledReason(status) {
+  return lacksSpace(status) ? null : 'No NOSPACE alarm is active, so there is nothing to recover from.';
+}
 
 function transferDisabledReason({ members }) {
   const leader = members.find(member => member.leader);
@@ -22,66 +38,116 @@ function transferDisabledReason({ members }) {
 }
 
 export default function Maintenance() {
-  const result = useQuery(signal => query('cluster', {}, signal), [], 2000);
+  const result = useQuery(clusterReport, [], 2000);
   const [openTask, setOpenTask] = useState();
+  const open = useAction(async task => {
+    const status = await currentStatus();
+    if (task.disabledReason?.(status)) result.reload();
+    else setOpenTask({ ...task, status });
+  });
+  const close = () => {
+    setOpenTask();
+    result.reload();
+  };
   const card = (task, status) => html`
     <${Card} title=${task.title}>
       <div class="body stack">
         <p class="muted">${task.disabledReason?.(status) ?? task.description}</p>
-        <div><button disabled=${!!task.disabledReason?.(status)} onClick=${() => setOpenTask({ ...task, status })}>${task.title}…</button></div>
+        <div><button disabled=${!!task.disabledReason?.(status)} onClick=${() => open.run(task)}>${task.title}…</button></div>
       </div>
     <//>`;
   return html`
     <${Heading} title="Maintenance" description="Each operation describes its effect and requires confirmation." />
+    <${ErrorMessage} error=${!result.error && open.error} />
     <${QueryResult} result=${result}>${({ status }) => html`<div class="grid three">${TASKS.map(task => card(task, status))}</div>`}<//>
-    ${openTask && html`<${openTask.Dialog} ...${openTask.status} dialogProps=${{ title: openTask.title, onClose: () => setOpenTask() }} />`}`;
+    ${openTask && html`<${openTask.Dialog} ...${openTask.status} dialogProps=${{ title: openTask.title, onClose: close }} />`}`;
 }
 
 function Snapshot({ dialogProps, id, disk }) {
+  const [received, setReceived] = useState(0);
+  const controller = useRef();
+  const unmounted = useUnmountSignal();
   const save = async () => {
+    controller.current = new AbortController();
+    const signal = AbortSignal.any([controller.current.signal, unmounted]);
     const parts = [];
-    // Without this header, a member that is cut off would send stale data.
-    const chunks = stream('maintenance/snapshot', {}, undefined, { 'Grpc-Metadata-Hasleader': 'true' });
-    for await (const { blob } of chunks) parts.push(new Blob([toArray(atob(blob))]));
+    setReceived(0);
+    try {
+      // Without this header, a member that is cut off would send stale data.
+      for await (const { blob } of stream('maintenance/snapshot', {}, signal, { headers: { 'Grpc-Metadata-Hasleader': 'true' } })) {
+        const part = new Blob([toArray(atob(blob))]);
+        parts.push(part);
+        setReceived(bytes => bytes + part.size);
+      }
+    } catch (error) {
+      throw signal.aborted ? new Error('The download was stopped, so nothing was saved.') : error;
+    }
     // The last message is the SHA-256 hash of the preceding data.
     if (parts.at(-1)?.size !== 32) throw new Error('The snapshot download was incomplete, so nothing was saved. Try again.');
     download(`snapshot-${id}.db`, parts);
     return html`<p>The snapshot is complete. Verify it with:</p><pre class="command">etcdutl snapshot status snapshot-${id}.db</pre>`;
   };
   return html`
-    <${Confirm} ...${dialogProps} confirmLabel="Download" action=${save}>
+    <${Confirm} ...${dialogProps} confirmLabel="Download" busyLabel="Received ${size(received)}…" action=${save}
+      onStop=${() => controller.current.abort()}>
       <p>This downloads all data of this member (${size(disk.inUse)}). The file contains all values and password hashes, so store it
         securely.</p>
       <p class="muted">The browser buffers the whole file. For databases of several gigabytes, use <code>etcdctl snapshot save</code>.</p>
     <//>`;
 }
 
-function Compaction({ dialogProps, revision, compacted }) {
-  const minRevision = Math.max(1, compacted + 1);
-  const [target, setTarget] = useState(Math.min(revision, Math.max(minRevision, revision - 1000)));
-  const compact = async () => {
-    await rpc('kv/compaction', { revision: target });
-    return `The history before revision ${number(target)} was compacted.`;
+function Compaction({ dialogProps, revision, compacted, disk }) {
+  const [target, setTarget] = useState(revision);
+  const run = async () => {
+    await compact(target);
+    const { inUse } = (await currentStatus()).disk;
+    return `The history before revision ${number(target)} was compacted. The size in use changed from ${size(disk.inUse)} to ${size(inUse)}.`;
   };
   return html`
-    <${Confirm} ...${dialogProps} confirmLabel="Compact" danger action=${compact}>
+    <${Confirm} ...${dialogProps} confirmLabel="Compact" danger action=${run}>
       <label>Oldest revision to keep (current revision: ${number(revision)})
-        <input type="number" required min=${minRevision} max=${revision} value=${target} onInput=${event => setTarget(event.target.value)} />
+        <input type="number" required min=${Math.max(1, compacted + 1)} max=${revision} value=${target} onInput=${event => setTarget(event.target.value)} />
       </label>
       <p>This discards all history before revision ${number(target)} on all members. Current values are kept. Watches at earlier
         revisions are canceled. <strong>This cannot be undone.</strong></p>
+      ${target < revision && html`<p class="muted">Values that were deleted or replaced after that revision keep their space.</p>`}
     <//>`;
 }
 
 function Defragmentation({ dialogProps, disk }) {
-  const defragment = async () => {
-    await rpc('maintenance/defragment');
-    return `The database size changed from ${size(disk.bytes)} to ${size((await query('cluster')).status.disk.bytes)}.`;
+  const run = async () => {
+    await defragment();
+    return `The database size changed from ${size(disk.bytes)} to ${size((await currentStatus()).disk.bytes)}.`;
   };
   return html`
-    <${Confirm} ...${dialogProps} confirmLabel="Defragment" action=${defragment}>
+    <${Confirm} ...${dialogProps} confirmLabel="Defragment" action=${run}>
       <p>This rewrites the files of this member only, and reclaims about ${size(Math.max(0, disk.bytes - disk.inUse))} of ${size(disk.bytes)}.
         Reads are not affected. Depending on the storage backend, writes may be delayed.</p>
+    <//>`;
+}
+
+function RecoverSpace({ dialogProps }) {
+  const recover = async () => {
+    const { revision, compacted } = await currentStatus();
+    if (compacted < revision) await compact(revision);
+    await defragment();
+    const { inUse, quota } = (await currentStatus()).disk;
+    const usage = `This member uses ${size(inUse)}${quota > 0 ? ` of its quota of ${size(quota)}` : ''}`;
+    if (quota > 0 && inUse >= quota) {
+      throw new Error(`${usage}, so the alarm stays. Delete keys under the largest Prefixes, or raise --quota-backend-bytes. Then try again.`);
+    }
+    const { alarms = [] } = await rpc('maintenance/alarm', { action: 'GET', alarm: 'NOSPACE' });
+    for (const alarm of alarms) await rpc('maintenance/alarm', { ...alarm, action: 'DEACTIVATE' });
+    if (lacksSpace(await currentStatus())) {
+      throw new Error(`${usage}, but the alarm is still active. A member lacks disk space or memory; see the Cluster screen.`);
+    }
+    return `The alarm is cleared. ${usage}. The alarm returns if a write would exceed the quota.`;
+  };
+  return html`
+    <${Confirm} ...${dialogProps} confirmLabel="Recover" danger action=${recover}>
+      <p>First delete the keys that you no longer need. <a href="#prefixes">Prefixes</a> shows the largest.</p>
+      <p>This discards all history on all members, defragments this member and clears the NOSPACE alarm. It needs only a quorum.
+        Current values are kept. Watches at earlier revisions are canceled. <strong>This cannot be undone.</strong></p>
     <//>`;
 }
 
@@ -103,6 +169,10 @@ function TransferLeadership({ dialogProps, members }) {
 function AddMember({ dialogProps }) {
   const add = async form => {
     const name = form.member.value;
+    if (/[,=]/.test(name)) throw new Error('A name cannot contain a comma or an equals sign.');
+    if ((await currentStatus()).members.some(member => member.name === name)) {
+      throw new Error(`A member named ${escapeText(name)} already exists, so nothing was added. Choose another name.`);
+    }
     const { member, members } = await rpc('cluster/member/add', { peerURLs: [form.url.value], isLearner: true });
     const cluster = members.flatMap(peer => peer.peerURLs.map(url => `${peer.ID === member.ID ? name : (peer.name ?? '')}=${url}`));
     const flags = { name, 'initial-cluster': cluster, 'initial-advertise-peer-urls': member.peerURLs, 'initial-cluster-state': 'existing' };

@@ -1,15 +1,15 @@
 import { ABSENT } from '../core/store.js';
-import { duration, escapeBytes, escapeText, fromText, number, toText } from '../core/text.js';
+import { duration, escapeBytes, escapeText, excerpt, fromText, number, toText } from '../core/text.js';
 import { compareAndSwap, deleteDirectory, hasCredentials, read, segmentsOf, setCredentials } from '../core/v2.js';
 import { html, link, navigate, useDialog, useQuery, useState } from '../core/hooks.js';
 import {
   Card, Confirm, Empty, ErrorMessage, Heading, QueryResult, Table, TypeToConfirm,
 } from '../components/common.js';
-import { Editor } from '../components/editor.js';
+import { Editor, Saved } from '../components/editor.js';
 import { Value } from '../components/value.js';
 
 const PAGE_ROWS = 100;
-const EXCERPT_CHARS = 100;
+const EXCERPT_BYTES = 200;
 
 const pathOf = segments => `/${segments.join('/')}`;
 const openParent = path => navigate('v2', pathOf(segmentsOf(path).slice(0, -1)));
@@ -84,7 +84,7 @@ function Directory({ path, node, open }) {
   const [limit, setLimit] = useState(PAGE_ROWS);
   const row = ({ key, dir, value = '', ttl, modifiedIndex }) => [
     html`<a class="mono" href=${link('v2', fromText(key))}>${escapeText(key.split('/').at(-1))}${dir && '/'}</a>`,
-    html`<code class="truncate excerpt">${escapeText(value.slice(0, EXCERPT_CHARS))}</code>`,
+    html`<code class="truncate excerpt">${excerpt(fromText(value.slice(0, EXCERPT_BYTES + 1)), EXCERPT_BYTES)}</code>`,
     ttl ? duration(ttl) : '–',
     number(modifiedIndex),
   ];
@@ -101,8 +101,10 @@ function Directory({ path, node, open }) {
 
 function Key({ path, node, open, onChange }) {
   const [editing, setEditing] = useState(false);
-  const done = () => {
+  const [isSaved, setSaved] = useState(false);
+  const done = saved => {
     setEditing(false);
+    setSaved(saved);
     onChange();
   };
   const write = (expected, value) => compareAndSwap(path, expected, value);
@@ -115,6 +117,7 @@ function Key({ path, node, open, onChange }) {
         <p class="muted">
           Modified at index ${number(node.revision)}${node.ttl && ` · expires in ${duration(node.ttl)}`}
         </p>
+        ${isSaved && !editing && html`<${Saved} />`}
         ${editing
           ? html`<${Editor} initial=${node} write=${write} onDone=${done} />`
           : html`<${Value} bytes=${node.value} />`}

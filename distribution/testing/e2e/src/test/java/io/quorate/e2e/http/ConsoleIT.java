@@ -287,7 +287,7 @@ final class ConsoleIT {
     @Test
     void prefixTreemapShowsSizeAndActivityAndDrillsDown() throws IOException {
         openWithCleanState("prefixes").awaitText("tbody", "/registry/").screenshot("prefixes");
-        open("prefixes=/registry/").awaitText("tr:first-child", "pods/ 96 keys ≈ 171 KiB");
+        open("prefixes=/registry/").awaitText("tr:first-child", "pods/ 96 keys 171 KiB");
         browser.click("Writes")
                 .awaitText("tr:first-child", "events/ 240 changes")
                 .click("pods/")

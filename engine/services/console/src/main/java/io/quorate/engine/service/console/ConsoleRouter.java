@@ -10,13 +10,16 @@ import io.quorate.engine.service.console.keys.BusyPrefixesQuery;
 import io.quorate.engine.service.console.keys.ChildrenQuery;
 import io.quorate.engine.service.console.keys.KeyHistoryQuery;
 import io.quorate.engine.service.console.keys.LargePrefixesQuery;
+import io.quorate.engine.service.console.keys.LeaseKeysQuery;
 import io.quorate.engine.service.console.keys.LeasesQuery;
 import io.quorate.engine.service.console.keys.LockQueuesQuery;
 import io.quorate.engine.service.console.keys.SearchQuery;
 import io.quorate.engine.service.console.query.ConsoleException;
+import io.quorate.engine.service.console.query.JsonEncoder;
 import io.quorate.engine.service.console.query.QueryHandler;
 import io.quorate.engine.service.console.status.AccountQueries;
 import io.quorate.engine.service.console.status.ClusterStatusCollector;
+import io.quorate.engine.service.console.status.Heartbeat;
 import io.quorate.engine.service.console.status.MetricsQuery;
 import io.quorate.engine.service.console.status.SupportBundleQuery;
 import io.quorate.engine.service.extension.ExtensionHost;
@@ -27,6 +30,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Routes a console request to a static file, a query handler or the v3 JSON gateway. The console
@@ -51,18 +55,25 @@ final class ConsoleRouter {
                     "/v3/auth/user/revoke",
                     "/v3/cluster/member/add",
                     "/v3/kv/compaction",
+                    "/v3/kv/put",
                     "/v3/kv/range",
                     "/v3/kv/txn",
                     "/v3/lease/grant",
                     "/v3/lease/keepalive",
                     "/v3/lease/revoke",
+                    "/v3/maintenance/alarm",
                     "/v3/maintenance/defragment",
                     "/v3/maintenance/snapshot",
                     "/v3/maintenance/transfer-leadership",
                     "/v3/watch");
 
+    /** The request headers that reach the v3 API. */
+    private static final List<String> FORWARDED_HEADERS =
+            List.of("authorization", "grpc-metadata-hasleader");
+
     private static final HeaderFields NO_STORE = HeaderFields.of("Cache-Control", "no-store");
 
+    private final NodeApi node;
     private final StaticAssets assets;
     private final SameOriginGuard originGuard;
     private final HttpHandler v3Gateway;
@@ -72,6 +83,7 @@ final class ConsoleRouter {
     ConsoleRouter(ExtensionHost host) {
         ServerInfo serverInfo = host.serverInfo().get();
         InstantSource clock = InstantSource.system();
+        this.node = host.node();
         this.assets = new StaticAssets(serverInfo.productName());
         this.originGuard = new SameOriginGuard(serverInfo.hostNames());
         this.v3Gateway = host.v3Gateway().get();
@@ -91,6 +103,10 @@ final class ConsoleRouter {
                 Map.entry("session", context -> AccountQueries.session(context, serverInfo)),
                 Map.entry(
                         "accounts", QueryHandler.aboutAccounts(AccountQueries::listUsersAndRoles)),
+                Map.entry(
+                        "logout",
+                        QueryHandler.aboutAccounts(
+                                context -> AccountQueries.logOut(context, node.auth().tokens()))),
                 Map.entry("key-access", QueryHandler.aboutAccounts(AccountQueries::keyAccess)),
                 Map.entry("cluster", context -> cluster.collect()),
                 Map.entry("chart-metrics", context -> metrics.chartMetrics()),
@@ -101,7 +117,8 @@ final class ConsoleRouter {
                 Map.entry(
                         "busy-prefixes", new BusyPrefixesQuery(keys, node.maintenance().storage())),
                 Map.entry("leases", new LeasesQuery(node.leases())),
-                Map.entry("queues", new LockQueuesQuery(keys, node.leases().reader())),
+                Map.entry("lease-keys", new LeaseKeysQuery(node.leases())),
+                Map.entry("queues", new LockQueuesQuery(keys)),
                 Map.entry("support", new SupportBundleQuery(serverInfo, cluster, metrics, clock)));
     }
 
@@ -116,6 +133,10 @@ final class ConsoleRouter {
             if (ALLOWED_V3_PATHS.contains(path)) {
                 return v3Gateway.open(toGatewayRequest(request, path), responseWriter);
             }
+            if (path.equals("/heartbeat")) {
+                return HttpRequestListener.discardingBody(
+                        () -> JsonEncoder.send(responseWriter, 200, Heartbeat.of(node)));
+            }
             QueryHandler handler =
                     path.startsWith(QUERY_PATH)
                             ? handlers.get(path.substring(QUERY_PATH.length()))
@@ -128,8 +149,11 @@ final class ConsoleRouter {
     }
 
     private static HttpRequest toGatewayRequest(HttpRequest request, String path) {
-        String token = request.header("authorization");
-        List<String> headers = token.isEmpty() ? List.of() : List.of("authorization", token);
+        List<String> headers =
+                FORWARDED_HEADERS.stream()
+                        .filter(name -> !request.header(name).isEmpty())
+                        .flatMap(name -> Stream.of(name, request.header(name)))
+                        .toList();
         return new HttpRequest("POST", path, headers, request.attributes());
     }
 }

@@ -11,62 +11,63 @@ import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.ReadView;
 
-import java.util.Collection;
-import java.util.Comparator;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Finds the children of a prefix with the highest number of recent writes. Scans the
- * revision-ordered store backwards on demand, so the write path keeps no counters.
+ * Counts the recent writes to each child of a prefix. Scans the revision-ordered store backwards on
+ * demand, so the write path keeps no counters. The argument {@code scanned} is the sum of the
+ * previous pages.
  */
 public record BusyPrefixesQuery(KvReader reader, StorageReader storage) implements QueryHandler {
     private static final int MAX_CHANGES = 10_000;
-    private static final int MAX_RESULTS = 100;
+
+    /** The JSON around the name of a child. */
+    private static final int ENTRY_BYTES = 64;
 
     @Override
     public PrefixStats execute(QueryContext context) {
-        Collection<PrefixStats.Entry> children = countWritesByChild(context);
-        List<PrefixStats.Entry> busiest =
-                children.stream()
-                        .sorted(Comparator.comparingLong(PrefixStats.Entry::count).reversed())
-                        .limit(MAX_RESULTS)
-                        .toList();
-        return new PrefixStats(
-                busiest, children.stream().mapToLong(PrefixStats.Entry::count).sum());
-    }
-
-    private Collection<PrefixStats.Entry> countWritesByChild(QueryContext context) {
         byte[] prefix = context.arguments().key();
         KeySpan span = KeySpan.prefix(prefix);
         QueryBudget budget = context.budget();
+        byte[] from = context.arguments().bytes("from");
+        long wanted =
+                MAX_CHANGES - Math.clamp(context.arguments().number("scanned"), 0, MAX_CHANGES);
         Map<KeyTreeNode, PrefixStats.Entry> stats = new TreeMap<>(KeyTreeNode.ORDER);
+        long scanned = 0;
+        Optional<byte[]> next = Optional.empty();
         // Versions that survived a compaction are not a record of write activity.
         byte[] oldestRevisionKey = KeyRecords.revisionKey(reader.compactRevision() + 1);
+        if (from.length > 0 && Arrays.compareUnsigned(from, oldestRevisionKey) <= 0) {
+            return new PrefixStats(List.of(), 0, 0, 0, next);
+        }
+        budget.tryStep();
         try (ReadView view = storage.view();
-                Cursor cursor = view.cursor(Keyspaces.KEY, oldestRevisionKey, null, true)) {
-            for (int scanned = 0;
-                    scanned < MAX_CHANGES && budget.tryStep() && cursor.next();
-                    scanned++) {
+                Cursor cursor =
+                        view.cursor(
+                                Keyspaces.KEY,
+                                oldestRevisionKey,
+                                from.length == 0 ? null : from,
+                                true)) {
+            while (scanned < wanted && next.isEmpty() && cursor.next()) {
+                scanned++;
                 var change = KeyRecords.decode(budget.chargeRead(cursor.value()));
-                if (!span.contains(change.key()) || !context.user().canRead(change.key())) {
-                    continue;
+                if (span.contains(change.key()) && context.user().canRead(change.key())) {
+                    KeyTreeNode child = KeyTreeNode.childOf(change.key(), prefix);
+                    if (!stats.containsKey(child)) {
+                        budget.chargeResponse((long) ENTRY_BYTES + child.key().length);
+                    }
+                    long bytes = (long) change.key().length + change.value().length;
+                    stats.merge(
+                            child, new PrefixStats.Entry(child, bytes), PrefixStats.Entry::plus);
                 }
-                KeyTreeNode child = KeyTreeNode.childOf(change.key(), prefix);
-                if (!stats.containsKey(child)) budget.chargeResponse(child.key());
-                long bytes = change.key().length + change.value().length;
-                stats.merge(
-                        child,
-                        new PrefixStats.Entry(child.key(), child.directory(), 1, bytes, false),
-                        BusyPrefixesQuery::sum);
+                if (!budget.tryStep()) next = Optional.of(cursor.key().clone());
             }
         }
-        return stats.values();
-    }
-
-    private static PrefixStats.Entry sum(PrefixStats.Entry a, PrefixStats.Entry b) {
-        return new PrefixStats.Entry(
-                a.key(), a.directory(), a.count() + b.count(), a.bytes() + b.bytes(), false);
+        long total = stats.values().stream().mapToLong(PrefixStats.Entry::count).sum();
+        return new PrefixStats(List.copyOf(stats.values()), total, scanned, wanted - scanned, next);
     }
 }

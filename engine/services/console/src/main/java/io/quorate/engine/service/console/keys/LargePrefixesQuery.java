@@ -7,81 +7,90 @@ import io.quorate.engine.state.KvReader;
 import io.quorate.engine.state.model.KeySpan;
 import io.quorate.engine.state.mvcc.KeyScan;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
-import java.util.Random;
-import java.util.TreeMap;
+import java.util.Optional;
+import java.util.PriorityQueue;
 
 /**
- * Finds the largest children of a prefix. Key counts are exact and come from the index. Sizes are
- * estimated by sampling, so the cost does not grow with the number of keys.
+ * Finds the largest children of a prefix, by size or by number of keys. Both are exact and come
+ * from the index, so no values are read.
+ *
+ * <p>A page has its first and its last child, which other pages may continue, and the largest of
+ * the others. The sum of all pages therefore contains the largest children of the whole prefix.
  */
 public record LargePrefixesQuery(KvReader reader) implements QueryHandler {
-    private static final int PROBE_COUNT = 100;
-    private static final int SAMPLE_SIZE = 64;
+    static final int MAX_RANKED = 100;
 
     @Override
     public PrefixStats execute(QueryContext context) {
-        return VisibleKeys.runQuery(reader, context, keys -> collectStats(keys, context));
+        return VisibleKeys.runQuery(reader, context, keys -> new Scan(context).run(keys));
     }
 
-    private static PrefixStats collectStats(VisibleKeys keys, QueryContext context) {
-        List<PrefixStats.Entry> rows = new ArrayList<>();
-        for (KeyTreeNode child : candidateChildren(keys, context)) {
-            if (!context.budget().tryStep()) break;
-            rows.add(estimateSize(child, keys, context.budget()));
-        }
-        return new PrefixStats(rows, keys.count(KeySpan.prefix(context.arguments().key())));
-    }
+    private static final class Scan {
+        private final byte[] prefix;
+        private final KeySpan range;
+        private final QueryBudget budget;
+        private final Comparator<PrefixStats.Entry> order;
+        private final PriorityQueue<PrefixStats.Entry> largest;
+        private final List<PrefixStats.Entry> rows = new ArrayList<>();
+        private PrefixStats.@Nullable Entry current;
+        private long scanned;
+        private Optional<byte[]> next = Optional.empty();
 
-    /**
-     * Returns the first page of children plus every directory with at least 1% of the keys, largest
-     * first.
-     */
-    private static List<KeyTreeNode> candidateChildren(VisibleKeys keys, QueryContext context) {
-        Map<KeyTreeNode, Integer> counts = new TreeMap<>(KeyTreeNode.ORDER);
-        for (ChildrenQuery.Child child : ChildrenQuery.readPage(keys, context).rows()) {
-            counts.put(new KeyTreeNode(child.key(), child.directory()), child.keys());
+        Scan(QueryContext context) {
+            this.prefix = context.arguments().key();
+            this.range = context.arguments().remainingRange();
+            this.budget = context.budget();
+            this.order =
+                    context.arguments().text("by").equals("count")
+                            ? Comparator.comparingLong(PrefixStats.Entry::count)
+                            : Comparator.comparingLong(PrefixStats.Entry::bytes);
+            this.largest = new PriorityQueue<>(order);
         }
-        byte[] prefix = context.arguments().key();
-        KeySpan range = KeySpan.prefix(prefix);
-        long total = keys.count(range);
-        for (int i = 0; i < PROBE_COUNT && context.budget().tryStep(); i++) {
-            keys.keyAt(range, (int) (total * i / PROBE_COUNT))
-                    .map(version -> KeyTreeNode.childOf(version.key(), prefix))
-                    .filter(KeyTreeNode::directory)
-                    .ifPresent(child -> counts.put(child, keys.count(child.span())));
-        }
-        return counts.keySet().stream()
-                .sorted(Comparator.comparing(counts::get, Comparator.reverseOrder()))
-                .toList();
-    }
 
-    /**
-     * Estimates the size of a child by stratified sampling. The position within each stratum is
-     * random, because large and small values often alternate.
-     */
-    private static PrefixStats.Entry estimateSize(
-            KeyTreeNode child, VisibleKeys keys, QueryBudget budget) {
-        long count = keys.count(child.span());
-        long strata = Math.min(count, SAMPLE_SIZE);
-        Random random = new Random(count);
-        long bytes = 0;
-        int sampleCount = 0;
-        do {
-            long position =
-                    random.nextLong(
-                            count * sampleCount / strata, count * (sampleCount + 1) / strata);
-            KeyScan.Version version = keys.keyAt(child.span(), (int) position).orElseThrow();
-            bytes += version.key().length + budget.chargeRead(version.value()).length;
-        } while (++sampleCount < strata && budget.tryStep());
-        return new PrefixStats.Entry(
-                budget.chargeResponse(child.key()),
-                child.directory(),
-                count,
-                bytes * count / sampleCount,
-                sampleCount < count);
+        PrefixStats run(VisibleKeys keys) {
+            keys.ascend(range, this::visit);
+            if (current != null) keep(current);
+            rows.addAll(largest);
+            return new PrefixStats(rows, scanned, scanned, keys.count(range) - scanned, next);
+        }
+
+        private boolean visit(KeyScan.Version version) {
+            if (!budget.tryStep()) {
+                next = Optional.of(version.key());
+                return false;
+            }
+            if (version.isDeletion()) return true;
+            scanned++;
+            long bytes = (long) version.key().length + version.valueBytes();
+            var entry = new PrefixStats.Entry(KeyTreeNode.childOf(version.key(), prefix), bytes);
+            if (current != null && Arrays.equals(current.key(), entry.key())) {
+                current = current.plus(entry);
+                return true;
+            }
+            if (current != null) finish(current);
+            current = entry;
+            return true;
+        }
+
+        private void finish(PrefixStats.Entry child) {
+            if (rows.isEmpty()) {
+                keep(child);
+            } else if (largest.size() < MAX_RANKED || order.compare(child, largest.element()) > 0) {
+                budget.chargeResponse(child.key());
+                largest.add(child);
+                if (largest.size() > MAX_RANKED) largest.remove();
+            }
+        }
+
+        private void keep(PrefixStats.Entry child) {
+            budget.chargeResponse(child.key());
+            rows.add(child);
+        }
     }
 }

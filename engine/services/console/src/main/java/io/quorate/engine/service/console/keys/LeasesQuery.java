@@ -1,5 +1,6 @@
 package io.quorate.engine.service.console.keys;
 
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.engine.node.Leases;
 import io.quorate.engine.node.peer.LeaseTimeToLive;
 import io.quorate.engine.service.console.query.QueryBudget;
@@ -8,14 +9,15 @@ import io.quorate.engine.service.console.query.QueryHandler;
 import io.quorate.engine.state.lease.Lease;
 
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Lists one page of leases with their TTLs, which are fetched from the leader. As in etcd's API, a
- * user sees a lease only with read permission for all of its keys. Only root sees leases without
- * keys.
+ * Lists one page of the leases whose ID, or one of whose keys, contains a text. The TTLs are
+ * fetched from the leader. As in etcd's API, a user sees a lease only with read permission for all
+ * of its keys. Only root sees leases without keys.
  */
 public record LeasesQuery(Leases leases) implements QueryHandler {
     private static final int PAGE_SIZE = 25;
@@ -27,48 +29,72 @@ public record LeasesQuery(Leases leases) implements QueryHandler {
      * @param id the hexadecimal lease ID
      * @param granted the granted TTL in seconds
      * @param remaining the remaining TTL in seconds
+     * @param firstKeys those that contain the text, unless the ID does
+     * @param writable whether the user may renew and revoke the lease
      */
     record LeaseSummary(
-            String id, long granted, long remaining, int keys, List<byte[]> firstKeys) {}
+            String id,
+            long granted,
+            long remaining,
+            int keys,
+            List<byte[]> firstKeys,
+            boolean writable) {}
 
     /**
      * One page of leases.
      *
-     * @param next the offset of the next page
+     * @param next the lease ID at which the next page starts
      */
-    record Page(List<LeaseSummary> rows, Optional<Integer> next) {}
+    record Page(List<LeaseSummary> rows, Optional<String> next) {}
 
-    private record VisibleLease(long id, int keys, List<byte[]> firstKeys) {}
+    private record VisibleLease(long id, int keys, List<byte[]> firstKeys, boolean writable) {}
 
     @Override
     public Page execute(QueryContext context) {
         QueryBudget budget = context.budget();
+        long from = context.arguments().leaseId("from").orElse(Long.MIN_VALUE);
+        var matcher = new SubstringMatcher(context.arguments().bytes("text"));
+        budget.tryStep();
         long[] ids =
-                budget.tryStep()
-                        ? leases.reader().all().stream().mapToLong(Lease::id).sorted().toArray()
-                        : new long[0];
+                leases.reader().all().stream()
+                        .mapToLong(Lease::id)
+                        .filter(id -> id >= from)
+                        .sorted()
+                        .toArray();
         budget.chargeMemory((long) Long.BYTES * ids.length);
         List<VisibleLease> visibleLeases = new ArrayList<>();
-        int position = Math.clamp(context.arguments().number("from"), 0, ids.length);
-        for (;
-                position < ids.length && visibleLeases.size() < PAGE_SIZE && budget.tryStep();
-                position++) {
-            List<byte[]> keys = leases.reader().keys(ids[position]);
-            if (!context.user().canSeeLease(keys)) continue;
-            visibleLeases.add(
-                    new VisibleLease(
-                            ids[position],
-                            keys.size(),
-                            keys.stream()
-                                    .limit(MAX_LISTED_KEYS)
-                                    .map(budget::chargeResponse)
-                                    .toList()));
+        int position = 0;
+        while (position < ids.length && visibleLeases.size() < PAGE_SIZE && budget.tryStep()) {
+            find(ids[position++], matcher, context).ifPresent(visibleLeases::add);
         }
         budget.close();
         var futures = visibleLeases.stream().map(this::fetchTtl).toList();
         return new Page(
                 futures.stream().flatMap(row -> row.join().stream()).toList(),
-                Optional.of(position).filter(next -> next < ids.length));
+                position < ids.length
+                        ? Optional.of(Long.toString(ids[position], 16))
+                        : Optional.empty());
+    }
+
+    /** Returns a lease if it matches and the user may see it. */
+    private Optional<VisibleLease> find(long id, SubstringMatcher matcher, QueryContext context) {
+        List<byte[]> keys = leases.reader().keys(id);
+        // etcdctl pads an ID with zeros.
+        boolean idMatches =
+                matcher.isIn(
+                        Latin1Strings.toArray(
+                                id < 0 ? Long.toString(id, 16) : HexFormat.of().toHexDigits(id)));
+        List<byte[]> firstKeys =
+                keys.stream()
+                        .filter(key -> idMatches || matcher.isIn(key))
+                        .limit(MAX_LISTED_KEYS)
+                        .toList();
+        if ((!idMatches && firstKeys.isEmpty()) || !context.user().canSeeLease(keys)) {
+            return Optional.empty();
+        }
+        firstKeys.forEach(context.budget()::chargeResponse);
+        return Optional.of(
+                new VisibleLease(id, keys.size(), firstKeys, context.user().canWriteAll(keys)));
     }
 
     /**
@@ -86,6 +112,7 @@ public record LeasesQuery(Leases leases) implements QueryHandler {
                 timeToLive.grantedTtl(),
                 timeToLive.remainingTtl(),
                 lease.keys,
-                lease.firstKeys);
+                lease.firstKeys,
+                lease.writable);
     }
 }

@@ -10,7 +10,6 @@ import io.quorate.engine.state.model.KeySpan;
 import io.quorate.engine.state.mvcc.KeyScan;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
@@ -95,10 +94,7 @@ public record SearchQuery(KvReader reader) implements QueryHandler {
         }
 
         private static byte[] excerpt(byte[] value, int index) {
-            return Arrays.copyOfRange(
-                    value,
-                    Math.max(0, index - EXCERPT_BYTES_BEFORE),
-                    Math.min(value.length, index + EXCERPT_BYTES_AFTER));
+            return Excerpts.of(value, index - EXCERPT_BYTES_BEFORE, index + EXCERPT_BYTES_AFTER);
         }
     }
 }

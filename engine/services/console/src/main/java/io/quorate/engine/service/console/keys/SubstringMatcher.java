@@ -15,7 +15,7 @@ final class SubstringMatcher {
     /**
      * Creates a matcher.
      *
-     * @param text the non-empty pattern
+     * @param text the pattern; an empty one matches everything
      */
     SubstringMatcher(byte[] text) {
         this.pattern = new byte[text.length];
@@ -26,8 +26,13 @@ final class SubstringMatcher {
         }
     }
 
+    boolean isIn(byte[] data) {
+        return indexIn(data) >= 0;
+    }
+
     /** Returns the index of the first match, or -1. */
     int indexIn(byte[] data) {
+        if (pattern.length == 0) return 0;
         int matched = 0;
         for (int i = 0; i < data.length; i++) {
             matched = extendMatch(matched, toLowerCase(data[i]));

@@ -1,7 +1,6 @@
 package io.quorate.engine.service.console.query;
 
 import io.quorate.api.http.HttpResponseWriter;
-import io.quorate.api.http.ResponseHead;
 import io.quorate.engine.state.model.EtcdError;
 
 import java.util.Map;
@@ -43,8 +42,6 @@ public final class ConsoleException extends RuntimeException {
     }
 
     public void sendTo(HttpResponseWriter responseWriter) {
-        responseWriter.send(
-                new ResponseHead(status, JsonEncoder.CONTENT_TYPE),
-                JsonEncoder.encode(Map.of("message", getMessage())));
+        JsonEncoder.send(responseWriter, status, Map.of("message", getMessage()));
     }
 }

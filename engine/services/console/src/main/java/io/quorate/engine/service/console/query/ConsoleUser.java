@@ -2,6 +2,7 @@ package io.quorate.engine.service.console.query;
 
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.KeySpan;
 
 import java.util.List;
@@ -35,10 +36,20 @@ public record ConsoleUser(Caller caller, AuthState auth, List<KeySpan> readable)
      * revoke it.
      */
     public boolean canSeeLease(List<byte[]> keys) {
-        return keys.isEmpty() ? isRoot() : keys.stream().allMatch(this::canRead);
+        return isRoot() || (!keys.isEmpty() && keys.stream().allMatch(this::canRead));
     }
 
     public boolean canWrite(byte[] key) {
-        return isRoot() || !auth.rolesAllowing(caller, key, true).isEmpty();
+        return canWriteAll(List.of(key));
+    }
+
+    /** Returns whether the user may write each of the keys, which are in ascending order. */
+    public boolean canWriteAll(List<byte[]> keys) {
+        try {
+            auth.requireWriteOnKeys(caller, keys);
+            return true;
+        } catch (EtcdException denied) {
+            return false;
+        }
     }
 }

@@ -2,6 +2,8 @@ package io.quorate.engine.service.console.query;
 
 import io.quorate.api.common.JsonWriter;
 import io.quorate.api.http.HeaderFields;
+import io.quorate.api.http.HttpResponseWriter;
+import io.quorate.api.http.ResponseHead;
 
 import java.lang.reflect.RecordComponent;
 import java.nio.charset.StandardCharsets;
@@ -33,6 +35,11 @@ public final class JsonEncoder {
         JsonEncoder encoder = new JsonEncoder();
         encoder.write(response);
         return encoder.json.toString().getBytes(StandardCharsets.UTF_8);
+    }
+
+    /** Sends a small response. */
+    public static void send(HttpResponseWriter responseWriter, int status, Object response) {
+        responseWriter.send(new ResponseHead(status, CONTENT_TYPE), encode(response));
     }
 
     private void write(Object value) {

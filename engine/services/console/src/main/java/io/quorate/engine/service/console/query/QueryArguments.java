@@ -5,6 +5,7 @@ import io.quorate.engine.state.model.KeySpan;
 
 import java.util.Base64;
 import java.util.Map;
+import java.util.OptionalLong;
 
 /**
  * The JSON arguments of a query. Missing fields have empty or zero values; malformed ones cause a
@@ -48,6 +49,18 @@ public record QueryArguments(Map<?, ?> fields) {
 
     public long number(String name) {
         return get(name, Double.class, 0.0, "a number").longValue();
+    }
+
+    /** Returns a lease ID, which is hexadecimal text. JSON numbers cannot hold 64 bits. */
+    public OptionalLong leaseId(String name) {
+        String text = text(name);
+        try {
+            return text.isEmpty()
+                    ? OptionalLong.empty()
+                    : OptionalLong.of(Long.parseLong(text, 16));
+        } catch (NumberFormatException e) {
+            throw malformed(name, "a hexadecimal lease ID");
+        }
     }
 
     public boolean flag(String name) {

@@ -1,6 +1,8 @@
 package io.quorate.engine.service.console.query;
 
-/** A read-only console query that etcd's API cannot serve. Implementations must be thread-safe. */
+/**
+ * A console query that etcd's API cannot serve. It must be thread-safe and not change the store.
+ */
 public interface QueryHandler {
     /**
      * Executes the query against this member's local state. May block.

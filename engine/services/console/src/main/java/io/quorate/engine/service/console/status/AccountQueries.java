@@ -1,5 +1,6 @@
 package io.quorate.engine.service.console.status;
 
+import io.quorate.engine.auth.Authentication;
 import io.quorate.engine.service.console.query.ConsoleException;
 import io.quorate.engine.service.console.query.ConsoleUser;
 import io.quorate.engine.service.console.query.QueryContext;
@@ -55,6 +56,12 @@ public final class AccountQueries {
                 consoleUser.isRoot(),
                 readable,
                 serverInfo.extensions().contains("v2"));
+    }
+
+    /** Revokes the token in the arguments. Whoever has a token may revoke it. */
+    public static boolean logOut(QueryContext context, Authentication tokens) {
+        tokens.revoke(context.arguments().text("token"));
+        return true;
     }
 
     public static UsersAndRoles listUsersAndRoles(QueryContext context) {

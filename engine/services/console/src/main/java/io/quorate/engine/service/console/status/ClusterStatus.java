@@ -11,7 +11,6 @@ import java.util.Optional;
  * @param backup empty if this member has no {@code --backup-url}
  * @param automation empty if this member does not use automatic membership
  * @param witness empty if this member has no {@code --witness-url}
- * @param alarms the types of the active alarms
  */
 public record ClusterStatus(
         String id,
@@ -23,8 +22,15 @@ public record ClusterStatus(
         Optional<Backup> backup,
         Optional<Automation> automation,
         Optional<Witness> witness,
-        List<String> alarms,
+        List<ActiveAlarm> alarms,
         List<Peer> members) {
+    /**
+     * An active alarm.
+     *
+     * @param member the ID of the member that raised it
+     */
+    public record ActiveAlarm(String type, String member) {}
+
     /**
      * The disk usage of this member, in bytes.
      *

@@ -92,12 +92,18 @@ public final class ClusterStatusCollector {
                                                 witness.state().toString(),
                                                 witness.description(),
                                                 witness.error())),
-                        maintenance.alarms().stream().map(Alarm::typeName).distinct().toList(),
+                        maintenance.alarms().stream()
+                                .map(ClusterStatusCollector::describeAlarm)
+                                .toList(),
                         status.members().stream()
                                 .sorted(Comparator.comparing(Member::name))
                                 .map(member -> describeMember(member, status, responsesById))
                                 .toList());
         return new Report(clusterStatus, HealthWarning.warningsFor(clusterStatus));
+    }
+
+    private static ClusterStatus.ActiveAlarm describeAlarm(Alarm alarm) {
+        return new ClusterStatus.ActiveAlarm(alarm.typeName(), Long.toHexString(alarm.memberId()));
     }
 
     private ClusterStatus.Peer describeMember(

@@ -3,6 +3,7 @@ package io.quorate.engine.service.console.status;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /**
  * A health problem and its remediation.
@@ -21,7 +22,7 @@ public record HealthWarning(
         Optional<LastResort> lastResort) {
     private static final long MAX_BACKUP_LAG_SECONDS = 60;
     private static final double MAX_STATE_MEMORY_USAGE = 0.8;
-    private static final long MAX_LAG_ENTRIES = 1000;
+    static final long MAX_LAG_ENTRIES = 1000;
     private static final long MAX_CLOCK_SKEW_MILLIS = 1000;
     private static final long LOW_SPACE_BYTES = 256 << 20;
     private static final double MAX_QUOTA_USAGE = 0.8;
@@ -54,7 +55,10 @@ public record HealthWarning(
                                     + " peer URLs. Check the status of each member:",
                             "etcdctl endpoint status -w table"));
         }
-        for (String alarm : status.alarms()) warnings.add(forAlarm(alarm, status));
+        status.alarms().stream()
+                .map(ClusterStatus.ActiveAlarm::type)
+                .distinct()
+                .forEach(type -> warnings.add(forAlarm(type, status)));
         status.automation().flatMap(HealthWarning::checkAutomation).ifPresent(warnings::add);
         status.witness().flatMap(HealthWarning::checkWitness).ifPresent(warnings::add);
         checkDisk(status).ifPresent(warnings::add);
@@ -68,12 +72,7 @@ public record HealthWarning(
 
     private static HealthWarning forAlarm(String alarm, ClusterStatus status) {
         return switch (alarm) {
-            case "NOSPACE" ->
-                    new HealthWarning(
-                            true,
-                            "The NOSPACE alarm is active: writes are rejected.",
-                            "If only this member reports it, give it more disk space or memory. Otherwise delete unneeded keys, compact and defragment, then disarm the alarm.",
-                            reclaimSpaceCommand(status) + " && etcdctl alarm disarm");
+            case "NOSPACE" -> forNoSpace(status);
             case "CORRUPT" ->
                     new HealthWarning(
                             true,
@@ -88,6 +87,49 @@ public record HealthWarning(
                             "Check the log of the member that raised it.",
                             "etcdctl alarm list");
         };
+    }
+
+    /** The command disarms the alarm even if a member that is down cannot be defragmented. */
+    private static HealthWarning forNoSpace(ClusterStatus status) {
+        String members =
+                status.alarms().stream()
+                        .filter(alarm -> alarm.type().equals("NOSPACE"))
+                        .map(alarm -> nameOf(alarm.member(), status))
+                        .collect(Collectors.joining(", "));
+        ClusterStatus.Disk disk = status.disk();
+        String usage =
+                disk.quota() > 0
+                        ? "This member uses "
+                                + 100 * disk.inUse() / disk.quota()
+                                + "% of its quota of "
+                                + (disk.quota() >> 20)
+                                + " MiB. "
+                        : "";
+        String advice;
+        if (isNearQuota(disk)) {
+            advice = "Delete unneeded keys, or raise --quota-backend-bytes. Then select";
+        } else if (checkMemory(status).isPresent() || disk.free() < LOW_SPACE_BYTES) {
+            advice = "It lacks memory or disk space, as shown below. Correct that. Then select";
+        } else {
+            advice = "It has room, but the alarm stays until it is cleared. Select";
+        }
+        return new HealthWarning(
+                true,
+                "The NOSPACE alarm of " + members + " is active: writes are rejected.",
+                usage + advice + " Recover space on the Maintenance screen, or run:",
+                reclaimSpaceCommand(status) + "; etcdctl alarm disarm");
+    }
+
+    private static String nameOf(String memberId, ClusterStatus status) {
+        return status.members().stream()
+                .filter(member -> member.id().equals(memberId))
+                .map(ClusterStatus.Peer::name)
+                .findAny()
+                .orElse("member " + memberId);
+    }
+
+    private static boolean isNearQuota(ClusterStatus.Disk disk) {
+        return disk.quota() > 0 && disk.inUse() > MAX_QUOTA_USAGE * disk.quota();
     }
 
     /** The other waiting states occur only while no member, and therefore no console, runs. */
@@ -155,7 +197,7 @@ public record HealthWarning(
                     "Free up space on the file system of its data directory.",
                     "df -h");
         }
-        if (disk.quota() > 0 && disk.inUse() > MAX_QUOTA_USAGE * disk.quota()) {
+        if (isNearQuota(disk)) {
             return nonCriticalWarning(
                     "The database uses " + 100 * disk.inUse() / disk.quota() + "% of the quota.",
                     "Compact and defragment, or raise --quota-backend-bytes.",

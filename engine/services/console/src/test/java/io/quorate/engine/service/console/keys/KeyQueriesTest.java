@@ -27,8 +27,10 @@ import io.quorate.spi.storage.tck.InMemoryStorageEnv;
 
 import org.junit.jupiter.api.Test;
 
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -169,17 +171,10 @@ class KeyQueriesTest {
         }
         state.commit(StateStore.Durability.SYNC).join();
         assertEquals(
-                2,
-                new LockQueuesQuery(state.kv(), state.leases())
-                        .execute(context())
-                        .rows()
-                        .getFirst()
-                        .length());
+                2, new LockQueuesQuery(state.kv()).execute(context()).rows().getFirst().length());
 
         enableAuthWithReadAccess("lock/2", "");
-        assertEquals(
-                List.of(),
-                new LockQueuesQuery(state.kv(), state.leases()).execute(context()).rows());
+        assertEquals(List.of(), new LockQueuesQuery(state.kv()).execute(context()).rows());
         assertEquals(
                 7, new LargePrefixesQuery(state.kv()).execute(context()).rows().getFirst().bytes());
         assertEquals(
@@ -235,14 +230,116 @@ class KeyQueriesTest {
     }
 
     @Test
-    void largeDirectoryIsFoundAfterManySmallOnes() {
-        for (int i = 100; i < 400; i++) {
-            put("a" + i + "/k", "v", 0);
-            put("z/" + i, "12345", 0);
+    void pagesOfPrefixesAddUpToTheExactSizesOfTheLargest() {
+        long seed = Long.getLong("quorate.console.seed", 22);
+        System.out.println("seed " + seed);
+        Random random = new Random(seed);
+        apply(new Command.LeaseGrant(-7, 60));
+        for (int i = 0; i < 3000; i++) {
+            String key = random.nextInt(1 + random.nextInt(900)) + "/" + random.nextInt(200);
+            if (random.nextInt(8) == 0) delete(key);
+            else put(key, "v".repeat(random.nextInt(300)), random.nextBoolean() ? -7 : 0);
         }
-        PrefixStats.Entry first =
-                new LargePrefixesQuery(state.kv()).execute(context()).rows().getFirst();
-        assertEquals("z/", Latin1Strings.of(first.key()));
-        assertEquals(3000, first.bytes());
+        // The length of a value is a varint, which grows at these sizes.
+        for (int length : new int[] {16_381, 16_382, 16_383, 16_384, 16_385}) {
+            put("z" + length + "/k", "v".repeat(length), 0);
+        }
+        Map<String, Long> expected = new HashMap<>();
+        model.forEach((key, value) ->
+                expected.merge(
+                        key.split("/", -1)[0] + "/",
+                        (long) key.length() + value.length(),
+                        Long::sum));
+
+        tickNanos = QueryBudget.SLICE_NANOS;
+        Map<String, Long> actual = new HashMap<>();
+        int pages = 0;
+        for (Optional<byte[]> next = Optional.of(EMPTY); next.isPresent(); pages++) {
+            var page =
+                    new LargePrefixesQuery(state.kv())
+                            .execute(context("from", Latin1Strings.of(next.get())));
+            page.rows()
+                    .forEach(row ->
+                            actual.merge(Latin1Strings.of(row.key()), row.bytes(), Long::sum));
+            next = page.next();
+        }
+        assertTrue(pages > 3, pages + " pages");
+        actual.forEach((name, bytes) -> assertEquals(expected.get(name), bytes, name));
+        assertEquals(largest(expected), largest(actual));
+    }
+
+    private static List<Long> largest(Map<String, Long> sizes) {
+        return sizes.values().stream()
+                .sorted(Comparator.reverseOrder())
+                .limit(LargePrefixesQuery.MAX_RANKED)
+                .toList();
+    }
+
+    @Test
+    void pagesOfWritesCoverEachChangeOnce() {
+        for (int i = 0; i < 1000; i++) put("a/" + i % 7, "v", 0);
+        state.commit(StateStore.Durability.SYNC).join();
+        tickNanos = QueryBudget.SLICE_NANOS;
+        List<Long> counts = new ArrayList<>();
+        for (Optional<byte[]> next = Optional.of(EMPTY); next.isPresent(); ) {
+            var page =
+                    new BusyPrefixesQuery(state.kv(), state.storage())
+                            .execute(context("from", Latin1Strings.of(next.get())));
+            counts.add(page.total());
+            next = page.next();
+        }
+        assertTrue(counts.size() > 1);
+        assertEquals(1000, counts.stream().mapToLong(Long::longValue).sum());
+    }
+
+    /** Returns each queue as the keys of its claims. */
+    private List<List<String>> listQueues(String text) {
+        List<List<String>> queues = new ArrayList<>();
+        for (Optional<byte[]> next = Optional.of(EMPTY); next.isPresent(); ) {
+            var page =
+                    new LockQueuesQuery(state.kv())
+                            .execute(context("text", text, "from", Latin1Strings.of(next.get())));
+            for (LockQueuesQuery.Queue queue : page.rows()) {
+                queues.add(
+                        queue.claims().stream()
+                                .map(claim -> Latin1Strings.of(claim.key()))
+                                .toList());
+            }
+            next = page.next();
+        }
+        return queues;
+    }
+
+    @Test
+    void eachLockIsListedOnceWithOnlyItsClaims() {
+        for (long lease : new long[] {0x1a, 0x2b, -3}) apply(new Command.LeaseGrant(lease, 60));
+        List<List<String>> expected = new ArrayList<>();
+        for (int i = 100; i < 300; i++) {
+            String name = "lock" + i + "/";
+            put(name + "config", "v", 0);
+            put(name + "2b-1", "", 0x2b);
+            put(name + "1a", "", 0x1a);
+            put(name + "1ab", "another lease's name", 0x1a);
+            put(name + "2/-3", "a nested lock, between the claims", -3);
+            expected.add(List.of(name + "2b-1", name + "1a"));
+            expected.add(List.of(name + "2/-3"));
+        }
+        assertEquals(expected, listQueues(""));
+        assertEquals(expected.subList(398, 400), listQueues("LOCK299"));
+
+        tickNanos = QueryBudget.SLICE_NANOS;
+        assertEquals(expected, listQueues(""));
+        for (int i = 0; i < 1000; i++) put("lock299/data" + i, "v", 0);
+        assertEquals(List.of(), listQueues("lock299").getFirst(), "a partial scan names no holder");
+    }
+
+    @Test
+    void excerptNeverSplitsACharacter() {
+        String text = "a\u00e9\u65e5\ud83d\ude00".repeat(3);
+        byte[] value = text.getBytes(StandardCharsets.UTF_8);
+        for (int from = -2; from < value.length; from++) {
+            String excerpt = new String(Excerpts.of(value, from, from + 9), StandardCharsets.UTF_8);
+            assertTrue(!excerpt.isEmpty() && text.contains(excerpt), excerpt);
+        }
     }
 }

@@ -50,7 +50,9 @@ class HealthWarningTest {
                         query.backup(),
                         query.automation(),
                         witness,
-                        alarms,
+                        alarms.stream()
+                                .map(type -> new ClusterStatus.ActiveAlarm(type, "a1"))
+                                .toList(),
                         List.of(members)));
     }
 
@@ -67,7 +69,7 @@ class HealthWarningTest {
         assertEquals(List.of(), remediationCommands(80, 1000, 1000));
         assertEquals(List.of(RECLAIM_SPACE), remediationCommands(81, 0, 0));
         assertEquals(
-                List.of(RECLAIM_SPACE + " && etcdctl alarm disarm"),
+                List.of(RECLAIM_SPACE + "; etcdctl alarm disarm"),
                 remediationCommands(1, 0, 0, "NOSPACE"));
         assertEquals(
                 List.of("etcdctl endpoint status --cluster -w table"),
