@@ -45,6 +45,13 @@ record JsonClient(Member member, String token) {
 
     /** Sends a request that must succeed. The JSON template uses single quotes. */
     Map<?, ?> post(String path, String json, Object... values) {
+        HttpResponse<String> response = send(path, json, values);
+        assertEquals(200, response.statusCode(), response::body);
+        return (Map<?, ?>) JsonReader.parse(response.body());
+    }
+
+    /** Like {@link #post}, for a request that may fail. */
+    HttpResponse<String> send(String path, String json, Object... values) {
         var request =
                 HttpRequest.newBuilder(URI.create("http://" + member.endpoint() + path))
                         .headers("X-Quorate-Console", "1", "Sec-Fetch-Site", "same-origin")
@@ -53,9 +60,7 @@ record JsonClient(Member member, String token) {
                                         json.formatted(values).replace('\'', '"')));
         if (!token.isEmpty()) request.header("Authorization", token);
         try {
-            var response = HTTP.send(request.build(), HttpResponse.BodyHandlers.ofString());
-            assertEquals(200, response.statusCode(), response::body);
-            return (Map<?, ?>) JsonReader.parse(response.body());
+            return HTTP.send(request.build(), HttpResponse.BodyHandlers.ofString());
         } catch (IOException | InterruptedException e) {
             throw new AssertionError(e);
         }
@@ -91,10 +96,19 @@ record JsonClient(Member member, String token) {
         }
     }
 
+    void delete(String from, String to) {
+        post("/v3/kv/deleterange", "{'key':'%s','range_end':'%s'}", base64(from), base64(to));
+    }
+
+    void grantLease(long id) {
+        post("/v3/lease/grant", "{'ID':'%d','TTL':3600}", id);
+    }
+
     Optional<String> get(String key) {
         return Optional.ofNullable(
                         (List<?>) post("/v3/kv/range", "{'key':'%s'}", base64(key)).get("kvs"))
-                .map(kvs -> (String) ((Map<?, ?>) kvs.getFirst()).get("value"))
+                .map(kvs -> (Map<?, ?>) kvs.getFirst())
+                .map(kv -> kv.containsKey("value") ? (String) kv.get("value") : "")
                 .map(value ->
                         new String(Base64.getDecoder().decode(value), StandardCharsets.ISO_8859_1));
     }
