@@ -13,6 +13,7 @@ import io.quorate.cli.terminal.Terminal;
 
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 
 /** The {@code etcd grpc-proxy} command. */
 public final class ProxyCommand {
@@ -60,9 +61,11 @@ public final class ProxyCommand {
     }
 
     private void start(Invocation invocation) {
+        // Added before the port opens, because a script may send a signal as soon as it has.
+        var started = new CompletableFuture<GrpcProxy>();
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> stopOnSignal(started), "shutdown"));
         try (GrpcProxy proxy = GrpcProxy.start(configure(invocation))) {
-            Thread shutdownHook = new Thread(() -> stopOnSignal(proxy), "shutdown");
-            Runtime.getRuntime().addShutdownHook(shutdownHook);
+            started.complete(proxy);
             onReady.run();
             proxy.terminated().join();
         } catch (ConfigException e) {
@@ -71,8 +74,8 @@ public final class ProxyCommand {
         }
     }
 
-    private static void stopOnSignal(GrpcProxy proxy) {
-        proxy.close();
+    private static void stopOnSignal(CompletableFuture<GrpcProxy> started) {
+        if (started.isDone()) started.join().close();
         SignalExit.reraise();
     }
 }

@@ -49,7 +49,8 @@ public final class DnsResolver {
     public static DnsResolver forServer(String nameServerUrl) {
         GoUrl url = GoUrl.parse(nameServerUrl);
         if (!url.scheme().equals("dns")
-                || url.host().isEmpty()
+                || !url.host().matches("[\\w.:%-]+")
+                || url.path().length() > 1
                 || !url.port().matches("\\d{0,5}")) {
             throw new InvalidValueException("not the URL of a name server");
         }
@@ -150,7 +151,10 @@ public final class DnsResolver {
     private static String describeFailure(String name, Answer answer) {
         String reason =
                 switch (answer) {
-                    case Answer.Records _ -> "no such host";
+                    case Answer.Records(var records) ->
+                            records.isEmpty()
+                                    ? "no such host"
+                                    : "its target is \".\", which means that the service is not available";
                     case Answer.Refused _ -> "the name server refused the query";
                     case Answer.Failed failed -> failed.reason();
                 };

@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * The name servers and the search list of a lookup, as in resolv.conf(5). Thread-safe.
@@ -55,6 +56,9 @@ record NameServers(List<InetSocketAddress> servers, List<Name> searchList, int n
      * @throws DnsException if the name is invalid
      */
     List<Name> candidates(String text) throws DnsException {
+        if (text.chars().anyMatch(Character::isWhitespace)) {
+            throw new DnsException("lookup \"" + text + "\": the name contains white space", false);
+        }
         try {
             Name name = Name.fromString(text);
             if (name.isAbsolute()) return List.of(name);
@@ -94,7 +98,10 @@ record NameServers(List<InetSocketAddress> servers, List<Name> searchList, int n
         } catch (IOException e) {
             return new Answer.Failed(
                     "no complete answer from %s; check that it is reachable over UDP and TCP (%s)"
-                            .formatted(serverName, e.getMessage()));
+                            .formatted(
+                                    serverName,
+                                    Objects.requireNonNullElse(
+                                            e.getMessage(), e.getClass().getSimpleName())));
         }
         return switch (response.getRcode()) {
             case Rcode.NOERROR, Rcode.NXDOMAIN ->

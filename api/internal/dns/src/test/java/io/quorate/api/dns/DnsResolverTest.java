@@ -178,7 +178,12 @@ class DnsResolverTest {
     void invalidInputIsRejected() {
         assertFalse(
                 assertThrows(DnsException.class, () -> members(resolver, "a..b")).isTemporary());
-        for (String url : List.of("127.0.0.1:53", "http://a", "dns://", "dns://a:99999")) {
+        assertTrue(
+                assertThrows(DnsException.class, () -> members(resolver, "a.b "))
+                        .getMessage()
+                        .endsWith("white space"));
+        for (String url :
+                List.of("127.0.0.1:53", "http://a", "dns://", "dns://a:99999", "dns://a,dns://b")) {
             assertThrows(InvalidValueException.class, () -> DnsResolver.forServer(url), url);
         }
     }

@@ -16,6 +16,7 @@ import io.quorate.e2e.framework.EtcdClient;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -105,11 +107,9 @@ final class SignalIT {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "gateway,    ready to proxy client requests",
-        "grpc-proxy, successfully notified init daemon"
-    })
-    void proxiesTerminateBySignal(String command, String readyMessage) throws Exception {
+    @ValueSource(strings = {"gateway", "grpc-proxy"})
+    void proxiesTerminateBySignalAsSoonAsTheyListen(String command) throws Exception {
+        int port = Member.freePort();
         Process perl =
                 new ProcessBuilder(
                                 "perl",
@@ -118,16 +118,17 @@ final class SignalIT {
                                 Binaries.quorate().toString(),
                                 command,
                                 "start",
-                                "--listen-addr=127.0.0.1:" + Member.freePort(),
+                                "--listen-addr=127.0.0.1:" + port,
                                 "--endpoints=127.0.0.1:" + Member.freePort())
                         .redirectErrorStream(true)
                         .start();
         try (var output = perl.inputReader()) {
-            assertTrue(output.lines().anyMatch(line -> line.contains(readyMessage)));
+            assertTrue(Wait.listensInTime(perl, port));
 
             perl.children().forEach(ProcessHandle::destroy);
 
-            assertEquals("ended by signal 15", output.readAllLines().getLast());
+            String text = output.readAllAsString();
+            assertTrue(text.endsWith("ended by signal 15"), text);
         } finally {
             perl.descendants().forEach(ProcessHandle::destroyForcibly);
         }
