@@ -68,7 +68,7 @@ function Login({ onSession, isLogoutUnconfirmed }) {
         <h1>Log in to ${PRODUCT}</h1>
         <p class="muted">Your roles determine what you can see. Closing or reloading this page logs you out.</p>
         ${isLogoutUnconfirmed && html`
-          <p class="note warn">This page has discarded its token, but the member did not confirm that it has revoked it.</p>`}
+          <p class="note warn">This page has discarded its token, but not every member has confirmed that it has revoked it. A change of the password ends all sessions.</p>`}
         <label>User<input name="user" autocomplete="username" autocapitalize="none" required autofocus /></label>
         <label>Password<input name="password" type="password" autocomplete="current-password" required /></label>
         <${ErrorMessage} error=${login.error} />

@@ -83,14 +83,15 @@ export async function logIn(credentials, onSession) {
   dispatchEvent(new Event('login'));
 }
 
-/** Discards the token, and revokes it on the member. Requests fail with the given error until the next login. */
+/** Discards the token, and revokes it on all members. Requests fail with the given error until the next login. */
 export async function logOut(reason = Object.assign(new Error('You have logged out.'), { status: 401 })) {
   const oldToken = token;
   token = '';
   authError = reason;
   if (!oldToken) return;
   try {
-    await request('query/logout', { token: oldToken }, oldToken, { keepalive: true, timeoutMillis: PROBE_TIMEOUT_MILLIS });
+    const response = await request('query/logout', { token: oldToken }, oldToken, { keepalive: true, timeoutMillis: PROBE_TIMEOUT_MILLIS });
+    if (!await readJson(response)) throw new Error('A member has not revoked the token.');
   } catch (error) {
     if (error.status !== 401) throw error;
   }

@@ -211,16 +211,22 @@ public final class Authentication {
     }
 
     /**
-     * Makes this member reject a token. Other members are not told, and a restart forgets that a
-     * JWT was revoked. Does nothing for a token that is invalid, or that a plugin verifies.
+     * Makes this member reject a token, once it has applied the token's login. A restart forgets
+     * that a JWT was revoked.
      *
-     * @throws EtcdException {@code OVERLOADED} if too many revoked JWTs have yet to expire
+     * @return whether the token was valid, and not one that a plugin verifies. Fails with {@code
+     *     OVERLOADED} if too many revoked JWTs have yet to expire
      */
-    public void revoke(String token) {
-        if (tokenProvider.hasOwnFormat(token)
-                && tokenProvider.resolveCaller(token, authRevision).isPresent()) {
-            tokenProvider.revoke(token);
-        }
+    public CompletableFuture<Boolean> revoke(String token) {
+        if (!tokenProvider.hasOwnFormat(token)) return CompletableFuture.completedFuture(false);
+        return resolveCaller(token)
+                .handle((_, failure) -> {
+                    if (tokenProvider.resolveCaller(token, authRevision).isPresent()) {
+                        tokenProvider.revoke(token);
+                        return true;
+                    }
+                    return false;
+                });
     }
 
     /** Returns whether {@link #resolveCaller} may wait for a plugin or for the log. */

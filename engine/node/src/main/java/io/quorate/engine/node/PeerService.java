@@ -1,5 +1,6 @@
 package io.quorate.engine.node;
 
+import io.quorate.engine.auth.Authentication;
 import com.google.protobuf.ByteString;
 
 import io.quorate.engine.node.lease.LeaseManager;
@@ -24,12 +25,14 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class PeerService implements TransportPeerClient.Service {
     private final IdentityGate identityGate;
-    private final LeaseManager leases;
+    private final Authentication authentication;
+private final LeaseManager leases;
     private final LearnerPromoter promoter;
 
     PeerService(NodeComponents node) {
         this.identityGate = node.identityGate;
-        this.leases = node.leases;
+        this.authentication = node.authentication;
+this.leases = node.leases;
         this.promoter = node.promoter;
     }
 
@@ -62,6 +65,11 @@ public final class PeerService implements TransportPeerClient.Service {
     @Override
     public CompletableFuture<Void> checkPromotion(long learnerId) {
         return promoter.checkPromotable(new Command.MemberPromote(learnerId));
+    }
+
+    /** Serves {@link PeerClient#revokeToken}. Whoever has a token may revoke it. */
+    public CompletableFuture<Void> revokeToken(String token) {
+        return authentication.revoke(token).thenAccept(_ -> {});
     }
 
     /** Tests whether the encoded identity in a request is that of another cluster (ADR 41). */

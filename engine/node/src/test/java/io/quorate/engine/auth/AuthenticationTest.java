@@ -128,8 +128,8 @@ class AuthenticationTest {
         enableAuth();
         String otherToken = login("root");
         String token = login("u");
-        authentication.revoke("malformed");
-        authentication.revoke(token);
+        assertFalse(authentication.revoke("malformed").join());
+assertTrue(authentication.revoke(token).join());
         nowNanos += Duration.ofSeconds(2).toNanos();
         authentication.tick();
         assertRejected(EtcdError.INVALID_AUTH_TOKEN, authentication.resolveCaller(token));

@@ -1,5 +1,6 @@
 package io.quorate.e2e.http;
 
+import io.quorate.e2e.framework.Cluster;
 import static io.quorate.e2e.http.JsonClient.base64;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -78,6 +79,28 @@ final class ConsoleAccessIT extends ConsoleFixture {
                 page.send("/v3/kv/range", "{'key':'%s'}", base64("/app/later")).statusCode()
                         == 401);
         assertFalse(pageText().contains("/app/later"));
+    }
+
+    @Test
+    void logoutRevokesTheTokenOnEveryMemberOrWarns() throws IOException {
+        var cluster = new Cluster(members, Binaries.quorate());
+        for (String name : List.of("m1", "m2", "m3")) cluster.withMember(name, "--bcrypt-cost=4");
+        member = cluster.start().awaitLeader();
+        Member peer = cluster.anyMemberExcept(member);
+        enableAuth(member);
+        open(member, "cluster");
+        interceptRequests(
+                "(send, url, options) => (window.token = options.headers.Authorization ?? window.token, send(url, options))");
+        logIn("alice").awaitText("Log out");
+        var copy = new JsonClient(peer, (String) browser.eval("token"));
+        assertEquals(Optional.empty(), copy.get("/app/a"));
+
+        browser.click("Log out").awaitText("Log in to");
+
+        Wait.until(() -> copy.send("/v3/kv/range", "{'key':'%s'}", base64("/app/a")).statusCode() == 401);
+        logIn("alice").awaitText("Log out");
+        peer.kill();
+        browser.click("Log out").awaitText("not every member has confirmed");
     }
 
     /** Includes what is hidden behind the login form. */

@@ -268,6 +268,11 @@ public final class TransportPeerClient implements PeerClient {
     }
 
     @Override
+    public CompletableFuture<Void> revokeToken(Member peer, String token) {
+        return fallback.revokeToken(peer, token);
+    }
+
+    @Override
     public CompletableFuture<Boolean> runsEtcd(Member peer) {
         return fallback.runsEtcd(peer);
     }

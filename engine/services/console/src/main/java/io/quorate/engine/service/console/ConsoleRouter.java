@@ -106,7 +106,7 @@ final class ConsoleRouter {
                 Map.entry(
                         "logout",
                         QueryHandler.aboutAccounts(
-                                context -> AccountQueries.logOut(context, node.auth().tokens()))),
+                                context -> AccountQueries.logOut(context, node))),
                 Map.entry("key-access", QueryHandler.aboutAccounts(AccountQueries::keyAccess)),
                 Map.entry("cluster", context -> cluster.collect()),
                 Map.entry("chart-metrics", context -> metrics.chartMetrics()),

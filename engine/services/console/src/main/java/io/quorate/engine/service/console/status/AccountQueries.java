@@ -1,5 +1,8 @@
 package io.quorate.engine.service.console.status;
 
+import io.quorate.engine.node.NodeApi;
+import io.quorate.engine.node.Cluster;
+import java.util.concurrent.CompletableFuture;
 import io.quorate.engine.auth.Authentication;
 import io.quorate.engine.service.console.query.ConsoleException;
 import io.quorate.engine.service.console.query.ConsoleUser;
@@ -58,10 +61,21 @@ public final class AccountQueries {
                 serverInfo.extensions().contains("v2"));
     }
 
-    /** Revokes the token in the arguments. Whoever has a token may revoke it. */
-    public static boolean logOut(QueryContext context, Authentication tokens) {
-        tokens.revoke(context.arguments().text("token"));
-        return true;
+    /**
+     * Revokes the token in the arguments on all members. Whoever has a token may revoke it.
+     *
+     * @return whether no member has failed to confirm it
+     */
+    public static boolean logOut(QueryContext context, NodeApi node) {
+        String token = context.arguments().text("token");
+        if (!node.auth().tokens().revoke(token).join()) return true;
+        Cluster cluster = node.cluster();
+        CompletableFuture<?>[] revocations =
+                cluster.membership().members().stream()
+                        .filter(member -> member.id() != cluster.memberId())
+                        .map(member -> cluster.peerClient().revokeToken(member, token))
+                        .toArray(CompletableFuture<?>[]::new);
+        return CompletableFuture.allOf(revocations).handle((_, failure) -> failure == null).join();
     }
 
     public static UsersAndRoles listUsersAndRoles(QueryContext context) {
