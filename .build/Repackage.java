@@ -1,6 +1,8 @@
 import org.objectweb.asm.ClassReader;
 import org.objectweb.asm.ClassVisitor;
 import org.objectweb.asm.ClassWriter;
+import org.objectweb.asm.Handle;
+import org.objectweb.asm.Label;
 import org.objectweb.asm.MethodVisitor;
 import org.objectweb.asm.Opcodes;
 import org.objectweb.asm.Type;
@@ -68,9 +70,12 @@ final class Repackage {
 
     private boolean isCopied(ZipEntry entry) {
         String name = entry.getName();
-        return name.endsWith(".class")
-                && !name.startsWith("META-INF/")
-                && rule("omitted.classes").stream().noneMatch(name::startsWith);
+        return name.endsWith(".class") && !name.startsWith("META-INF/") && !isOmitted(name);
+    }
+
+    private boolean isOmitted(String className) {
+        return rule("omitted.classes").stream()
+                .anyMatch(prefix -> className.matches(prefix + ".*"));
     }
 
     private byte[] transform(byte[] original) {
@@ -121,6 +126,38 @@ final class Repackage {
         }
     }
 
+    /**
+     * Drops the names of local variables, as in the project's own classes. Replaces each reference
+     * to a constructor of an omitted class with null.
+     */
+    private final class Trimmer extends MethodVisitor {
+        Trimmer(MethodVisitor next) {
+            super(Opcodes.ASM9, next);
+        }
+
+        @Override
+        public void visitLocalVariable(
+                String name,
+                String descriptor,
+                String signature,
+                Label start,
+                Label end,
+                int index) {}
+
+        @Override
+        public void visitInvokeDynamicInsn(
+                String name, String descriptor, Handle bootstrap, Object... arguments) {
+            boolean omitted =
+                    Arrays.stream(arguments)
+                            .anyMatch(argument ->
+                                    argument instanceof Handle target
+                                            && target.getTag() == Opcodes.H_NEWINVOKESPECIAL
+                                            && isOmitted(target.getOwner()));
+            if (omitted) super.visitInsn(Opcodes.ACONST_NULL);
+            else super.visitInvokeDynamicInsn(name, descriptor, bootstrap, arguments);
+        }
+    }
+
     private final class Patcher extends ClassVisitor {
         private final String className;
 
@@ -133,7 +170,9 @@ final class Repackage {
         public MethodVisitor visitMethod(
                 int access, String name, String descriptor, String signature, String[] exceptions) {
             MethodVisitor next = super.visitMethod(access, name, descriptor, signature, exceptions);
-            if (!rule("patched.methods").contains(className + "." + name)) return next;
+            if (!rule("patched.methods").contains(className + "." + name)) {
+                return new Trimmer(next);
+            }
             var code = new GeneratorAdapter(next, access, name, descriptor);
             code.visitCode();
             code.newInstance(code.getReturnType());

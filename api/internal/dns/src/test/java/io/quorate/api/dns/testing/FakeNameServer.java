@@ -21,6 +21,7 @@ import java.util.concurrent.ConcurrentHashMap;
 /** A UDP name server for tests that serves SRV and A records (RFC 1035, RFC 2782). */
 public final class FakeNameServer implements AutoCloseable {
     private static final int TYPE_A = 1;
+    private static final int TYPE_NS = 2;
     private static final int TYPE_SRV = 33;
     private static final int CLASS_IN = 1;
     private static final int RESPONSE_FLAGS = 0x8580;
@@ -139,7 +140,7 @@ public final class FakeNameServer implements AutoCloseable {
         if (truncated) records = records.subList(0, 1);
         int code = errors.getOrDefault(name, nameExists ? 0 : NXDOMAIN);
         out.writeShort(RESPONSE_FLAGS | (truncated ? TRUNCATED : 0) | code);
-        for (int count : List.of(1, records.size(), 0, 0)) out.writeShort(count);
+        for (int count : List.of(1, records.size(), 1, 0)) out.writeShort(count);
         writeName(out, name);
         out.writeShort(type);
         out.writeShort(CLASS_IN);
@@ -151,6 +152,14 @@ public final class FakeNameServer implements AutoCloseable {
             out.writeShort(record.length);
             out.write(record);
         }
+        // Like most real responses, it has an authority section: an NS record with the root as its
+        // host.
+        writeName(out, name);
+        out.writeShort(TYPE_NS);
+        out.writeShort(CLASS_IN);
+        out.writeInt(TTL_SECONDS);
+        out.writeShort(1);
+        out.writeByte(0);
         return bytes.toByteArray();
     }
 
