@@ -616,7 +616,6 @@ final class CertificateCases {
         addInvalidCommonName(CommonNameTest.IA5_STRING, 'a', 0xeb);
         addInvalidCommonName(CommonNameTest.NUMERIC_STRING, '1', 'a');
         addInvalidCommonName(CommonNameTest.BMP_STRING, 0, 'a', 0xfd, 0xd0);
-        addInvalidCommonName(CommonNameTest.UNIVERSAL_STRING, 0, 0, 0, 'a');
     }
 
     private void addInvalidCommonName(int tag, int... bytes) {

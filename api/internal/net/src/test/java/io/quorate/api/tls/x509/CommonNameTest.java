@@ -1,6 +1,7 @@
 package io.quorate.api.tls.x509;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_16BE;
@@ -10,11 +11,13 @@ import io.quorate.api.tls.TestDer;
 import io.quorate.api.tls.pem.Der;
 import io.quorate.api.tls.pem.Pem;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
 import java.util.List;
 import java.util.Optional;
 
@@ -80,6 +83,15 @@ final class CommonNameTest {
         assertEquals(
                 Optional.of(subject.commonName()).filter(name -> !name.isEmpty()),
                 CommonName.of(Pem.certificate(subject.certificate().selfSign().der())));
+    }
+
+    /** As in Go 1.26. Go 1.27 skips such a name, so that an earlier one would identify the user. */
+    @Test
+    void commonNameOfAnUnknownStringTypeIsMalformed() throws GeneralSecurityException {
+        Subject subject = encoded("", UNIVERSAL_STRING, new byte[] {0, 0, 0, 'a'});
+        var certificate = Pem.certificate(subject.certificate().selfSign().der());
+
+        assertThrows(CertificateException.class, () -> CommonName.parse(certificate));
     }
 
     private static Subject utf8(String name) {
