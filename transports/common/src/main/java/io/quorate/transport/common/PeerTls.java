@@ -1,5 +1,6 @@
 package io.quorate.transport.common;
 
+import static java.lang.System.Logger.Level.DEBUG;
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.LogFields;
@@ -143,7 +144,11 @@ public final class PeerTls {
             fields.put("remote-addr", remoteAddress(rawSocket));
             fields.put("server-name", ServerNames.fromClientHello(ByteBuffer.wrap(clientHello)));
             fields.put("error", TlsProvider.describe(e));
-            LOG.log(WARNING, "rejected connection on peer endpoint", fields);
+            // A peer that has given up on a slow handshake was not rejected.
+            LOG.log(
+                    e instanceof SocketException ? DEBUG : WARNING,
+                    "rejected connection on peer endpoint",
+                    fields);
             throw e;
         }
     }
