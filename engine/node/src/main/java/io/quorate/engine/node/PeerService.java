@@ -1,8 +1,8 @@
 package io.quorate.engine.node;
 
-import io.quorate.engine.auth.Authentication;
 import com.google.protobuf.ByteString;
 
+import io.quorate.engine.auth.Authentication;
 import io.quorate.engine.node.lease.LeaseManager;
 import io.quorate.engine.node.membership.IdentityGate;
 import io.quorate.engine.node.membership.LearnerPromoter;
@@ -26,13 +26,13 @@ import java.util.concurrent.CompletableFuture;
 public final class PeerService implements TransportPeerClient.Service {
     private final IdentityGate identityGate;
     private final Authentication authentication;
-private final LeaseManager leases;
+    private final LeaseManager leases;
     private final LearnerPromoter promoter;
 
     PeerService(NodeComponents node) {
         this.identityGate = node.identityGate;
         this.authentication = node.authentication;
-this.leases = node.leases;
+        this.leases = node.leases;
         this.promoter = node.promoter;
     }
 

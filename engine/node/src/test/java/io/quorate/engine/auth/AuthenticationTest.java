@@ -129,7 +129,7 @@ class AuthenticationTest {
         String otherToken = login("root");
         String token = login("u");
         assertFalse(authentication.revoke("malformed").join());
-assertTrue(authentication.revoke(token).join());
+        assertTrue(authentication.revoke(token).join());
         nowNanos += Duration.ofSeconds(2).toNanos();
         authentication.tick();
         assertRejected(EtcdError.INVALID_AUTH_TOKEN, authentication.resolveCaller(token));

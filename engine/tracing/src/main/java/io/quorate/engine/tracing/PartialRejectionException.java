@@ -31,9 +31,10 @@ final class PartialRejectionException extends IOException {
                 UnknownFieldSet.parseFrom(
                         bytes(UnknownFieldSet.parseFrom(response), PARTIAL_SUCCESS));
         for (long spans : result.getField(REJECTED_SPANS).getVarintList()) {
-            if (spans > 0)
+            if (spans > 0) {
                 throw new PartialRejectionException(
                         spans, bytes(result, ERROR_MESSAGE).toStringUtf8());
+            }
         }
     }
 

@@ -1,12 +1,12 @@
 package io.quorate.e2e.http;
 
-import io.quorate.e2e.framework.Cluster;
 import static io.quorate.e2e.http.JsonClient.base64;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Member;
 import io.quorate.testing.Wait;
 
@@ -97,7 +97,8 @@ final class ConsoleAccessIT extends ConsoleFixture {
 
         browser.click("Log out").awaitText("Log in to");
 
-        Wait.until(() -> copy.send("/v3/kv/range", "{'key':'%s'}", base64("/app/a")).statusCode() == 401);
+        Wait.until(() ->
+                copy.send("/v3/kv/range", "{'key':'%s'}", base64("/app/a")).statusCode() == 401);
         logIn("alice").awaitText("Log out");
         peer.kill();
         browser.click("Log out").awaitText("not every member has confirmed");

@@ -1,9 +1,7 @@
 package io.quorate.engine.service.console.status;
 
-import io.quorate.engine.node.NodeApi;
 import io.quorate.engine.node.Cluster;
-import java.util.concurrent.CompletableFuture;
-import io.quorate.engine.auth.Authentication;
+import io.quorate.engine.node.NodeApi;
 import io.quorate.engine.service.console.query.ConsoleException;
 import io.quorate.engine.service.console.query.ConsoleUser;
 import io.quorate.engine.service.console.query.QueryContext;
@@ -14,6 +12,7 @@ import io.quorate.engine.state.model.Permission;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /** Queries about users and roles. Root can inspect all users; other users only themselves. */
 public final class AccountQueries {
