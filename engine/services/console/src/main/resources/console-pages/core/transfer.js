@@ -129,10 +129,17 @@ async function writeBatch(entries, overwrite) {
   }
 }
 
-/** A value at the member's size limit fits only in a plain put. */
+/** A value at the member's size limit fits only in a plain put, which has no condition and no room for prev_kv. */
 async function writeWithoutTransaction({ name, value }, overwrite) {
   const key = btoa(name);
   const { count = 0 } = await rpc('kv/range', { key, count_only: true });
-  if (overwrite || !+count) await rpc('kv/put', { key, value: btoa(value) });
-  return +count;
+  if (+count && !overwrite) return 1;
+  const { header: { revision } } = await rpc('kv/put', { key, value: btoa(value) });
+  if (overwrite) return +count;
+  // Undoes the put if another client created the key just before it.
+  const { kvs: [replaced] = [] } = await rpc('kv/range', { key, revision: String(BigInt(revision) - 1n) });
+  if (!replaced) return 0;
+  const compare = [{ key, target: 'MOD', result: 'EQUAL', mod_revision: revision }];
+  await rpc('kv/txn', { compare, success: [{ request_put: { key, value: replaced.value, lease: replaced.lease } }] });
+  return 1;
 }

@@ -183,6 +183,13 @@ final class ConsoleDataIT extends ConsoleFixture {
                 .awaitText("Import complete: 1 created");
         assertEquals(Optional.of(value), client.get("/limit"));
 
+        // Another client creates the key after the import has found it absent.
+        client.delete("/limit", "");
+        interceptRequests(
+                "async (send, url, options) => { if (url === 'v3/kv/put') await send(url, { ...options, body: JSON.stringify({ key: btoa('/limit'), value: btoa('other') }) }); return send(url, options); }");
+        confirm("Close").click("Import…").upload(file).click("Import").awaitText("Import complete");
+        assertEquals(Optional.of("other"), client.get("/limit"));
+
         client.put("/empty", "");
         Files.writeString(file, member.etcdctl("get", "/empty", "-w", "json").output());
         client.delete("/empty", "");
