@@ -148,3 +148,7 @@ export function Confirm({ title, confirmLabel, busyLabel, danger, disabled, acti
       </form>
     </dialog>`;
 }
+
+/** Names are shown with escapes, so a user may type one into a field that takes it literally. */
+export const EscapeHint = ({ text }) => /\\(x[\da-f]{2}|u\{|n|\\)/i.test(text) && html`
+  <p class="muted" role="status">A backslash has no special meaning in this field. Type the character that the escape stands for.</p>`;

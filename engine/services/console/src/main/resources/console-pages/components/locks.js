@@ -12,10 +12,11 @@ const CLAIMS_MAX = 1000;
 function describe({ value, lease, createRevision }) {
   const text = atob(value);
   const [, owner, time] = text.match(OWNER_LABEL) ?? [];
-  const seconds = Math.max(0, Math.floor((Date.now() - Date.parse(time)) / 1000));
+  const seconds = Math.floor((Date.now() - Date.parse(time)) / 1000);
+  const age = seconds < -1 ? `requested by a clock that is at least ${duration(-seconds)} ahead` : `requested ${duration(Math.max(0, seconds))} ago`;
   return Number.isNaN(seconds)
     ? { owner: excerpt(text) || `lease ${lease}`, age: `since revision ${number(createRevision)}`, isCandidate: text !== '' }
-    : { owner: excerpt(owner), age: `requested ${duration(seconds)} ago` };
+    : { owner: excerpt(owner), age };
 }
 
 export function Locks({ filter, pollMillis }) {

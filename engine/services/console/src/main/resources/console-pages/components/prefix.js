@@ -3,7 +3,7 @@ import { countKeys, deleteKeys } from '../core/prefix.js';
 import { fromText, number, pluralize, size } from '../core/text.js';
 import { exportKeys, FILE_BYTES_MAX } from '../core/transfer.js';
 import { download, html, sleep, useQuery, useState, useUnmountSignal } from '../core/hooks.js';
-import { Checkbox, Confirm, ErrorMessage, KeySample, TypeToConfirm } from './common.js';
+import { Checkbox, Confirm, ErrorMessage, EscapeHint, KeySample, TypeToConfirm } from './common.js';
 
 const DEBOUNCE_MILLIS = 250;
 
@@ -19,7 +19,8 @@ const PrefixInput = ({ value, onChange, disabled }) => html`
   <label>Prefix
     <input name="prefix" class="mono" placeholder="/app/" autocomplete="off" required
       disabled=${disabled} value=${value} onInput=${event => onChange(event.target.value)} />
-  </label>`;
+  </label>
+  <${EscapeHint} text=${value} />`;
 
 function Matches({ data, error }) {
   if (error) return html`<${ErrorMessage} error=${error} />`;

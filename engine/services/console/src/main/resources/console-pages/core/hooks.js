@@ -119,6 +119,8 @@ export function useAction(action) {
     setState({ busy: true });
     setState(await action(argument).then(result => ({ result }), error => ({ error })));
   };
+  // An expired token may have caused the error.
+  useEvent('login', () => state.error && setState({}));
   return { ...state, run };
 }
 

@@ -2,7 +2,7 @@ import { parseLeaseId } from '../core/leases.js';
 import { ABSENT, compareAndSwap } from '../core/store.js';
 import { fromText } from '../core/text.js';
 import { html, navigate, useDialog, useState } from '../core/hooks.js';
-import { Confirm, Empty, Heading, SegmentedControl } from '../components/common.js';
+import { Confirm, Empty, EscapeHint, Heading, SegmentedControl } from '../components/common.js';
 import { Import } from '../components/importer.js';
 import { Key } from '../components/key.js';
 import { DeletePrefix, ExportPrefix } from '../components/prefix.js';
@@ -26,6 +26,7 @@ export default function Keys({ keyOrPrefix }) {
       <section class="card key-browser" onKeyDown=${handleArrowKeys}>
         <input type="search" aria-label="Search" placeholder="Search all keys" value=${text} onInput=${e => setText(e.target.value)} />
         ${text && html`<${SegmentedControl} label="Search in" options=${['Keys', 'Keys and values']} value=${scope} onChange=${setScope} />`}
+        <${EscapeHint} text=${text} />
         <div class="scroll tree" key="${scope}:${text}">
           ${text
             ? html`<${SearchResults} key=${reloadKey} text=${text} values=${scope !== 'Keys'} selected=${keyOrPrefix} />`

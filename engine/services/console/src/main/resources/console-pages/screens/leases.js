@@ -1,6 +1,6 @@
 import { duration, fromText, number } from '../core/text.js';
 import { html, useDebounced, useDialog, usePagedQuery, useQuery, useState } from '../core/hooks.js';
-import { Card, Heading, KeyLink, Meter, QueryResult, RowAction, ShowMore, Table } from '../components/common.js';
+import { Card, EscapeHint, Heading, KeyLink, Meter, QueryResult, RowAction, ShowMore, Table } from '../components/common.js';
 import { GrantLease, LeaseKeys, RenewLease, RevokeLease } from '../components/leases.js';
 import { Locks } from '../components/locks.js';
 
@@ -14,12 +14,15 @@ export default function Leases({ session }) {
     <${Heading} title="Leases & locks" description="Lock holders, election leaders, waiters and lease TTLs.">
       <input type="search" aria-label="Search" placeholder="Lock, key or lease ID" value=${text} onInput=${e => setText(e.target.value)} />
     <//>
+    <${EscapeHint} text=${text} />
     <div class="contents"><${Locks} filter=${filter} pollMillis=${POLL_MILLIS} /></div>
     <${LeaseTable} filter=${filter} isRoot=${session.root} />`;
 }
 
 function LeaseTable({ filter, isRoot }) {
-  const pages = usePagedQuery('leases', { text: btoa(fromText(filter)) }, null, POLL_MILLIS);
+  // A pasted ID may have spaces around it, or the prefix 0x.
+  const text = filter.match(/^\s*(?:0x)?([\da-f]+)\s*$/i)?.[1] ?? filter;
+  const pages = usePagedQuery('leases', { text: btoa(fromText(text)), decimal: text }, null, POLL_MILLIS);
   const { data: now = 0 } = useQuery(async () => performance.now(), [], 500);
   const [dialog, open] = useDialog(pages.reload);
   const row = lease => {

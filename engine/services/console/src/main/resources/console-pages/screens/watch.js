@@ -1,7 +1,7 @@
 import { fromText, number, pluralize, prefixEnd, toText } from '../core/text.js';
 import { VALUE_BYTES_MAX, WatchLog } from '../core/watch.js';
 import { html, navigate, sleep, useEvent, useRef, useState, useTask } from '../core/hooks.js';
-import { Badge, Card, ErrorMessage, Heading, KeyLink, Table } from '../components/common.js';
+import { Badge, Card, ErrorMessage, EscapeHint, Heading, KeyLink, Table } from '../components/common.js';
 
 const PAGE_ROWS = 200;
 const REDRAW_MILLIS = 150;
@@ -39,6 +39,7 @@ function Changes({ log }) {
       <button class="primary">Watch</button>
       <input type="search" aria-label="Filter" placeholder="Filter" value=${filter} onInput=${e => setFilter(e.target.value)} />
     </form>
+    <${EscapeHint} text=${prefixInput} />
     <${ErrorMessage} error=${!paused && log.error} />
     <${Card} title=${pluralize(log.count, 'change')} aside=${state}>
       ${dropped > 0 && html`

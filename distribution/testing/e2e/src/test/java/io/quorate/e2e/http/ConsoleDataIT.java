@@ -241,6 +241,9 @@ final class ConsoleDataIT extends ConsoleFixture {
         for (int i = 0; i < 30; i++) client.grantLease(0xc00 + i);
         for (int i = 0; i < 5; i++) client.put("/leased/" + i, "v", 0xc1d);
         open(member, "leases").type(SEARCH, "0000000000000c1c").awaitText("tr:only-child", "c1c");
+        browser.type(SEARCH, " 0xC1B ").awaitText("tr:only-child", "c1b");
+        browser.type(SEARCH, String.valueOf(0xc1a)).awaitText("tr:only-child", "c1a");
+        browser.type(SEARCH, "leased\\x20").awaitText("A backslash has no special meaning");
         browser.type(SEARCH, "/leased/4")
                 .click("All 5 keys…")
                 .awaitText("dialog", "/leased/3 /leased/4");

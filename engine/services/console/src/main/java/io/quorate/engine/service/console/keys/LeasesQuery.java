@@ -79,11 +79,11 @@ public record LeasesQuery(Leases leases) implements QueryHandler {
     /** Returns a lease if it matches and the user may see it. */
     private Optional<VisibleLease> find(long id, SubstringMatcher matcher, QueryContext context) {
         List<byte[]> keys = leases.reader().keys(id);
-        // etcdctl pads an ID with zeros.
+        // etcdctl pads an ID with zeros, and the JSON API prints it in decimal.
+        String hex = id < 0 ? Long.toString(id, 16) : HexFormat.of().toHexDigits(id);
         boolean idMatches =
-                matcher.isIn(
-                        Latin1Strings.toArray(
-                                id < 0 ? Long.toString(id, 16) : HexFormat.of().toHexDigits(id)));
+                matcher.isIn(Latin1Strings.toArray(hex))
+                        || context.arguments().text("decimal").equals(Long.toString(id));
         List<byte[]> firstKeys =
                 keys.stream()
                         .filter(key -> idMatches || matcher.isIn(key))
