@@ -61,8 +61,8 @@ public final class ProxyCommand {
     }
 
     private void start(Invocation invocation) {
-        // Added before the port opens, because a script may send a signal as soon as it has.
         var started = new CompletableFuture<GrpcProxy>();
+        // The hook precedes the listener, because a script may send a signal once the port is open.
         Runtime.getRuntime().addShutdownHook(new Thread(() -> stopOnSignal(started), "shutdown"));
         try (GrpcProxy proxy = GrpcProxy.start(configure(invocation))) {
             started.complete(proxy);

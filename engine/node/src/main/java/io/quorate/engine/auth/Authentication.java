@@ -219,13 +219,12 @@ public final class Authentication {
      */
     public CompletableFuture<Boolean> revoke(String token) {
         if (!tokenProvider.hasOwnFormat(token)) return CompletableFuture.completedFuture(false);
+        // Only waits for the login entry. The provider decides, so a stale JWT is revoked too.
         return resolveCaller(token)
-                .handle((_, failure) -> {
-                    if (tokenProvider.resolveCaller(token, authRevision).isPresent()) {
-                        tokenProvider.revoke(token);
-                        return true;
-                    }
-                    return false;
+                .handle((_, _) -> {
+                    boolean valid = tokenProvider.resolveCaller(token, authRevision).isPresent();
+                    if (valid) tokenProvider.revoke(token);
+                    return valid;
                 });
     }
 

@@ -15,9 +15,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Serves the requests that other members forward to the leader through their {@link PeerClient},
- * which documents the results. The requests that only read a member's status use {@link Cluster}
- * and {@link Maintenance}. Thread-safe.
+ * Serves the requests that other members send through their {@link PeerClient}, which documents the
+ * results. The requests that only read a member's status use {@link Cluster} and {@link
+ * Maintenance}. Thread-safe.
  *
  * <p>A lease request fails with NOT_LEADER if this member is not the leader or loses leadership,
  * and with TIMEOUT after an election timeout, so that a follower does not wait for a deposed
@@ -67,7 +67,7 @@ public final class PeerService implements TransportPeerClient.Service {
         return promoter.checkPromotable(new Command.MemberPromote(learnerId));
     }
 
-    /** Serves {@link PeerClient#revokeToken}. Whoever has a token may revoke it. */
+    /** Serves {@link PeerClient#revokeToken}. The token is the only credential. */
     public CompletableFuture<Void> revokeToken(String token) {
         return authentication.revoke(token).thenAccept(_ -> {});
     }

@@ -114,12 +114,16 @@ public final class HttpPeerClient implements PeerClient {
     }
 
     @Override
+    @SuppressWarnings("NullAway") // Null is the only value of Void.
     public CompletableFuture<Void> revokeToken(Member peer, String token) {
         Request request =
                 Request.of("POST", MembersEndpoints.REVOKE_PATH, CONSOLE_TIMEOUT)
                         .withHeader("Authorization", token)
                         .asIdempotent();
-        return call(() -> pool.exchange(peer, request)).thenAccept(_ -> {});
+        return call(() -> {
+            pool.exchange(peer, request);
+            return null;
+        });
     }
 
     @Override

@@ -24,9 +24,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletionException;
 
 /**
- * The peer endpoints for listing members, revoking a token and promoting a learner, which only the
- * leader can validate. While auth is enabled, a promotion requires a token with the root role, as
- * on the client URLs, because peer URLs may be reachable by non-members.
+ * The peer endpoints for listing members, revoking a token and promoting a learner. Only the leader
+ * can validate a promotion. While auth is enabled, a promotion requires a token with the root role,
+ * as on the client URLs, because peer URLs may be reachable by non-members.
  */
 final class MembersEndpoints implements HttpService {
     static final String LIST_PATH = "/members";

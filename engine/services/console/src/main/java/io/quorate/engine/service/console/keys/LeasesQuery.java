@@ -15,9 +15,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Lists one page of the leases whose ID, or one of whose keys, contains a text. The TTLs are
- * fetched from the leader. As in etcd's API, a user sees a lease only with read permission for all
- * of its keys. Only root sees leases without keys.
+ * Lists one page of the leases whose ID, or one of whose keys, contains a text. A decimal ID must
+ * match exactly. The TTLs are fetched from the leader. As in etcd's API, a user sees a lease only
+ * with read permission for all of its keys. Only root sees leases without keys.
  */
 public record LeasesQuery(Leases leases) implements QueryHandler {
     private static final int PAGE_SIZE = 25;
@@ -54,6 +54,7 @@ public record LeasesQuery(Leases leases) implements QueryHandler {
         QueryBudget budget = context.budget();
         long from = context.arguments().leaseId("from").orElse(Long.MIN_VALUE);
         var matcher = new SubstringMatcher(context.arguments().bytes("text"));
+        String decimalId = context.arguments().text("decimal");
         budget.tryStep();
         long[] ids =
                 leases.reader().all().stream()
@@ -65,7 +66,7 @@ public record LeasesQuery(Leases leases) implements QueryHandler {
         List<VisibleLease> visibleLeases = new ArrayList<>();
         int position = 0;
         while (position < ids.length && visibleLeases.size() < PAGE_SIZE && budget.tryStep()) {
-            find(ids[position++], matcher, context).ifPresent(visibleLeases::add);
+            find(ids[position++], matcher, decimalId, context).ifPresent(visibleLeases::add);
         }
         budget.close();
         var futures = visibleLeases.stream().map(this::fetchTtl).toList();
@@ -77,13 +78,13 @@ public record LeasesQuery(Leases leases) implements QueryHandler {
     }
 
     /** Returns a lease if it matches and the user may see it. */
-    private Optional<VisibleLease> find(long id, SubstringMatcher matcher, QueryContext context) {
+    private Optional<VisibleLease> find(
+            long id, SubstringMatcher matcher, String decimalId, QueryContext context) {
         List<byte[]> keys = leases.reader().keys(id);
         // etcdctl pads an ID with zeros, and the JSON API prints it in decimal.
         String hex = id < 0 ? Long.toString(id, 16) : HexFormat.of().toHexDigits(id);
         boolean idMatches =
-                matcher.isIn(Latin1Strings.toArray(hex))
-                        || context.arguments().text("decimal").equals(Long.toString(id));
+                matcher.isIn(Latin1Strings.toArray(hex)) || decimalId.equals(Long.toString(id));
         List<byte[]> firstKeys =
                 keys.stream()
                         .filter(key -> idMatches || matcher.isIn(key))

@@ -61,9 +61,9 @@ public final class AccountQueries {
     }
 
     /**
-     * Revokes the token in the arguments on all members. Whoever has a token may revoke it.
+     * Revokes the token in the arguments on all members. The bearer of a token may revoke it.
      *
-     * @return whether no member has failed to confirm it
+     * @return false if a member has not confirmed the revocation
      */
     public static boolean logOut(QueryContext context, NodeApi node) {
         String token = context.arguments().text("token");
