@@ -28,13 +28,20 @@ final class ExamplesIT {
             </project>
             """;
 
-    /** Spares CI the download and the start of Gradle, which {@link ServerExamplesIT} runs. */
+    /**
+     * Spares CI the download and the start of Gradle, which {@link ServerExamplesIT} runs. Imports
+     * Spring Boot's BOM as the Gradle build does, so that all of Spring has one version.
+     */
     private static final String SPRING_PROJECT =
             """
             <properties><maven.compiler.release>25</maven.compiler.release></properties>
             <repositories>
               <repository><id>quorate</id><url>file://${env.QUORATE_RELEASE}/maven</url></repository>
             </repositories>
+            <dependencyManagement><dependencies><dependency>
+              <groupId>org.springframework.boot</groupId><artifactId>spring-boot-dependencies</artifactId>
+              <version>%s</version><type>pom</type><scope>import</scope>
+            </dependency></dependencies></dependencyManagement>
             <dependencies>%s</dependencies>
             <build><plugins>
               <plugin><artifactId>maven-compiler-plugin</artifactId><version>3.16.0</version></plugin>
@@ -96,6 +103,6 @@ final class ExamplesIT {
                         .collect(Collectors.joining());
         Files.writeString(
                 project.resolve("pom.xml"),
-                POM.formatted("service", SPRING_PROJECT.formatted(dependencies)));
+                POM.formatted("service", SPRING_PROJECT.formatted(springVersion, dependencies)));
     }
 }
