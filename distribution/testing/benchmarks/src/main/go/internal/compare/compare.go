@@ -1,8 +1,9 @@
-// Package compare measures the published comparison with etcd, which is a fixed selection from the results of the
+// Package compare measures the published comparisons with etcd. Each is a fixed selection from the results of the
 // scenarios.
 package compare
 
 import (
+	"cmp"
 	"log"
 
 	"benchmarks/internal/report"
@@ -15,7 +16,12 @@ type part struct {
 	scenario scenario.Scenario
 	onXodus  scenario.Scenario // if set, Quorate runs this scenario instead, on the xodus backend
 	rows     []row
+
+	etcdExecutable string // if set, replaces the etcd of the comparison
 }
+
+// Parts are the content of a comparison, in the order in which it is measured and published.
+type Parts []part
 
 // A row gives a result of a scenario its published label.
 type row struct {
@@ -37,17 +43,17 @@ func (p part) key(r row) report.Key {
 type Comparison struct {
 	quorate, etcd scenario.Server
 	dir           string
-	parts         []part
+	parts         Parts
 }
 
 // New returns a comparison that creates its data directories in dir.
-func New(quorate, etcd scenario.Server, dir string) *Comparison {
-	return &Comparison{quorate: quorate, etcd: etcd, dir: dir, parts: publishedParts()}
+func New(parts Parts, quorate, etcd scenario.Server, dir string) *Comparison {
+	return &Comparison{quorate: quorate, etcd: etcd, dir: dir, parts: parts}
 }
 
 // Keys returns the rows of the comparison, in their published order.
-func Keys() (keys []report.Key) {
-	for _, p := range publishedParts() {
+func (parts Parts) Keys() (keys []report.Key) {
+	for _, p := range parts {
 		for _, r := range p.rows {
 			keys = append(keys, p.key(r))
 		}
@@ -56,21 +62,25 @@ func Keys() (keys []report.Key) {
 }
 
 // MeasureRound adds one round to a report. The servers alternate within the round, so that both values of a ratio see
-// the same machine. Parts that differ only for Quorate share one run of etcd.
+// the same machine. Parts share a run if they have the same scenario, server and backend.
 func (c *Comparison) MeasureRound(round int, results *report.Report) {
-	etcdRuns := map[scenario.Scenario]report.Measurement{}
+	type run struct {
+		scenario scenario.Scenario
+		server   string
+	}
+	runs := map[run]report.Measurement{}
 	measure := func(p part, server scenario.Server) report.Measurement {
 		if server.Name == c.etcd.Name {
-			if etcdRuns[p.scenario] == nil {
-				etcdRuns[p.scenario] = c.run(p.scenario, server)
-			}
-			return etcdRuns[p.scenario]
-		}
-		if p.onXodus != nil {
+			server.Executable = cmp.Or(p.etcdExecutable, server.Executable)
+		} else if p.onXodus != nil {
 			server.Flags = []string{"--storage-log=xodus", "--storage-state=xodus"}
 			return c.run(p.onXodus, server)
 		}
-		return c.run(p.scenario, server)
+		key := run{p.scenario, server.Name}
+		if runs[key] == nil {
+			runs[key] = c.run(p.scenario, server)
+		}
+		return runs[key]
 	}
 	for _, p := range c.parts {
 		log.Print(p.title)

@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"cmp"
 	"os"
 	"slices"
 	"testing"
@@ -10,8 +11,13 @@ import (
 	"benchmarks/internal/scenario"
 )
 
-// etcdPath is where .ci/install-tools puts etcd.
-var etcdPath = os.ExpandEnv("$HOME/.cache/quorate/etcd-3.7.5/etcd")
+// .ci/install-tools puts etcd here.
+var (
+	etcdPath   = os.ExpandEnv("$HOME/.cache/quorate/etcd-3.7.5/etcd")
+	etcdV2Path = os.ExpandEnv("$HOME/.cache/quorate/etcd-3.4/etcd")
+)
+
+func allParts() Parts { return slices.Concat(Main(), Interfaces(etcdV2Path)) }
 
 // shrink gives a scenario sizes with which it takes seconds.
 func shrink(s scenario.Scenario) {
@@ -30,6 +36,10 @@ func shrink(s scenario.Scenario) {
 		s.BurstUpdates, s.Duration = 48, 100*time.Millisecond
 	case *scenario.Scale:
 		s.Keys, s.Watchers, s.HistoryMB = 1000, 10, 2
+	case *scenario.Interfaces:
+		s.Few, s.Many, s.Duration = 2, 20, 0
+	case *scenario.V2:
+		s.Many, s.Duration = 20, 0
 	}
 }
 
@@ -41,9 +51,10 @@ func TestEveryRowSelectsAResultOfItsScenario(t *testing.T) {
 	}
 	// A busy machine must not cause an election.
 	server := scenario.Server{Name: "etcd", Executable: etcdPath, Flags: []string{"--election-timeout=3000"}}
-	c := New(server, server, t.TempDir())
+	c := New(allParts(), server, server, t.TempDir())
 	measurements := map[scenario.Scenario]report.Measurement{}
 	for _, p := range c.parts {
+		server.Executable = cmp.Or(p.etcdExecutable, etcdPath)
 		for _, s := range []scenario.Scenario{p.scenario, p.onXodus} {
 			if s == nil {
 				continue
@@ -62,7 +73,7 @@ func TestEveryRowSelectsAResultOfItsScenario(t *testing.T) {
 }
 
 func TestRowsAreDistinct(t *testing.T) {
-	keys := Keys()
+	keys := allParts().Keys()
 	for i, key := range keys {
 		if slices.Contains(keys[:i], key) {
 			t.Errorf("%q occurs twice", key)

@@ -72,14 +72,14 @@ var millionKeysRows = []row{
 	newRow("New member caught up", "join", report.Millis),
 }
 
-// publishedParts returns the parts in the order in which they are measured and published.
-func publishedParts() []part {
+// Main returns the main comparison.
+func Main() Parts {
 	production := scenario.NewProduction()
 	latency := scenario.NewLatency()
 	freshLatency := scenario.NewLatency()
 	freshLatency.WarmUpRequests = 0
 
-	return []part{
+	return Parts{
 		{title: "Kubernetes workload", scenario: production, rows: productionRows},
 		{
 			title:    "Kubernetes workload on xodus",

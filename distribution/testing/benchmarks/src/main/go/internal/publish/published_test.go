@@ -14,11 +14,13 @@ import (
 // sourceTree is the root of the repository.
 const sourceTree = "../../../../../../../.."
 
+var published = []Comparison{Etcd, Interfaces, ZooKeeper}
+
 var update = flag.Bool("update", false, "render the documentation again from the saved results")
 
 func TestPublishedPagesShowTheSavedResults(t *testing.T) {
-	for _, c := range []Comparison{Etcd, ZooKeeper} {
-		t.Run(c.rival, func(t *testing.T) {
+	for _, c := range published {
+		t.Run(filepath.Base(c.resultsFile), func(t *testing.T) {
 			results, err := c.savedResults(sourceTree)
 			if err == nil && *update {
 				err = c.Publish(sourceTree, results)
@@ -39,9 +41,13 @@ func TestPublishedPagesShowTheSavedResults(t *testing.T) {
 	}
 }
 
-func TestPublishedPagesHaveTheMarkersOfBothComparisons(t *testing.T) {
-	for _, c := range []Comparison{Etcd, ZooKeeper} {
-		for _, page := range []string{performancePage, readmePage} {
+func TestPublishedPagesHaveTheMarkersOfAllComparisons(t *testing.T) {
+	for _, c := range published {
+		pages := []string{performancePage}
+		if len(c.readmeRows) > 0 {
+			pages = append(pages, readmePage)
+		}
+		for _, page := range pages {
 			if _, err := c.replaceSection(filepath.Join(sourceTree, page), ""); err != nil {
 				t.Error(err)
 			}
@@ -57,6 +63,6 @@ func TestEveryReadmeRowIsMeasured(t *testing.T) {
 			}
 		}
 	}
-	expectMeasured(Etcd, compare.Keys())
+	expectMeasured(Etcd, compare.Main().Keys())
 	expectMeasured(ZooKeeper, coordination.Keys())
 }

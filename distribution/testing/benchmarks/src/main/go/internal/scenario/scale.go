@@ -56,14 +56,20 @@ type scaleRun struct {
 }
 
 func (s *Scale) measure(config cluster.Config, record recorder) {
-	config.Flags = append([]string{fmt.Sprint("--quota-backend-bytes=", 64<<30)}, config.Flags...)
-	c := cluster.Start(config, 1)
-	defer c.Stop()
-	r := &scaleRun{Scale: s, cluster: c, member: c.Members[0], record: record, noise: newNoise(noiseBytes + s.ValueBytes)}
-	r.member.AwaitRead(scaleKey(0))
+	r := s.start(config, record)
+	defer r.cluster.Stop()
 	for _, name := range s.Phases {
 		Phases[name](r)
 	}
+}
+
+// start starts the member, and connects to it.
+func (s *Scale) start(config cluster.Config, record recorder) *scaleRun {
+	config.Flags = append([]string{fmt.Sprint("--quota-backend-bytes=", 64<<30)}, config.Flags...)
+	c := cluster.Start(config, 1)
+	r := &scaleRun{Scale: s, cluster: c, member: c.Members[0], record: record, noise: newNoise(noiseBytes + s.ValueBytes)}
+	r.member.AwaitRead(scaleKey(0))
+	return r
 }
 
 // scaleKey returns a key of 60 bytes. Consecutive numbers give unrelated keys in 1,000 namespaces.

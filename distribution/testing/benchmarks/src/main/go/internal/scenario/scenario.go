@@ -1,5 +1,5 @@
-// Package scenario has the benchmarks that the comparison with etcd consists of. Each starts a new cluster, and measures
-// it through etcd's Go client. A failed request or an incomplete response is fatal.
+// Package scenario has the benchmarks that the comparisons with etcd consist of. Each starts a new cluster, and measures
+// it, mostly through etcd's Go client. A failed request or an incomplete response is fatal.
 package scenario
 
 import (
@@ -14,7 +14,7 @@ import (
 	"benchmarks/internal/report"
 )
 
-// clusterSize is the number of members in all scenarios but Scale.
+// clusterSize is the number of members in the scenarios that have more than one.
 const clusterSize = 3
 
 // background is the context of requests that have no deadline.
