@@ -19,6 +19,7 @@ type Config struct {
 	Executable string   // a program that accepts etcd's flags
 	Dir        string   // an existing directory for the members' data and logs
 	Flags      []string // additional flags of every member
+	Env        []string // additional environment variables of every member, as NAME=VALUE
 	Host       string   // a loopback address; Localhost by default
 
 	ClientTLS *Certificate // requires mutual TLS from clients

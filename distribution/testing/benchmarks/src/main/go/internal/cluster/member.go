@@ -59,7 +59,9 @@ func (m *Member) Start() {
 	if config.FsyncDelay != nil {
 		prepareThread = config.FsyncDelay.AddToSyncs
 	}
-	m.Process = process.Start(exec.Command(config.Executable, flags...), m.logPath(), prepareThread)
+	command := exec.Command(config.Executable, flags...)
+	command.Env = append(os.Environ(), config.Env...)
+	m.Process = process.Start(command, m.logPath(), prepareThread)
 }
 
 // Stop closes the member's client, sends a signal to its process, and waits for the process to exit.

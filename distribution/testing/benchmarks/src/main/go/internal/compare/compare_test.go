@@ -17,7 +17,7 @@ var (
 	etcdV2Path = os.ExpandEnv("$HOME/.cache/quorate/etcd-3.4/etcd")
 )
 
-func allParts() Parts { return slices.Concat(Main(), Interfaces(etcdV2Path)) }
+func allParts() Parts { return slices.Concat(Main(), Throughput(), Interfaces(etcdV2Path)) }
 
 // shrink gives a scenario sizes with which it takes seconds.
 func shrink(s scenario.Scenario) {
@@ -36,6 +36,10 @@ func shrink(s scenario.Scenario) {
 		s.BurstUpdates, s.Duration = 48, 100*time.Millisecond
 	case *scenario.Scale:
 		s.Keys, s.Watchers, s.HistoryMB = 1000, 10, 2
+	case *scenario.Throughput:
+		s.Callers, s.Duration = 4, 0
+	case *scenario.ColdStart:
+		lowRate(&s.LowRate)
 	case *scenario.Interfaces:
 		s.Few, s.Many, s.Duration = 2, 20, 0
 	case *scenario.V2:

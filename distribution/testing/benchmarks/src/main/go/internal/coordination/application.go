@@ -22,7 +22,7 @@ import (
 
 const (
 	mainClass        = "io.quorate.benchmarks.coordination.Instance"
-	instanceCount    = 3
+	clusterSize      = 3
 	portsPerInstance = 3 // ZooKeeper needs one each for the quorum, for elections and for clients.
 )
 
@@ -52,14 +52,14 @@ type instance struct {
 }
 
 // newGroup returns instances that have not been started, with a new directory under parentDir.
-func (a Application) newGroup(system, parentDir string) *group {
+func (a Application) newGroup(system, parentDir string, size int) *group {
 	g := &group{Application: a, system: system, dir: must.Get(os.MkdirTemp(parentDir, system+"-"))}
-	for range instanceCount * portsPerInstance {
+	for range size * portsPerInstance {
 		_, port, err := net.SplitHostPort(cluster.FreeAddress(cluster.Localhost))
 		must.Succeed(err)
 		g.ports = append(g.ports, port)
 	}
-	for range instanceCount {
+	for range size {
 		g.instances = append(g.instances, &instance{})
 	}
 	return g

@@ -1,5 +1,5 @@
-// Package coordination measures the locks and puts of three application JVMs that each embed a server: a Quorate member,
-// or ZooKeeper with Curator. The application is the Java code of this module.
+// Package coordination measures the locks and puts of one or three application JVMs that each embed a server: a Quorate
+// member, or ZooKeeper with Curator. The application is the Java code of this module.
 package coordination
 
 import (
@@ -26,6 +26,7 @@ const (
 	cachedStart = "Start with an AOT cache"
 	fresh       = "First half minute"
 	warm        = "Second minute"
+	single      = "One JVM, first half minute"
 )
 
 // A workload is a constant of Instance.Load in the application, and its published label. Its operation
@@ -56,7 +57,7 @@ func (w workload) rate(phase string) report.Key {
 // Keys returns the rows of the benchmark, in their published order.
 func Keys() []report.Key {
 	keys := []report.Key{startTime(plainStart), startCPU(plainStart), startTime(cachedStart), startCPU(cachedStart)}
-	for _, phase := range []string{fresh, warm} {
+	for _, phase := range []string{fresh, warm, single} {
 		for _, w := range workloads {
 			keys = append(keys, w.rate(phase))
 		}
@@ -90,7 +91,7 @@ func (b *Benchmark) aotCache(system string) string { return filepath.Join(b.dir,
 // recordAOTCache lets one of three instances record a cache until its first write.
 func (b *Benchmark) recordAOTCache(system string) {
 	log.Printf("recording an AOT cache for %s in %s", system, b.dir)
-	g := b.application.newGroup(system, b.dir)
+	g := b.application.newGroup(system, b.dir, clusterSize)
 	defer g.stop()
 	g.instances[0].jvmOptions = []string{"-XX:AOTCacheOutput=" + b.aotCache(system)}
 	g.start()
@@ -104,6 +105,7 @@ func (b *Benchmark) MeasureRound(round int, results *report.Report) {
 		log.Printf("measuring %s in %s", system.Name, b.dir)
 		measurement := report.Measurement{}
 		b.measureWorkloads(system.Name, measurement)
+		b.measureSingleInstance(system.Name, measurement)
 		b.measureCachedStart(system.Name, measurement)
 		for _, key := range Keys() {
 			results.Add(system.Name, key, measurement.Value(key))
@@ -113,7 +115,7 @@ func (b *Benchmark) MeasureRound(round int, results *report.Report) {
 
 // measureWorkloads measures a start, and the first and the third pass over all workloads.
 func (b *Benchmark) measureWorkloads(system string, measurement report.Measurement) {
-	g := b.application.newGroup(system, b.dir)
+	g := b.application.newGroup(system, b.dir, clusterSize)
 	defer g.stop()
 	measureStart(g, plainStart, measurement)
 	for _, w := range workloads {
@@ -126,11 +128,21 @@ func (b *Benchmark) measureWorkloads(system string, measurement report.Measureme
 		measurement[w.rate(warm)] = g.runCounted(w, measurement)
 	}
 	measurement[finalMemory] = g.processes().Mean((*process.Process).AnonymousMiB)
-	measurement[compiledMethods] = g.sum("COMPILED_METHODS") / instanceCount
+	measurement[compiledMethods] = g.sum("COMPILED_METHODS") / clusterSize
+}
+
+// measureSingleInstance measures the first pass over all workloads in a cluster of one instance.
+func (b *Benchmark) measureSingleInstance(system string, measurement report.Measurement) {
+	g := b.application.newGroup(system, b.dir, 1)
+	defer g.stop()
+	g.start()
+	for _, w := range workloads {
+		measurement[w.rate(single)] = g.run(w)
+	}
 }
 
 func (b *Benchmark) measureCachedStart(system string, measurement report.Measurement) {
-	g := b.application.newGroup(system, b.dir)
+	g := b.application.newGroup(system, b.dir, clusterSize)
 	defer g.stop()
 	for _, in := range g.instances {
 		in.jvmOptions = []string{"-XX:AOTCache=" + b.aotCache(system)}

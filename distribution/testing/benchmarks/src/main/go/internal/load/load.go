@@ -72,3 +72,20 @@ func Parallel(count, callers int, request func(i int)) Latencies {
 	group.Wait()
 	return latencies
 }
+
+// Saturate sends requests from a number of concurrent callers, as fast as they are answered, until the window has passed.
+// Each caller numbers its requests consecutively, starting at its own index.
+func Saturate(callers int, window time.Duration, request func(i int)) Latencies {
+	end := time.Now().Add(window)
+	latencies := make([]Latencies, callers)
+	var group sync.WaitGroup
+	for caller := range callers {
+		group.Go(func() {
+			for i := caller; i == caller || time.Now().Before(end); i++ {
+				latencies[caller] = append(latencies[caller], Timed(func() { request(i) }))
+			}
+		})
+	}
+	group.Wait()
+	return slices.Concat(latencies...)
+}

@@ -35,7 +35,7 @@ func Start(command *exec.Cmd, logPath string, prepareThread func()) *Process {
 	if command.Stdout == nil {
 		command.Stdout = logFile
 	}
-	command.Env = slices.DeleteFunc(os.Environ(), configuresEtcd)
+	command.Env = slices.DeleteFunc(command.Environ(), configuresEtcd)
 	command.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 
 	started := make(chan *Process)

@@ -37,6 +37,7 @@ var (
 		chartFile:   "docs/reference/performance/ratios.svg",
 		readmeRows:  etcdReadmeRows,
 	}
+	Throughput = Comparison{rival: "etcd", section: "throughput", resultsFile: "docs/reference/performance/throughput.json"}
 	Interfaces = Comparison{rival: "etcd", section: "interfaces", resultsFile: "docs/reference/performance/interfaces.json"}
 	ZooKeeper  = Comparison{
 		rival:       "ZooKeeper",

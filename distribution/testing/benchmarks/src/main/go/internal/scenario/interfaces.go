@@ -79,7 +79,7 @@ func (r interfacesRun) writeStore(keys int) {
 
 // repeated records the latencies of a request that is sent again as soon as it has returned.
 func (record recorder) repeated(operation string, duration time.Duration, request func()) {
-	record.latencies(operation, load.ClosedLoop(time.Nanosecond, duration, request))
+	record.latencies(operation, load.Saturate(1, duration, func(int) { request() }))
 }
 
 // tools measures commands from their start to their exit.

@@ -13,7 +13,8 @@ final class EmbeddedQuorate implements Coordinator {
 
     EmbeddedQuorate(int index, Path directory, int[] ports) {
         List<String> cluster = new ArrayList<>();
-        for (int i = 0; i < Instance.COUNT; i++) cluster.add("m" + i + "=" + url(ports[i]));
+        int count = ports.length / Instance.PORTS_EACH;
+        for (int i = 0; i < count; i++) cluster.add("m" + i + "=" + url(ports[i]));
         QuorateServer server =
                 QuorateServer.builder()
                         .set("name", "m" + index)

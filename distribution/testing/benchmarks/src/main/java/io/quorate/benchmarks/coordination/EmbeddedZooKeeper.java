@@ -19,7 +19,8 @@ final class EmbeddedZooKeeper implements Coordinator {
     EmbeddedZooKeeper(int index, Path directory, int[] ports) throws Exception {
         Files.createDirectories(directory.resolve("data"));
         Files.writeString(directory.resolve("data/myid"), Integer.toString(index + 1));
-        int clientPort = ports[2 * Instance.COUNT + index];
+        int count = ports.length / Instance.PORTS_EACH;
+        int clientPort = ports[2 * count + index];
         Properties settings = new Properties();
         settings.setProperty("tickTime", "2000");
         settings.setProperty("initLimit", "10");
@@ -27,9 +28,9 @@ final class EmbeddedZooKeeper implements Coordinator {
         settings.setProperty("admin.enableServer", "false");
         settings.setProperty("clientPortAddress", "127.0.0.1");
         settings.setProperty("clientPort", Integer.toString(clientPort));
-        for (int i = 0; i < Instance.COUNT; i++) {
+        for (int i = 0; i < count; i++) {
             settings.setProperty(
-                    "server." + (i + 1), "127.0.0.1:" + ports[i] + ":" + ports[Instance.COUNT + i]);
+                    "server." + (i + 1), "127.0.0.1:" + ports[i] + ":" + ports[count + i]);
         }
         ZooKeeperServerEmbedded.builder()
                 .baseDir(directory)

@@ -23,7 +23,8 @@ import javax.management.ObjectName;
  * Counter}, it prints its value.
  */
 public final class Instance {
-    static final int COUNT = 3;
+    /** ZooKeeper needs a port each for the quorum, for elections and for clients. */
+    static final int PORTS_EACH = 3;
 
     /** Its threads never exit, because Linux would forget their context switches. */
     private static final ExecutorService CALLERS =
