@@ -1,6 +1,6 @@
 /**
  * DNS lookups for SRV-based discovery of members and client endpoints (RFC 2782). {@code
- * DnsResolver} uses the JDK's JNDI DNS provider, does not cache, and reports errors with the
- * messages of Go's resolver. All types are thread-safe.
+ * DnsResolver} uses dnsjava, does not cache, and reports errors with the messages of Go's resolver.
+ * All types are thread-safe.
  */
 package io.quorate.api.dns;
