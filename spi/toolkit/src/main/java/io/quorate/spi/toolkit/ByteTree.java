@@ -375,8 +375,8 @@ public final class ByteTree<V> {
         int search(byte[] key) {
             int low = 0;
             int high = size - 1;
-            while (low <= high) {
-                int middle = (low + high) >>> 1;
+            // The last key is compared first, because most new keys are revisions, which ascend.
+            for (int middle = high; low <= high; middle = (low + high) >>> 1) {
                 int comparison = Arrays.compareUnsigned(keys[middle], key);
                 if (comparison == 0) return middle;
                 if (comparison < 0) low = middle + 1;

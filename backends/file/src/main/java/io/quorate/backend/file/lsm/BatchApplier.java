@@ -53,22 +53,22 @@ final class BatchApplier {
         // The tombstone sentinel is compared by identity. If the caller passes that array as an
         // empty value, store a different one so that the key is not deleted.
         byte[] storedValue = value == MemTable.TOMBSTONE ? new byte[0] : value;
-        int oldLength = valueLength(keyspace, key);
+        MemTableValue oldValue = memtable.put(keyspace, key, storedValue);
+        int oldLength =
+                oldValue == null
+                        ? valueLengthInOlderLayers(keyspace, key)
+                        : lengthOrAbsent(oldValue);
         addLiveBytes(
                 keyspace,
                 oldLength < 0
                         ? entryBytes(key, storedValue.length)
                         : storedValue.length - oldLength);
-        memtable.put(keyspace, key, storedValue);
     }
 
     private void delete(Keyspace keyspace, byte[] key) {
         MemTableValue memtableValue = memtable.get(keyspace, key);
         if (memtableValue == MemTableValue.TOMBSTONE) return;
-        int olderLayerLength =
-                memtable.hasKeyspaceTombstone(keyspace)
-                        ? -1
-                        : valueLengthInOlderLayers(keyspace, key);
+        int olderLayerLength = valueLengthInOlderLayers(keyspace, key);
         int oldLength = memtableValue == null ? olderLayerLength : memtableValue.length();
         if (oldLength < 0) return;
         addLiveBytes(keyspace, -entryBytes(key, oldLength));
@@ -87,16 +87,9 @@ final class BatchApplier {
         return (long) key.length + valueLength + DataBlock.ENTRY_OVERHEAD_BYTES;
     }
 
-    /** Returns the length of the key's current value, or -1 if the key is absent. */
-    private int valueLength(Keyspace keyspace, byte[] key) {
-        MemTableValue memtableValue = memtable.get(keyspace, key);
-        if (memtableValue != null) return lengthOrAbsent(memtableValue);
-        return memtable.hasKeyspaceTombstone(keyspace)
-                ? -1
-                : valueLengthInOlderLayers(keyspace, key);
-    }
-
+    /** Returns the length of the key's value below the memtable, or -1 if it has none. */
     private int valueLengthInOlderLayers(Keyspace keyspace, byte[] key) {
+        if (memtable.hasKeyspaceTombstone(keyspace)) return -1;
         for (Version.FrozenMemTable frozenMemtable : baseVersion.frozen()) {
             MemTableValue memtableValue = frozenMemtable.memtable().tree(keyspace.id()).get(key);
             if (memtableValue != null) return lengthOrAbsent(memtableValue);

@@ -103,15 +103,16 @@ final class MemTable {
             return clearedKeyspaces.get(keyspace.id());
         }
 
-        void put(Keyspace keyspace, byte[] key, byte[] value) {
-            put(keyspace, key, slab.store(value));
+        /** Sets a value, and returns what {@link #get} would have returned before. */
+        @Nullable MemTableValue put(Keyspace keyspace, byte[] key, byte[] value) {
+            return put(keyspace, key, slab.store(value));
         }
 
         void delete(Keyspace keyspace, byte[] key) {
             put(keyspace, key, MemTableValue.TOMBSTONE);
         }
 
-        private void put(Keyspace keyspace, byte[] key, MemTableValue value) {
+        private @Nullable MemTableValue put(Keyspace keyspace, byte[] key, MemTableValue value) {
             MemTableValue oldValue = editor(keyspace).put(key, value);
             fileBytes += value.length();
             if (oldValue != null) {
@@ -120,6 +121,7 @@ final class MemTable {
                 fileBytes += key.length + DataBlock.ENTRY_OVERHEAD_BYTES;
                 entryCount++;
             }
+            return oldValue;
         }
 
         /** Removes a key that no older layer contains, and that therefore needs no tombstone. */

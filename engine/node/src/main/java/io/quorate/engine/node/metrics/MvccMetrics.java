@@ -7,6 +7,7 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.ToIntBiFunction;
@@ -105,6 +106,7 @@ public final class MvccMetrics {
      * Result.Txn}.
      */
     private static Iterator<Boolean> outcomes(Result result) {
+        if (!(result instanceof Result.Txn)) return Collections.emptyIterator();
         List<Boolean> outcomes = new ArrayList<>();
         addOutcomes(result, outcomes);
         return outcomes.iterator();
