@@ -99,7 +99,7 @@ public final class SnapshotImporter {
      * memory.
      *
      * @throws StorageException.CorruptionException if the file is corrupt; {@link
-     *     SnapshotStatus#of} detects that before anything is written
+     *     SnapshotStatus#verify} detects that before anything is written
      */
     public void importInto(SnapshotInstaller installer) {
         for (Keyspace keyspace : Keyspaces.ALL) {

@@ -6,6 +6,7 @@ import io.quorate.engine.state.schema.Keyspaces;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.zip.CRC32C;
 
 /**
@@ -36,9 +37,38 @@ public record SnapshotStatus(
      *     was not written by etcd
      */
     public static SnapshotStatus of(BoltFile file) {
+        LiveKeyCounter liveKeys = new LiveKeyCounter(Runtime.getRuntime().maxMemory() / 4);
+        Scan scan = scan(file, (revisionKey, key) -> count(revisionKey, key, liveKeys));
+        while (liveKeys.nextPass()) {
+            try (BoltCursor cursor = file.cursor(utf8(Keyspaces.KEY.name()), null, null)) {
+                while (cursor.next()) {
+                    count(cursor.key(), KeyRecords.decode(cursor.value()).key(), liveKeys);
+                }
+            }
+        }
+        return new SnapshotStatus(
+                scan.hash,
+                scan.revision,
+                liveKeys.count(),
+                scan.records,
+                file.sizeInBytes(),
+                storageVersion(file));
+    }
+
+    /**
+     * Checks a file as {@link #of} does, and returns its {@link #revision}. Reads the whole file
+     * twice, however many keys it has.
+     */
+    public static long verify(BoltFile file) {
+        return scan(file, (_, _) -> {}).revision;
+    }
+
+    private record Scan(int hash, long revision, long records) {}
+
+    /** Checks all pages and records, and passes on the revision key and the key of each version. */
+    private static Scan scan(BoltFile file, BiConsumer<byte[], byte[]> versions) {
         file.check();
         CRC32C crc = new CRC32C();
-        LiveKeyCounter liveKeys = new LiveKeyCounter(Runtime.getRuntime().maxMemory() / 4);
         long revision = 0;
         long records = 0;
         boolean hasMetaBucket = false;
@@ -54,7 +84,7 @@ public record SnapshotStatus(
                     records++;
                     if (!isKeyBucket) continue;
                     revision = KeyRecords.revision(cursor.key());
-                    count(cursor.key(), record, liveKeys);
+                    versions.accept(cursor.key(), KeyRecords.decode(record).key());
                 }
             }
         }
@@ -62,22 +92,10 @@ public record SnapshotStatus(
             throw file.corruptFile(
                     "has no bucket \"meta\": it is a bbolt file, but not an etcd database");
         }
-        while (liveKeys.nextPass()) {
-            try (BoltCursor cursor = file.cursor(utf8(Keyspaces.KEY.name()), null, null)) {
-                while (cursor.next()) count(cursor.key(), cursor.value(), liveKeys);
-            }
-        }
-        return new SnapshotStatus(
-                (int) crc.getValue(),
-                Math.max(revision, compactRevision(file)),
-                liveKeys.count(),
-                records,
-                file.sizeInBytes(),
-                storageVersion(file));
+        return new Scan((int) crc.getValue(), Math.max(revision, compactRevision(file)), records);
     }
 
-    private static void count(byte[] revisionKey, byte[] record, LiveKeyCounter liveKeys) {
-        byte[] key = KeyRecords.decode(record).key();
+    private static void count(byte[] revisionKey, byte[] key, LiveKeyCounter liveKeys) {
         if (KeyRecords.isTombstone(revisionKey)) liveKeys.remove(key);
         else liveKeys.add(key);
     }

@@ -241,12 +241,11 @@ public final class SnapshotRestore {
             Optional<V2Store> v2Store,
             List<byte[]> unappliedRequests)
             throws IOException {
-        SnapshotStatus status = SnapshotStatus.of(file);
-        sourceRevision = status.revision();
+        sourceRevision = SnapshotStatus.verify(file);
         logStep("restoring snapshot");
         SnapshotImporter importer =
                 new SnapshotImporter(
-                        file, target.members(), target.revision(status.revision()), v2Store);
+                        file, target.members(), target.revision(sourceRevision), v2Store);
         target.writeStores(plugins, staging, importer, unappliedRequests);
         staging.commit();
         logStep("restored snapshot");
