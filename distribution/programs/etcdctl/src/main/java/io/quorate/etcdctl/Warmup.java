@@ -2,6 +2,8 @@ package io.quorate.etcdctl;
 
 import static java.util.Objects.requireNonNull;
 
+import com.google.protobuf.ByteString;
+
 import io.grpc.Attributes;
 import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
@@ -9,6 +11,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import io.quorate.api.client.Keys;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.http.grpc.server.GrpcServer;
 import io.quorate.api.http.grpc.server.GrpcServerConnection;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
@@ -27,6 +30,7 @@ import io.quorate.api.proto.MemberListResponse;
 import io.quorate.api.proto.PutResponse;
 import io.quorate.api.proto.RangeResponse;
 import io.quorate.api.proto.ResponseHeader;
+import io.quorate.api.proto.SnapshotResponse;
 import io.quorate.api.proto.StatusResponse;
 import io.quorate.api.proto.TxnResponse;
 import io.quorate.api.proto.WatchGrpc;
@@ -106,10 +110,20 @@ public final class Warmup {
             }
             runCommand(environment, "--user", "name:password", "--keepalive-time=1m", "get", "key");
             runCommand(ExitException.INTERRUPTED, environment, "watch", "key");
+            saveSnapshot(environment);
             runOverTls();
             runCommand(environment, "help");
             runCommand(environment, "put", "--help");
             runCommand(environment, "version");
+        }
+    }
+
+    private static void saveSnapshot(Map<String, String> environment) throws IOException {
+        Path file = Files.createTempFile("etcdctl-warmup", ".db");
+        try {
+            runCommand(environment, "snapshot", "save", Latin1Strings.encodeUtf8(file.toString()));
+        } finally {
+            Files.delete(file);
         }
     }
 
@@ -276,7 +290,14 @@ public final class Warmup {
                 answer(
                         MaintenanceGrpc.getStatusMethod(),
                         StatusResponse.newBuilder().setHeader(header).setDbSize(1).build()),
+                answer(MaintenanceGrpc.getSnapshotMethod(), snapshot()),
                 answer(MaintenanceGrpc.getAlarmMethod(), AlarmResponse.getDefaultInstance()));
+    }
+
+    /** Returns a snapshot without pages, which consists of the SHA-256 digest of no bytes. */
+    private static SnapshotResponse snapshot() {
+        String digest = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
+        return SnapshotResponse.newBuilder().setBlob(ByteString.fromHex(digest)).build();
     }
 
     /** Returns a service that creates each watch, sends one event, and cancels the watch. */
@@ -311,7 +332,7 @@ public final class Warmup {
                 .build();
     }
 
-    /** Returns a service with one unary method that always gives the same response. */
+    /** Returns a service with one method that always gives the same single response. */
     private static <Q, R> ServerServiceDefinition answer(
             MethodDescriptor<Q, R> method, R response) {
         ServerCalls.UnaryMethod<Q, R> handler =
