@@ -8,8 +8,8 @@
 #         the path, which costs a third of the gateway's start-up time
 #
 # then source this file and call start with the arguments that follow the JVM options. In between, they may set
-# options_file to "@" and the path of a file with JVM options, which $jvm overrides, and server to "yes" for a process
-# that serves clients. Environment variables:
+# options_file to "@" and the path of a file with JVM options, which $jvm overrides, server to "yes" for a process that
+# serves clients, and cache_name to another program whose AOT cache they use. Environment variables:
 #
 # JAVA_HOME          the preferred JDK; ignored by the image and the packages, whose runtime is pinned
 # QUORATE_JAVA_OPTS  additional JVM options, which override those of the scripts
@@ -27,7 +27,7 @@ true 2>/dev/null 3>&1 || exec >/dev/null
 jvm="-XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0 $jvm -XX:-UsePerfData -Xlog:disable -Xlog:all=error:stderr"
 # By default, an exiting JVM waits 300 ms for threads in system calls, with its sockets open but not served.
 jvm="-XX:UserThreadWaitAttemptsAtExit=0 $jvm"
-options_file='' server=''
+options_file='' server='' cache_name=$tool
 . "$home/bin/memory.sh"
 command=${QUORATE_COMMAND-}
 jdk=${JAVA_HOME-}
@@ -99,7 +99,7 @@ compute_fingerprint() {
 # Succeeds if the AOT cache in the directory $1 is current and was recorded with the JDK to use, and sets $java to that
 # JDK. Without JAVA_HOME any JDK qualifies, because a service rarely has the environment of the user who installed it.
 select_cache() {
-  cache=$1/$tool.aot stamp=$1/$tool.aot.stamp
+  cache=$1/$cache_name.aot stamp=$1/$cache_name.aot.stamp
   [ -r "$cache" ] || return 1
   unused_cache=stale
   { IFS= read -r java && IFS= read -r stamped_jdk && IFS= read -r stamped_fingerprint; } 2>/dev/null <"$stamp" || return 1
@@ -125,7 +125,7 @@ controls_user_cache() {
 # Like select_cache, for a user who cannot write to lib. The stamp names a program to run, so it must be the user's own.
 # shellcheck disable=SC3067 # dash, bash and BusyBox have -O.
 select_user_cache() {
-  [ ! -w "$home/lib" ] && controls_user_cache && [ -O "$user_cache/$tool.aot.stamp" ] && select_cache "$user_cache"
+  [ ! -w "$home/lib" ] && controls_user_cache && [ -O "$user_cache/$cache_name.aot.stamp" ] && select_cache "$user_cache"
 }
 
 is_cache_current() {

@@ -293,6 +293,16 @@ final class StartScriptIT {
         assertTrue(member.log().contains(expected), member::log);
     }
 
+    /** The JVM rejects a cache that was recorded with other modules, or that a heap cannot hold. */
+    @ParameterizedTest
+    @ValueSource(strings = {"", "-Xmx32m", "-XX:MaxRAM=128m"})
+    void etcdutlUsesTheMembersAotCache(String options) {
+        String script = "QUORATE_JAVA_OPTS=\"-Xlog:aot $2\" \"$1/bin/etcdutl\" version 2>&1";
+        String output = shell(script, Map.of("QUORATE_AOT", ""), Binaries.home(), options);
+        assertTrue(output.contains("Using AOT-linked classes: true"), output);
+        assertTrue(output.contains("etcdutl version: "), output);
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"etcd", "etcdctl", "etcdutl", "quorate-pack"})
     void programRunsFromALinkedDirectoryWithCdpath(String program, @TempDir Path directory) {
