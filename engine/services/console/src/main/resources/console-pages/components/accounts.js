@@ -36,8 +36,8 @@ function describeRange(from, to) {
   return to === prefixEnd(from) ? `${escapeBytes(from)}…` : `[${escapeBytes(from)}, ${escapeBytes(to)})`;
 }
 
-const PasswordFields = () => html`
-  <label>Password<input name="newPassword" type="password" autocomplete="new-password" required /></label>
+const PasswordFields = ({ label = 'Password' }) => html`
+  <label>${label}<input name="newPassword" type="password" autocomplete="new-password" required /></label>
   <label>Repeat the password<input name="repeated" type="password" autocomplete="new-password" required /></label>`;
 
 function passwordOf({ newPassword, repeated }) {
@@ -70,6 +70,17 @@ export function ChangePassword({ user, onClose }) {
     <${Confirm} title="Change password" confirmLabel="Change" action=${save} onClose=${onClose}>
       <${PasswordFields} />
       <p>The tokens of <${Name} of=${user} /> become invalid, and its clients need the new password.</p>
+    <//>`;
+}
+
+export function ChangeOwnPassword({ onClose }) {
+  const save = async ({ elements }) =>
+    void (await query('own-password', { current: elements.currentPassword.value, password: passwordOf(elements) }));
+  return html`
+    <${Confirm} title="Change your password" confirmLabel="Change" action=${save} onClose=${onClose}>
+      <label>Current password<input name="currentPassword" type="password" autocomplete="current-password" required /></label>
+      <${PasswordFields} label="New password" />
+      <p>Your tokens become invalid. You and your clients must log in with the new password.</p>
     <//>`;
 }
 

@@ -3,7 +3,7 @@ import { query, rpc, stream } from '../core/api.js';
 import { formatLeaseId, parseLeaseId } from '../core/leases.js';
 import { duration, pluralize } from '../core/text.js';
 import { html, usePagedQuery } from '../core/hooks.js';
-import { Confirm, KeyLink, QueryResult, ShowMore } from './common.js';
+import { Confirm, KeyLink, KeySample, QueryResult, ShowMore } from './common.js';
 
 export function GrantLease({ onClose }) {
   const grant = async ({ elements }) => {
@@ -48,13 +48,15 @@ export const LeaseKeys = ({ lease: { id }, onClose }) => html`
 export function RevokeLease({ lease: { id }, onClose }) {
   const pages = usePagedQuery('lease-keys', { id });
   const revoke = async () => {
-    // The API has no conditional revocation, so this is checked directly before it.
-    const { count, checksum } = await query('lease-keys', { id });
-    if (count !== pages.data.count || checksum !== pages.data.checksum) {
-      pages.reload();
-      throw new Error('The keys of this lease have changed, so it was not revoked. Check them, and confirm again.');
-    }
-    await rpc('lease/revoke', { ID: parseLeaseId(id) });
+    const { count, checksum } = pages.data;
+    const late = await query('revoke-lease', { id, count, checksum }).catch(error => {
+      if (error.status === 409) pages.reload();
+      throw error;
+    });
+    if (!late.count) return undefined;
+    return html`
+      <p>The lease was revoked, but a client attached more keys at that moment. Their values remain in their history until the next compaction.</p>
+      <${KeySample} count=${late.count} names=${late.names.map(atob)} caption="also deleted" />`;
   };
   return html`
     <${Confirm} title="Revoke lease" confirmLabel="Revoke" danger disabled=${!pages.data} action=${revoke} onClose=${onClose}>

@@ -12,7 +12,7 @@ export const PROBE_TIMEOUT_MILLIS = 8000;
 const NEEDS_LOGIN = /user name is empty|revision of auth store is old/;
 // These errors have a status of 5xx, but the request had no effect.
 const REFUSED = /too many requests|out of disk space|exceeds 72 bytes/;
-const WRITES = /^v3\/(?!kv\/range|watch|auth\/authenticate|maintenance\/snapshot)/;
+const WRITES = /^(v3\/(?!kv\/range|watch|auth\/authenticate|maintenance\/snapshot)|query\/(revoke-lease|own-password))/;
 
 /** Sends a request. An error has a `status` if the member responded, and is `uncertain` if a write may be applied. */
 async function request(path, body, credential, { headers, ...options } = {}) {
@@ -83,16 +83,21 @@ export async function logIn(credentials, onSession) {
   dispatchEvent(new Event('login'));
 }
 
-/** Discards the token, and revokes it on all members. Requests fail with the given error until the next login. */
+/**
+ * Discards and revokes the token. Throws a warning for the user unless all members will reject it.
+ * Requests fail with the given error until the next login.
+ */
 export async function logOut(reason = Object.assign(new Error('You have logged out.'), { status: 401 })) {
   const oldToken = token;
   token = '';
   authError = reason;
   if (!oldToken) return;
-  try {
-    const response = await request('query/logout', { token: oldToken }, oldToken, { keepalive: true, timeoutMillis: PROBE_TIMEOUT_MILLIS });
-    if (!await readJson(response)) throw new Error('A member has not revoked the token.');
-  } catch (error) {
-    if (error.status !== 401) throw error;
+  const options = { keepalive: true, timeoutMillis: PROBE_TIMEOUT_MILLIS };
+  // Status 401 proves nothing: this member may have forgotten a token that the others still accept.
+  const isEverywhere = await request('query/logout', {}, oldToken, options).then(readJson).catch(() => {
+    throw new Error('This page has discarded its token, but the cluster has not confirmed that it is revoked.');
+  });
+  if (!isEverywhere) {
+    throw new Error('Only this member has revoked the token, until it restarts, because the protocol version of the cluster is below 4.');
   }
 }

@@ -112,12 +112,14 @@ function limitBytes(entries) {
   return entries.filter(({ name, value }, i) => (bytes += 2 * name.length + value.length) <= BATCH_BYTES || i === 0);
 }
 
+const ifAbsent = key => [{ key, target: 'CREATE', result: 'EQUAL', create_revision: 0 }];
+
 /** Returns the number of keys that already existed. */
 async function writeBatch(entries, overwrite) {
   const success = entries.flatMap(({ name, value }) => {
     const key = btoa(name);
     const put = { request_put: { key, value: btoa(value) } };
-    const compare = [{ key, target: 'CREATE', result: 'EQUAL', create_revision: 0 }];
+    const compare = ifAbsent(key);
     return overwrite ? [{ request_txn: { compare } }, put] : [{ request_txn: { compare, success: [put] } }];
   });
   try {
@@ -125,21 +127,15 @@ async function writeBatch(entries, overwrite) {
     return responses.filter(({ response_txn }) => response_txn && !response_txn.succeeded).length;
   } catch (error) {
     if (entries.length > 1 || error.message !== 'etcdserver: request is too large') throw error;
-    return writeWithoutTransaction(entries[0], overwrite);
+    return writeLargeValue(entries[0], overwrite);
   }
 }
 
-/** A value at the member's size limit fits only in a plain put, which has no condition and no room for prev_kv. */
-async function writeWithoutTransaction({ name, value }, overwrite) {
-  const key = btoa(name);
-  const { count = 0 } = await rpc('kv/range', { key, count_only: true });
-  if (+count && !overwrite) return 1;
-  const { header: { revision } } = await rpc('kv/put', { key, value: btoa(value) });
-  if (overwrite) return +count;
-  // Undoes the put if another client created the key just before it.
-  const { kvs: [replaced] = [] } = await rpc('kv/range', { key, revision: String(BigInt(revision) - 1n) });
-  if (!replaced) return 0;
-  const compare = [{ key, target: 'MOD', result: 'EQUAL', mod_revision: revision }];
-  await rpc('kv/txn', { compare, success: [{ request_put: { key, value: replaced.value, lease: replaced.lease } }] });
+/** The member does not count the condition of a single put towards its size limit. */
+async function writeLargeValue({ name, value }, overwrite) {
+  const put = { key: btoa(name), value: btoa(value) };
+  const { succeeded } = await rpc('kv/txn', { compare: ifAbsent(put.key), success: [{ request_put: put }] });
+  if (succeeded) return 0;
+  if (overwrite) await rpc('kv/put', put);
   return 1;
 }

@@ -6,7 +6,9 @@ import { escapeBytes, excerpt, number, timeOfDay } from './text.js';
 
 export const VALUE_BYTES_MAX = 300;
 const ENTRIES_MAX = 2000;
-const PROBE_MILLIS = 5000;
+// A member that is cut off is shown as live for at most the sum of these two.
+const PROBE_MILLIS = 2000;
+const LIVE_TIMEOUT_MILLIS = 2000;
 const RETRY_MILLIS = 1000;
 
 export class WatchLog {
@@ -42,7 +44,7 @@ export class WatchLog {
   }
 
   async #connect(signal, onChange) {
-    const { cluster_id, revision } = await this.#probe(signal);
+    const { cluster_id, revision } = await this.#probe(signal, PROBE_TIMEOUT_MILLIS);
     if (this.#next && (cluster_id !== this.#clusterId || +revision < this.#next - 1)) {
       this.#addGap('The cluster was restored or replaced. Earlier changes may be undone, and others may be missing.');
       this.#next = 0;
@@ -53,13 +55,13 @@ export class WatchLog {
   }
 
   /** A linearizable read. It fails without a quorum, a valid token or the permission, all of which a silent stream can hide. */
-  async #probe(signal) {
+  async #probe(signal, timeoutMillis) {
     const key = btoa(this.prefix || '\0');
-    return (await rpc('kv/range', { key, count_only: true }, signal, { timeoutMillis: PROBE_TIMEOUT_MILLIS })).header;
+    return (await rpc('kv/range', { key, count_only: true }, signal, { timeoutMillis })).header;
   }
 
   async #probeRepeatedly(signal) {
-    for (;;) await sleep(PROBE_MILLIS).then(() => this.#probe(signal));
+    for (;;) await sleep(PROBE_MILLIS).then(() => this.#probe(signal, LIVE_TIMEOUT_MILLIS));
   }
 
   async #receive(signal, onChange) {

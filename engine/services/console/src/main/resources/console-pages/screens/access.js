@@ -7,9 +7,10 @@ import { Badge, Card, ErrorMessage, Heading, QueryResult, RowAction, Table } fro
 export default function Access({ session }) {
   const result = useQuery(signal => query('accounts', {}, signal), []);
   const [dialog, openDialog] = useDialog(result.reload);
-  // Only root can change users and roles.
+  // Only root can change users and roles, apart from a local user's own password.
+  const onOwnPassword = !session.root && !session.external && (() => openDialog(accounts.ChangeOwnPassword));
   const open = session.root && openDialog;
-  const description = session.root ? 'Users, roles and their permissions.' : 'Your roles and permissions. To change your password, ask a user with the role root.';
+  const description = session.root ? 'Users, roles and their permissions.' : 'Your roles and permissions.';
   return html`
     <${Heading} title="Users & roles" description=${description} />
     ${!session.auth && html`
@@ -19,14 +20,14 @@ export default function Access({ session }) {
         <pre class="command">etcdctl auth enable</pre>
       </div>`}
     <${QueryResult} result=${result}>${({ users, roles }) => html`
-      <${Users} users=${users} open=${open} protectRoot=${session.auth} />
+      <${Users} users=${users} open=${open} protectRoot=${session.auth} onOwnPassword=${onOwnPassword} />
       <${Roles} roles=${roles} open=${open} />
       ${users.length > 0 && html`<${PermissionCheck} users=${users} />`}`}
     <//>
     ${dialog}`;
 }
 
-function Users({ users, open, protectRoot }) {
+function Users({ users, open, protectRoot, onOwnPassword }) {
   const actions = (user, name) => html`
     <div class="actions">
       <${RowAction} label="Roles" of=${name} onClick=${() => open(accounts.EditRoles, { user, protectRoot })} />
@@ -37,7 +38,8 @@ function Users({ users, open, protectRoot }) {
   const row = user => [
     html`<strong class="wrap account">${escapeText(user.name)}</strong>`,
     html`<div class="row">${user.roles.map(role => html`<${Badge} tone="accent">${escapeText(role)}<//>`)}</div>`,
-    open && actions(user, escapeText(user.name)),
+    open ? actions(user, escapeText(user.name)) : onOwnPassword && html`
+      <div class="actions"><${RowAction} label="Password" of=${escapeText(user.name)} onClick=${onOwnPassword} /></div>`,
   ];
   const add = open && html`<button onClick=${() => open(accounts.AddUser)}>New user…</button>`;
   return html`<${Card} title="Users" aside=${add}><${Table} wrap rows=${users.map(row)} empty="No users." /><//>`;

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.auth.AuthState;
+import io.quorate.engine.state.auth.RevokedTokens;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
@@ -19,12 +20,15 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -87,6 +91,12 @@ public final class Authentication {
     private volatile @Nullable AuthenticationPlugins plugins;
 
     private final Set<Runnable> changeListeners = ConcurrentHashMap.newKeySet();
+
+    /** The logouts on this member, including those that the log cannot take. */
+    private final RevokedTokens locallyRevoked = new RevokedTokens();
+
+    /** Whether the listeners have yet to be notified of a logout. */
+    private final AtomicBoolean hasNewLogout = new AtomicBoolean();
 
     /** The state of which the listeners were last notified. Confined to the ticker thread. */
     private AuthState notifiedState;
@@ -151,8 +161,8 @@ public final class Authentication {
     }
 
     /**
-     * Calls a listener within a tick after each change of users or roles, until the returned task
-     * is run.
+     * Calls a listener within a tick after each logout and each change of users or roles, until the
+     * returned task is run.
      *
      * @param listener must not block
      */
@@ -211,21 +221,45 @@ public final class Authentication {
     }
 
     /**
-     * Makes this member reject a token, once it has applied the token's login. A restart forgets
-     * that a JWT was revoked.
+     * Makes this member reject a token until it restarts, and returns the command that makes all
+     * members reject it for good.
      *
-     * @return whether the token was valid, and not one that a plugin verifies. Fails with {@code
-     *     OVERLOADED} if too many revoked JWTs have yet to expire
+     * @param token one that has been {@linkplain #resolveCaller resolved} to {@code user}
+     * @return empty if the token cannot be revoked, because Quorate has not issued it
+     * @throws EtcdException {@code OVERLOADED} if too many tokens have been revoked
      */
-    public CompletableFuture<Boolean> revoke(String token) {
-        if (!tokenProvider.hasOwnFormat(token)) return CompletableFuture.completedFuture(false);
-        // Only waits for the login entry. The provider decides, so a stale JWT is revoked too.
-        return resolveCaller(token)
-                .handle((_, _) -> {
-                    boolean valid = tokenProvider.resolveCaller(token, authRevision).isPresent();
-                    if (valid) tokenProvider.revoke(token);
-                    return valid;
-                });
+    public Optional<AuthCommand.Logout> revokeLocally(String user, String token) {
+        long now = wallClock.instant().getEpochSecond();
+        Optional<AuthCommand.Logout> logout =
+                idOf(token)
+                        .map(id ->
+                                new AuthCommand.Logout(
+                                        user, id.value(), Math.max(id.expiry(), now), now));
+        logout.ifPresent(command -> {
+            tokenProvider.forget(command.tokenId());
+            var _ = locallyRevoked.add(command);
+            hasNewLogout.set(true);
+        });
+        return logout;
+    }
+
+    /**
+     * Returns a test of whether a token has been revoked. The test does not block, and works after
+     * the token has expired. The listeners of {@link #onChange} are called after a revocation.
+     *
+     * @param token one that has been {@linkplain #resolveCaller resolved}
+     */
+    public BooleanSupplier revocationOf(String token) {
+        Optional<TokenProvider.TokenId> id = idOf(token);
+        return () -> id.isPresent() && isRevoked(id.get());
+    }
+
+    private Optional<TokenProvider.TokenId> idOf(String token) {
+        return tokenProvider.hasOwnFormat(token) ? tokenProvider.idOf(token) : Optional.empty();
+    }
+
+    private boolean isRevoked(TokenProvider.TokenId id) {
+        return state.revokedTokens().contains(id.value()) || locallyRevoked.contains(id.value());
     }
 
     /** Returns whether {@link #resolveCaller} may wait for a plugin or for the log. */
@@ -262,6 +296,10 @@ public final class Authentication {
                 tokenProvider
                         .resolveCaller(token, currentRevision)
                         .orElseThrow(EtcdError.INVALID_AUTH_TOKEN::exception);
+        if (!(state.revokedTokens().isEmpty() && locallyRevoked.isEmpty())
+                && tokenProvider.idOf(token).filter(this::isRevoked).isPresent()) {
+            throw EtcdError.INVALID_AUTH_TOKEN.exception();
+        }
         if (caller.authRevision() < currentRevision && !hasSameCredentials(caller)) {
             throw EtcdError.AUTH_OLD_REVISION.exception();
         }
@@ -378,6 +416,10 @@ public final class Authentication {
                             syncPointNanos.get());
                 }
             }
+            case AuthCommand.Logout logout -> {
+                tokenProvider.forget(logout.tokenId());
+                hasNewLogout.set(true);
+            }
             case AuthCommand.Disable disable -> invalidateAll();
             case AuthCommand.UserAdd add ->
                     credentialRevisions.put(add.request().getName(), state.auth().revision());
@@ -434,7 +476,7 @@ public final class Authentication {
      */
     public void tick() {
         AuthState current = state.auth();
-        if (!current.equals(notifiedState)) {
+        if (hasNewLogout.getAndSet(false) || !current.equals(notifiedState)) {
             notifiedState = current;
             changeListeners.forEach(Runnable::run);
         }

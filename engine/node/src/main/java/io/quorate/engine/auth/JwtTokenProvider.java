@@ -28,7 +28,8 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * JSON Web Tokens (RFC 7519), which any member with the key can verify without shared state. A
  * token carries the auth revision, which {@link Authentication} compares with that of the user's
- * credentials.
+ * credentials. The claim {@code jti}, which etcd neither writes nor reads, is the log index of the
+ * login. It keeps apart the logins of one second, so that a logout revokes only one.
  *
  * <p>The token of an external user has its identity in the claim {@code external}. Its other claims
  * are those of an anonymous caller, so that etcd cannot mistake it for the token of a local user.
@@ -39,16 +40,14 @@ final class JwtTokenProvider implements TokenProvider {
     /** The heap that a cached token retains, apart from its text and that of its claims. */
     private static final int ENTRY_BYTES = 512;
 
-    private static final int MAX_REVOKED = 4096;
+    /** Enough for a log index and for a UUID. */
+    private static final int MAX_JTI_CHARS = 40;
 
     /**
      * Claims of tokens whose signature was valid. A token is checked for every request and every
      * lease renewal, and verifying an ECDSA signature takes milliseconds.
      */
     private final Map<String, Map<?, ?>> claimsCache = new ConcurrentHashMap<>();
-
-    /** The expiry of each revoked token, in seconds since the epoch, by its signed part. */
-    private final Map<String, Long> revoked = new ConcurrentHashMap<>();
 
     private final AtomicLong cachedBytes = new AtomicLong();
     private final long maxBytes;
@@ -82,6 +81,7 @@ final class JwtTokenProvider implements TokenProvider {
     public String issue(String user, String prefix, Result.Authenticated result) {
         long expiry = wallClock.instant().plus(ttl).getEpochSecond();
         JsonWriter claims = JsonWriter.goCompatible().beginObject().name("exp").value(expiry);
+        claims.name("jti").value(Long.toString(result.index()));
         claims.name("revision").unsigned(result.authRevision()).name("username").value(user);
         return sign(claims.endObject());
     }
@@ -90,6 +90,7 @@ final class JwtTokenProvider implements TokenProvider {
     public String issue(ExternalSession session, String prefix, Result.Authenticated result) {
         long expiry = Math.min(session.expiry(), wallClock.instant().plus(ttl).getEpochSecond());
         JsonWriter claims = JsonWriter.goCompatible().beginObject().name("exp").value(expiry);
+        claims.name("jti").value(Long.toString(result.index()));
         claims.name("revision").unsigned(0).name("username").value("");
         claims.name("external").beginObject().name("user").value(session.user());
         claims.name("revision").unsigned(result.authRevision()).name("roles").beginArray();
@@ -99,15 +100,7 @@ final class JwtTokenProvider implements TokenProvider {
 
     private String sign(JsonWriter claims) {
         if (!keys.canSign()) throw EtcdError.VERIFY_ONLY.exception();
-        String token = keys.sign(new Payload(claims.toString())).serialize();
-        // All logins of a user within one second have the same claims.
-        revoked.remove(signedPart(token));
-        return token;
-    }
-
-    /** Identifies a token. The same claims can have several valid signatures. */
-    private static String signedPart(String token) {
-        return token.substring(0, token.lastIndexOf('.'));
+        return keys.sign(new Payload(claims.toString())).serialize();
     }
 
     @Override
@@ -186,9 +179,6 @@ final class JwtTokenProvider implements TokenProvider {
 
     private Caller verifyAndGetCaller(String token) {
         Map<?, ?> claims = verifiedClaims(token);
-        if (!revoked.isEmpty() && revoked.containsKey(signedPart(token))) {
-            throw new IllegalArgumentException("token has been revoked");
-        }
         long now = wallClock.instant().getEpochSecond();
         if (claims.get("exp") instanceof Number expiry && now >= expiry.doubleValue()) {
             throw new IllegalArgumentException("token has invalid claims: token is expired");
@@ -237,9 +227,14 @@ final class JwtTokenProvider implements TokenProvider {
     }
 
     @Override
-    public void revoke(String token) {
-        if (revoked.size() >= MAX_REVOKED) throw EtcdError.OVERLOADED.exception();
-        revoked.put(signedPart(token), sessionExpiry(token));
+    public Optional<TokenId> idOf(String token) {
+        Map<?, ?> claims = verifiedClaims(token);
+        // The log starts again after a restore, so its index alone is not unique.
+        return claims.get("jti") instanceof String id
+                        && id.length() <= MAX_JTI_CHARS
+                        && claims.get("exp") instanceof Number expiry
+                ? Optional.of(new TokenId(expiry.longValue() + "/" + id, expiry.longValue()))
+                : Optional.empty();
     }
 
     @Override
@@ -255,7 +250,6 @@ final class JwtTokenProvider implements TokenProvider {
 
     @Override
     public void purgeExpired() {
-        long now = wallClock.instant().getEpochSecond();
-        revoked.values().removeIf(expiry -> now > expiry);
+        // There is no stored state to purge.
     }
 }

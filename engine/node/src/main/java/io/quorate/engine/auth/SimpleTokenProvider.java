@@ -195,8 +195,13 @@ final class SimpleTokenProvider implements TokenProvider {
     }
 
     @Override
-    public void revoke(String token) {
-        tokens.remove(token);
+    public Optional<TokenId> idOf(String token) {
+        return Optional.of(new TokenId(token, 0));
+    }
+
+    @Override
+    public void forget(String tokenId) {
+        tokens.remove(tokenId);
     }
 
     @Override

@@ -12,6 +12,13 @@ import java.util.function.LongSupplier;
 
 /** Issues and verifies one type of token. Implementations must be thread-safe. */
 interface TokenProvider {
+    /**
+     * The identity of a token.
+     *
+     * @param expiry in seconds since the epoch, or 0 if {@link #forget} invalidates the token
+     */
+    record TokenId(String value, long expiry) {}
+
     /** Creates the provider for a configuration, which retains at most {@code maxBytes} of heap. */
     static TokenProvider of(
             TokenConfig config, long maxBytes, LongSupplier nanoTime, InstantSource wallClock) {
@@ -82,8 +89,16 @@ interface TokenProvider {
      */
     long sessionExpiry(String token);
 
-    /** Invalidates one token that has been resolved. */
-    default void revoke(String token) {}
+    /**
+     * Returns what identifies a token that has been resolved in a logout; empty if the token cannot
+     * be revoked.
+     */
+    default Optional<TokenId> idOf(String token) {
+        return Optional.empty();
+    }
+
+    /** Drops what is kept for the token with an ID. */
+    default void forget(String tokenId) {}
 
     /** Invalidates the tokens of a user. */
     void invalidate(String user);

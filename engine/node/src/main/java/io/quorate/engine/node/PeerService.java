@@ -2,7 +2,6 @@ package io.quorate.engine.node;
 
 import com.google.protobuf.ByteString;
 
-import io.quorate.engine.auth.Authentication;
 import io.quorate.engine.node.lease.LeaseManager;
 import io.quorate.engine.node.membership.IdentityGate;
 import io.quorate.engine.node.membership.LearnerPromoter;
@@ -15,9 +14,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Serves the requests that other members send through their {@link PeerClient}, which documents the
- * results. The requests that only read a member's status use {@link Cluster} and {@link
- * Maintenance}. Thread-safe.
+ * Serves the requests that other members forward to the leader through their {@link PeerClient},
+ * which documents the results. The requests that only read a member's status use {@link Cluster}
+ * and {@link Maintenance}. Thread-safe.
  *
  * <p>A lease request fails with NOT_LEADER if this member is not the leader or loses leadership,
  * and with TIMEOUT after an election timeout, so that a follower does not wait for a deposed
@@ -25,13 +24,11 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class PeerService implements TransportPeerClient.Service {
     private final IdentityGate identityGate;
-    private final Authentication authentication;
     private final LeaseManager leases;
     private final LearnerPromoter promoter;
 
     PeerService(NodeComponents node) {
         this.identityGate = node.identityGate;
-        this.authentication = node.authentication;
         this.leases = node.leases;
         this.promoter = node.promoter;
     }
@@ -65,11 +62,6 @@ public final class PeerService implements TransportPeerClient.Service {
     @Override
     public CompletableFuture<Void> checkPromotion(long learnerId) {
         return promoter.checkPromotable(new Command.MemberPromote(learnerId));
-    }
-
-    /** Serves {@link PeerClient#revokeToken}. The token is the only credential. */
-    public CompletableFuture<Void> revokeToken(String token) {
-        return authentication.revoke(token).thenAccept(_ -> {});
     }
 
     /** Tests whether the encoded identity in a request is that of another cluster (ADR 41). */

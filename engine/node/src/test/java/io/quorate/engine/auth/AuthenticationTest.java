@@ -17,6 +17,8 @@ import io.quorate.spi.storage.tck.TestStorageEnv;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,12 +27,16 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 
 /** Tests token resolution with a fake clock. */
 class AuthenticationTest {
     private static final long TTL_NANOS = Duration.ofMinutes(5).toNanos();
     private static final long MAX_TOKEN_BYTES = 20_000;
     private static final long MAX_WAIT_NANOS = Duration.ofSeconds(7).toNanos();
+    private static final TokenConfig JWT =
+            new TokenConfig.Jwt("HS256", new byte[32], new byte[0], Duration.ofHours(1));
 
     private final StateWriter state =
             StateWriter.open(
@@ -73,11 +79,10 @@ class AuthenticationTest {
     }
 
     private void useJwt() {
-        var config = new TokenConfig.Jwt("HS256", new byte[32], new byte[0], Duration.ofHours(1));
         authentication =
                 newAuthentication(
                         TokenProvider.of(
-                                config, MAX_TOKEN_BYTES, () -> nowNanos, InstantSource.system()));
+                                JWT, MAX_TOKEN_BYTES, () -> nowNanos, InstantSource.system()));
     }
 
     private Result apply(AuthCommand command) {
@@ -113,27 +118,39 @@ class AuthenticationTest {
         assertEquals(error, ((EtcdException) thrown.getCause()).error());
     }
 
-    @Test
-    void revokedSimpleTokenIsRejected() {
-        checkRevocation();
-    }
-
-    @Test
-    void revokedJwtIsRejected() {
-        useJwt();
-        checkRevocation();
-    }
-
-    private void checkRevocation() {
+    @ParameterizedTest
+    @CsvSource({"simple,true", "simple,false", "jwt,true", "jwt,false"})
+    void logoutOnAnyMemberRevokesOnlyItsToken(String type, boolean onThisMember) {
+        if (type.equals("jwt")) useJwt();
         enableAuth();
-        String otherToken = login("root");
+        String otherToken = login("u");
         String token = login("u");
-        assertFalse(authentication.revoke("malformed").join());
-        assertTrue(authentication.revoke(token).join());
-        nowNanos += Duration.ofSeconds(2).toNanos();
+        BooleanSupplier isRevoked = authentication.revocationOf(token);
+        var notifications = new AtomicInteger();
         authentication.tick();
+        authentication.onChange(notifications::incrementAndGet);
+        Authentication serving = authentication;
+        if (!onThisMember) {
+            TokenConfig config =
+                    type.equals("jwt") ? JWT : new TokenConfig.Simple(Duration.ofMinutes(5));
+            serving =
+                    newAuthentication(
+                            TokenProvider.of(
+                                    config,
+                                    MAX_TOKEN_BYTES,
+                                    () -> nowNanos,
+                                    InstantSource.system()));
+        }
+
+        AuthCommand.Logout logout = serving.revokeLocally("u", token).orElseThrow();
+        assertEquals(onThisMember, isRevoked.getAsBoolean());
+        if (!onThisMember) apply(logout);
+
+        authentication.tick();
+        assertTrue(isRevoked.getAsBoolean());
+        assertEquals(1, notifications.get());
         assertRejected(EtcdError.INVALID_AUTH_TOKEN, authentication.resolveCaller(token));
-        assertEquals("root", resolveImmediately(otherToken).user());
+        assertEquals("u", resolveImmediately(otherToken).user());
         assertEquals("u", resolveImmediately(login("u")).user());
     }
 

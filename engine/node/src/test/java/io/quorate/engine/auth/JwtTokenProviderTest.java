@@ -222,7 +222,7 @@ class JwtTokenProviderTest {
         JwtTokenProvider provider = newProvider(JwtAlgorithm.HS256, utf8("s"), NO_KEY);
         String token = issue(provider, "u");
         assertEquals(
-                "{\"exp\":1000000300,\"revision\":42,\"username\":\"u\"}",
+                "{\"exp\":1000000300,\"jti\":\"7\",\"revision\":42,\"username\":\"u\"}",
                 new String(
                         Base64.getUrlDecoder().decode(token.split("\\.")[1]),
                         StandardCharsets.UTF_8));
@@ -282,7 +282,7 @@ class JwtTokenProviderTest {
     @ValueSource(ints = {1, 32, 63, 64, 65, 128, 129})
     void hmacTokensMatchEtcdsEncodingForAnySecretLength(int length) {
         byte[] secret = utf8("s".repeat(length));
-        String claims = "{\"exp\":1000000300,\"revision\":42,\"username\":\"u\"}";
+        String claims = "{\"exp\":1000000300,\"jti\":\"7\",\"revision\":42,\"username\":\"u\"}";
         for (int bits : new int[] {256, 384, 512}) {
             String header = "{\"alg\":\"HS" + bits + "\",\"typ\":\"JWT\"}";
             assertEquals(

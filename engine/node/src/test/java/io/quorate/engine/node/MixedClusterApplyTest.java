@@ -372,6 +372,18 @@ final class MixedClusterApplyTest {
     }
 
     @Test
+    void logoutIsAppliedOnlyAtVersion4() {
+        for (int version : new int[] {3, 4, 0}) {
+            changeProtocol(version);
+            var logout = new AuthCommand.Logout("u", "token" + version, 0, 0);
+            append(EntryType.NORMAL, CommandCodec.encode(1, logout, Caller.ANONYMOUS));
+            LogReplayer.replay(log, state, any -> true);
+
+            assertEquals(version == 4, state.revokedTokens().contains(logout.tokenId()));
+        }
+    }
+
+    @Test
     void logThatPassedThroughVersion2IsAppliedAtVersion3() {
         apply(new Command.ClusterVersion("3.7.0", OptionalInt.of(2)));
         assertEquals(3, state.protocol().version());

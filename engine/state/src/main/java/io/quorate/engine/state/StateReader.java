@@ -3,6 +3,7 @@ package io.quorate.engine.state;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.auth.CommandAuthorizer;
+import io.quorate.engine.state.auth.RevokedTokens;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.index.KeyIndex;
@@ -93,6 +94,11 @@ public class StateReader {
     /** Returns the active alarms, ordered by type and then by member ID. */
     public List<Alarm> alarms() {
         return state.components.alarms().list();
+    }
+
+    /** Returns the tokens that the applied logouts have revoked. Only the writer may add one. */
+    public RevokedTokens revokedTokens() {
+        return state.components.auth().revokedTokens();
     }
 
     /** Returns the position of the last applied entry. */

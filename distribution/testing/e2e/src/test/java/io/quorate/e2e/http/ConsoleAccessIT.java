@@ -26,14 +26,14 @@ final class ConsoleAccessIT extends ConsoleFixture {
     private JsonClient root;
 
     private void start(String tokenType) throws IOException {
-        Path key = Files.writeString(members.newDirectory("jwt").resolve("key"), "k".repeat(32));
-        String tokens =
-                tokenType.equals("jwt")
-                        ? "jwt,sign-method=HS256,ttl=1h,priv-key=" + key
-                        : tokenType;
-        member =
-                members.start("m", Binaries.quorate(), "--bcrypt-cost=4", "--auth-token=" + tokens);
+        member = members.start("m", Binaries.quorate(), "--bcrypt-cost=4", tokenFlag(tokenType));
         root = enableAuth(member);
+    }
+
+    private String tokenFlag(String type) throws IOException {
+        Path key = Files.writeString(members.newDirectory("jwt").resolve("key"), "k".repeat(32));
+        return "--auth-token="
+                + (type.equals("jwt") ? "jwt,sign-method=HS256,ttl=1h,priv-key=" + key : type);
     }
 
     @Test
@@ -82,26 +82,103 @@ final class ConsoleAccessIT extends ConsoleFixture {
     }
 
     @Test
-    void logoutRevokesTheTokenOnEveryMemberOrWarns() throws IOException {
+    void jwtStaysRevokedOnAMemberThatCatchesUpBySnapshotAndAfterARestart() throws IOException {
         var cluster = new Cluster(members, Binaries.quorate());
-        for (String name : List.of("m1", "m2", "m3")) cluster.withMember(name, "--bcrypt-cost=4");
+        String tokens = tokenFlag("jwt");
+        for (String name : List.of("m1", "m2", "m3")) {
+            cluster.withMember(
+                    name,
+                    "--bcrypt-cost=4",
+                    tokens,
+                    "--snapshot-count=1",
+                    "--snapshot-catchup-entries=1");
+        }
         member = cluster.start().awaitLeader();
         Member peer = cluster.anyMemberExcept(member);
-        enableAuth(member);
-        open(member, "cluster");
-        interceptRequests(
-                "(send, url, options) => (window.token = options.headers.Authorization ?? window.token, send(url, options))");
-        logIn("alice").awaitText("Log out");
-        var copy = new JsonClient(peer, (String) browser.eval("token"));
-        assertEquals(Optional.empty(), copy.get("/app/a"));
-
-        browser.click("Log out").awaitText("Log in to");
-
-        Wait.until(() ->
-                copy.send("/v3/kv/range", "{'key':'%s'}", base64("/app/a")).statusCode() == 401);
-        logIn("alice").awaitText("Log out");
+        root = enableAuth(member);
+        String otherToken = root.logIn("alice", PASSWORD).token();
+        String token = openAsAlice();
+        assertEquals(200, readStatus(peer, token));
         peer.kill();
-        browser.click("Log out").awaitText("not every member has confirmed");
+
+        browser.click("Log out")
+                .awaitText("Log in to")
+                .awaitCondition(
+                        "the logout is confirmed",
+                        () -> (Boolean) browser.eval("window.logoutStatus === 200"));
+        assertEquals("", browser.text(".login .warn"));
+        for (int i = 0; i < 100; i++) root.put("/filler", "v");
+        peer.start();
+        Wait.until(() -> readStatus(peer, otherToken) == 200);
+        peer.awaitLog("received database snapshot");
+        assertEquals(401, readStatus(peer, token));
+
+        member.stop();
+        member.start();
+        Wait.until(() -> readStatus(member, otherToken) == 200);
+        assertEquals(401, readStatus(member, token));
+
+        openAsAlice();
+        member.kill();
+        browser.click("Log out").awaitText("the cluster has not confirmed");
+    }
+
+    @Test
+    void atProtocolVersion0LogoutIsLocalAndOnlyRootChangesPasswords() throws IOException {
+        member =
+                members.start(
+                        "m",
+                        Binaries.quorate(),
+                        "--bcrypt-cost=4",
+                        tokenFlag("jwt"),
+                        "--transport=rafthttp");
+        enableAuth(member);
+        String token = openAsAlice();
+        submitOwnPassword(PASSWORD).awaitText("Ask a user with the role root");
+        confirm("Cancel").click("Log out").awaitText("Only this member has revoked the token");
+        assertEquals(401, readStatus(member, token));
+    }
+
+    @Test
+    void userChangesOwnPasswordOnlyInTheConsoleAndWithTheCurrentOne() throws IOException {
+        start("simple");
+        var alice = new JsonClient(member, openAsAlice());
+        assertEquals(
+                403,
+                alice.send("/v3/auth/user/changepw", "{'name':'alice','password':'x'}")
+                        .statusCode());
+        submitOwnPassword("wrong").awaitText("The current password is wrong");
+        confirm("Cancel");
+
+        submitOwnPassword(PASSWORD).awaitText("Log in to");
+
+        assertEquals(401, readStatus(member, alice.token()));
+        submitLogin("alice", PASSWORD).awaitText("authentication failed");
+        submitLogin("alice", "new").awaitAbsent(".login");
+    }
+
+    /** Returns the page's token. */
+    private String openAsAlice() {
+        open(member, "access");
+        interceptRequests(
+                "async (send, url, options) => { window.token = options.headers.Authorization ?? window.token; const response = await send(url, options); if (url === 'query/logout') window.logoutStatus = response.status; return response; }");
+        logIn("alice").awaitText("Password…");
+        return (String) browser.eval("token");
+    }
+
+    private static Browser submitOwnPassword(String current) {
+        return browser.click("Password…")
+                .type("[name=currentPassword]", current)
+                .type("[name=newPassword]", "new")
+                .type("[name=repeated]", "new")
+                .click("Change");
+    }
+
+    /** Returns the HTTP status of a linearizable read. */
+    private static int readStatus(Member member, String token) {
+        return new JsonClient(member, token)
+                .send("/v3/kv/range", "{'key':'%s'}", base64("/app/a"))
+                .statusCode();
     }
 
     /** Includes what is hidden behind the login form. */

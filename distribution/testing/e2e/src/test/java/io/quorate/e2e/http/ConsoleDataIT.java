@@ -19,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** Tests that the console shows keys, changes, locks and leases as they are. */
@@ -183,12 +184,31 @@ final class ConsoleDataIT extends ConsoleFixture {
                 .awaitText("Import complete: 1 created");
         assertEquals(Optional.of(value), client.get("/limit"));
 
-        // Another client creates the key after the import has found it absent.
+        // etcd's API counts the condition, and the console exempts nothing else.
+        String txn =
+                "{'compare':[{'key':'%1$s','target':'CREATE'}],'success':[{'request_put':{'key':'%1$s','value':'%2$s'}}]}";
+        assertTrue(
+                client.send("/v3/kv/txn", txn, base64("/limit"), base64(value))
+                        .body()
+                        .contains("too large"));
+        assertTrue(
+                client.send(
+                                "/console/v3/kv/txn",
+                                txn,
+                                base64("/limit"),
+                                base64(value + "v".repeat(16)))
+                        .body()
+                        .contains("too large"));
+
+        // Another client creates the key just before the request that would write it.
         client.delete("/limit", "");
         interceptRequests(
-                "async (send, url, options) => { if (url === 'v3/kv/put') await send(url, { ...options, body: JSON.stringify({ key: btoa('/limit'), value: btoa('other') }) }); return send(url, options); }");
+                "async (send, url, options) => { if (options.body.length > 1000 && !options.body.includes('request_txn')) await send('v3/kv/put', { ...options, body: JSON.stringify({ key: btoa('/limit'), value: btoa('other') }) }); return send(url, options); }");
         confirm("Close").click("Import…").upload(file).click("Import").awaitText("Import complete");
         assertEquals(Optional.of("other"), client.get("/limit"));
+        var stored =
+                (List<?>) client.post("/v3/kv/range", "{'key':'%s'}", base64("/limit")).get("kvs");
+        assertEquals("1", ((Map<?, ?>) stored.getFirst()).get("version"));
 
         client.put("/empty", "");
         Files.writeString(file, member.etcdctl("get", "/empty", "-w", "json").output());
@@ -251,7 +271,11 @@ final class ConsoleDataIT extends ConsoleFixture {
         client.put("/leased/late", "v", 0xc1d);
         browser.click("Revoke").awaitText("was not revoked").awaitText("dialog", "/leased/late");
         assertTrue(client.get("/leased/0").isPresent());
-        confirm("Revoke").awaitText("No matching leases");
+        // No test can time a put between the member's check and its commit.
+        interceptRequests(
+                "async (send, url, options) => { const response = await send(url, options); return url === 'query/revoke-lease' ? new Response(JSON.stringify({ count: 1, names: [btoa('/later')] })) : response; }");
+        browser.click("Revoke").awaitText("dialog", "1 key also deleted /later");
+        confirm("Close").awaitText("No matching leases");
         assertEquals(Optional.empty(), client.get("/leased/late"));
     }
 

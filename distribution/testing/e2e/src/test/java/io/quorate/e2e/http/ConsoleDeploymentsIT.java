@@ -27,6 +27,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
@@ -47,6 +48,10 @@ final class ConsoleDeploymentsIT extends ConsoleFixture {
         browser.awaitText(".badge", "reconnecting").awaitText("This member does not respond");
         follower.resume();
         browser.awaitText("1,500 changes").awaitText(".badge", "live");
+        // A follower catches up too quickly for the page to see it lag.
+        interceptRequests(
+                "(send, url, options) => url === 'heartbeat' && !window.isCaughtUp ? new Response(JSON.stringify({ hasLeader: true, lagging: true })) : send(url, options)");
+        browser.awaitText("This member lags behind the cluster").eval("window.isCaughtUp = true");
 
         List<Member> others =
                 Stream.of("m1", "m2", "m3")
@@ -85,6 +90,15 @@ final class ConsoleDeploymentsIT extends ConsoleFixture {
                 .awaitText("2 of 2")
                 .awaitText("tr:nth-child(2)", "etcd 3.7")
                 .awaitText("Healthy");
+
+        // etcd cannot apply a logout, so it must not get one.
+        JsonClient root = enableAuth(cluster.member("m1"));
+        open(cluster.member("m1"), "cluster");
+        logIn("alice").click("Log out").awaitText("Only this member has revoked the token");
+        root.put("k", "v");
+        assertEquals(
+                Optional.of("v"),
+                new JsonClient(cluster.member("m2")).logIn("root", PASSWORD).get("k"));
     }
 
     @Test
@@ -144,6 +158,8 @@ final class ConsoleDeploymentsIT extends ConsoleFixture {
                     .awaitText("footer", "dave")
                     .awaitText("permission denied");
             assertFalse(browser.text("body").contains("only for root"));
+            browser.click("Users & roles").awaitText(".account", "dave");
+            assertEquals("", browser.text("main button"));
         }
     }
 
@@ -265,6 +281,18 @@ final class ConsoleDeploymentsIT extends ConsoleFixture {
         time(
                 "a lease by key",
                 () -> browser.type(SEARCH, "n09999").awaitText("tr:only-child", "270f"));
+        time(
+                "maintenance",
+                () ->
+                        open(member, "maintenance")
+                                .click("Compaction…")
+                                .awaitText("dialog", "Compact"));
+        time(
+                "support",
+                () ->
+                        open(member, "support")
+                                .click("Download support bundle")
+                                .awaitDownload("support.json"));
         open(member, "watch").awaitText(".badge", "live");
         client.delete("/b/", "/b0");
         time("watch", () -> browser.awaitText("40,000 changes"));

@@ -276,7 +276,7 @@ final class ConsoleManagementIT {
     @Test
     void otherUsersCannotManageAccounts() {
         openAs("alice", "access").awaitText("read, write /app/…");
-        assertEquals("", browser.text("main button"));
+        assertEquals("Password…", browser.text("main button"));
         assertEquals(
                 "etcdserver: permission denied",
                 browser.eval(
@@ -315,7 +315,7 @@ final class ConsoleManagementIT {
                 .awaitText("dialog", "1 key attached /app/session");
         confirm("Revoke");
         assertEquals(Optional.empty(), root().get("/app/session"));
-        awaitAuditRecord("\"alice\"", "LeaseRevoke");
+        awaitAuditRecord("\"alice\"", "/console/query/revoke-lease", id);
 
         browser.clickOn("[aria-label='Revoke: -1a']");
         confirm("Revoke");

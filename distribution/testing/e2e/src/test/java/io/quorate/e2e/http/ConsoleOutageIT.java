@@ -2,6 +2,7 @@ package io.quorate.e2e.http;
 
 import static io.quorate.e2e.http.JsonClient.base64;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.quorate.e2e.framework.Binaries;
@@ -34,6 +35,26 @@ final class ConsoleOutageIT extends ConsoleFixture {
         assertFalse(browser.text("main").contains("Healthy"));
         member.resume();
         browser.awaitText("Healthy");
+    }
+
+    /** Uses the page's timers as the clock, so that the load of the machine does not matter. */
+    @Test
+    void watchIsNotLiveOnceAReadHasTakenTwoSeconds() {
+        Member member = members.start("m", Binaries.quorate());
+        open(member, "watch").awaitText(".badge", "live");
+        // The stream stays open and reads get no response, as on a member that is cut off.
+        interceptRequests(
+                """
+                (send, url, options) => url !== 'v3/kv/range' ? send(url, options) : new Promise((_, reject) => {
+                  options.signal.onabort = reject;
+                  window.liveTimer ??= setTimeout(() => (window.wasAborted = options.signal.aborted), 2500);
+                })\
+                """);
+        browser.awaitText(".badge", "reconnecting")
+                .awaitCondition(
+                        "the timer has fired",
+                        () -> (Boolean) browser.eval("'wasAborted' in window"));
+        assertEquals(true, browser.eval("wasAborted"));
     }
 
     @Test

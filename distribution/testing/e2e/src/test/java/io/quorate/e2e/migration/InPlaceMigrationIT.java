@@ -99,7 +99,7 @@ final class InPlaceMigrationIT {
         followOnEachHost(MIGRATION_PAGE, "Replace the binaries");
         assertStateStoresAre("file");
         followOnEachHost("change-transport.md", "Change the transport of a member");
-        for (ServiceHost host : hosts) host.awaitMetric("quorate_cluster_protocol_version", 3);
+        for (ServiceHost host : hosts) host.awaitMetric("quorate_cluster_protocol_version", 4);
         followOnEachHost("storage-backends.md", "Change the backend of a member");
         assertStateStoresAre("xodus");
         followOnEachHost(ROLLBACK_PAGE, "Return to etcd's peer protocol");

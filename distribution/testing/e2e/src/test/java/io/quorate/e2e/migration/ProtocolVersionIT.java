@@ -44,7 +44,7 @@ final class ProtocolVersionIT {
         Member quorate = cluster.members().getFirst();
         quorate.stop();
         quorate.removeFlags("--transport").addFlags("--transport=tcp").start();
-        awaitVersion(quorate, 3);
+        awaitVersion(quorate, 4);
         long revision = cluster.client(quorate).kv().put("k", "v").getHeader().getRevision();
         Member etcd = memberFactory.create("etcd", Binaries.etcd37()).asClusterMember();
         cluster.client(quorate).cluster().add(List.of(etcd.peerUrl()), true);

@@ -122,7 +122,7 @@ final class Sandbox implements AutoCloseable {
 
     /** Enables authentication, with a role {@code app} that may write under {@code /app/}. */
     void enableAuth() {
-        await("curl -s localhost:2379/metrics | grep '^quorate_cluster_protocol_version 3'");
+        await("curl -s localhost:2379/metrics | grep '^quorate_cluster_protocol_version 4'");
         run(
                 """
                 etcdctl user add root:local-secret

@@ -297,7 +297,7 @@ final class ExternalAuthenticationIT {
 
     private static void enableAuth(Member member) {
         Wait.until(
-                () -> member.metric("quorate_cluster_protocol_version") == 3, member::diagnostics);
+                () -> member.metric("quorate_cluster_protocol_version") == 4, member::diagnostics);
         for (String command :
                 List.of(
                         "user add root:local-secret",

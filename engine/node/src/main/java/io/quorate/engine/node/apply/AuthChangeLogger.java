@@ -57,6 +57,7 @@ final class AuthChangeLogger {
                             revoke.getRangeEnd().toStringUtf8());
             case AuthCommand.Authenticate authenticate -> {}
             case AuthCommand.ExternalLogin login -> {}
+            case AuthCommand.Logout logout -> {}
             case AuthCommand.Status status -> {}
             case AuthCommand.UserGet get -> {}
             case AuthCommand.UserList list -> {}
@@ -102,6 +103,7 @@ final class AuthChangeLogger {
             case AuthCommand.Disable disable -> "AuthDisable";
             case AuthCommand.Status status -> "AuthStatus";
             case AuthCommand.Authenticate _, AuthCommand.ExternalLogin _ -> "Authenticate";
+            case AuthCommand.Logout logout -> "Logout";
             case AuthCommand.UserAdd add -> "AuthUserAdd";
             case AuthCommand.UserDelete delete -> "AuthUserDelete";
             case AuthCommand.UserChangePassword change -> "AuthUserChangePassword";

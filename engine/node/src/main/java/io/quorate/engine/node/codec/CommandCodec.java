@@ -175,7 +175,9 @@ public final class CommandCodec {
         if (command instanceof Command.CompleteRestore) {
             return withRequiredProtocol(data, ClusterProtocol.NATIVE);
         }
-        return ExternalUserCodec.addTo(data, command, caller);
+        return withRequiredProtocol(
+                ExternalUserCodec.addTo(data, command, caller),
+                SelfServiceCodec.requiredProtocol(command));
     }
 
     private static void encode(AuthCommand command, InternalRaftRequest.Builder request) {
@@ -207,8 +209,12 @@ public final class CommandCodec {
                     request.setAuthUserRevokeRole(discard(message));
             case AuthCommand.UserGet(var message) -> request.setAuthUserGet(discard(message));
             case AuthCommand.UserAdd(var message) -> request.setAuthUserAdd(discard(message));
-            case AuthCommand.UserChangePassword(var message) ->
-                    request.setAuthUserChangePassword(discard(message));
+            case AuthCommand.UserChangePassword(var message, boolean byOwner) -> {
+                request.setAuthUserChangePassword(discard(message));
+                if (byOwner) request.setUnknownFields(SelfServiceCodec.BY_OWNER);
+            }
+            case AuthCommand.Logout logout ->
+                    request.setUnknownFields(SelfServiceCodec.encode(logout));
             case AuthCommand.RoleAdd(var message) -> request.setAuthRoleAdd(discard(message));
             case AuthCommand.RoleDelete(var message) -> request.setAuthRoleDelete(discard(message));
             case AuthCommand.RoleGet(var message) -> request.setAuthRoleGet(discard(message));
@@ -222,7 +228,7 @@ public final class CommandCodec {
         }
     }
 
-    /** Returns entry data that requires at least a cluster protocol version, from 1 to 127. */
+    /** Returns entry data that requires at least a cluster protocol version, from 0 to 127. */
     public static byte[] withRequiredProtocol(byte[] data, int version) {
         if (requiredProtocol(data) >= version) return data;
         return ByteBuffer.allocate(REQUIRED_PROTOCOL_TAG.length + 1 + data.length)
@@ -570,7 +576,8 @@ public final class CommandCodec {
     }
 
     /** Returns the auth command in a request, or null if it holds another kind of command. */
-    private static @Nullable AuthCommand decodeAuth(InternalRaftRequest request) {
+    private static @Nullable AuthCommand decodeAuth(InternalRaftRequest request)
+            throws InvalidProtocolBufferException {
         if (request.hasAuthenticate()) {
             InternalAuthenticateRequest login = request.getAuthenticate();
             return new AuthCommand.Authenticate(login.getName(), login.getSimpleToken());
@@ -583,7 +590,9 @@ public final class CommandCodec {
             return new AuthCommand.UserDelete(request.getAuthUserDelete());
         }
         if (request.hasAuthUserChangePassword()) {
-            return new AuthCommand.UserChangePassword(request.getAuthUserChangePassword());
+            return new AuthCommand.UserChangePassword(
+                    request.getAuthUserChangePassword(),
+                    SelfServiceCodec.isByOwner(request.getUnknownFields()));
         }
         if (request.hasAuthUserGrantRole()) {
             return new AuthCommand.UserGrantRole(request.getAuthUserGrantRole());
@@ -605,7 +614,7 @@ public final class CommandCodec {
         }
         if (request.hasAuthRoleGet()) return new AuthCommand.RoleGet(request.getAuthRoleGet());
         if (request.hasAuthRoleList()) return new AuthCommand.RoleList();
-        return null;
+        return SelfServiceCodec.decodeLogout(request.getUnknownFields());
     }
 
     private static AlarmRequest encode(AlarmRequest.AlarmAction action, Alarm alarm) {

@@ -19,7 +19,7 @@ import java.util.List;
  * etcd does not use, precede those of the {@code InternalRaftRequest} in this order:
  *
  * <pre>
- * 2000  varint           the required protocol version: 3
+ * 2000  varint           the required protocol version: at least 3
  * 2001  repeated string  the roles of the user in the header, or of the user who logs in
  * 2002  varint           in a login only: the end of the session, in seconds since the epoch
  * </pre>
@@ -46,7 +46,7 @@ final class ExternalUserCodec {
                         ? login.roles()
                         : caller.externalRoles();
         if (roles.isEmpty()) return data;
-        int version = ClusterProtocol.NATIVE;
+        int version = Math.max(ClusterProtocol.NATIVE, SelfServiceCodec.requiredProtocol(command));
         int size = CodedOutputStream.computeUInt32Size(PROTOCOL_FIELD, version) + data.length;
         for (String role : roles) size += CodedOutputStream.computeStringSize(ROLE_FIELD, role);
         if (command instanceof AuthCommand.ExternalLogin login) {

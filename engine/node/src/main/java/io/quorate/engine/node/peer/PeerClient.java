@@ -77,11 +77,6 @@ public interface PeerClient extends AutoCloseable {
         return CompletableFuture.failedFuture(new UnsupportedRequestException("promotion check"));
     }
 
-    /** Makes a peer reject a token. Unsupported by default, and by etcd. */
-    default CompletableFuture<Void> revokeToken(Member peer, String token) {
-        return CompletableFuture.failedFuture(new UnsupportedRequestException("token revocation"));
-    }
-
     /** Finds out whether a peer runs etcd. */
     CompletableFuture<Boolean> runsEtcd(Member peer);
 

@@ -268,11 +268,6 @@ public final class TransportPeerClient implements PeerClient {
     }
 
     @Override
-    public CompletableFuture<Void> revokeToken(Member peer, String token) {
-        return fallback.revokeToken(peer, token);
-    }
-
-    @Override
     public CompletableFuture<Boolean> runsEtcd(Member peer) {
         return fallback.runsEtcd(peer);
     }

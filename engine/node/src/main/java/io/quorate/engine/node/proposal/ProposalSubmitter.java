@@ -37,6 +37,12 @@ public final class ProposalSubmitter {
     /** The heap size of a pending proposal and its futures, without the data. */
     private static final int PROPOSAL_OVERHEAD_BYTES = 384;
 
+    /** How far an exempt condition may take an entry beyond the size limit. */
+    private static final long MAX_CONDITION_BYTES = 64 << 10;
+
+    /** The size of an entry that the log of every storage plugin must support. */
+    private static final long STORABLE_ENTRY_BYTES = 64 << 20;
+
     private final RequestIdGenerator requestIds;
     private final PendingProposals pendingProposals;
     private final RaftInbox inbox;
@@ -77,7 +83,7 @@ public final class ProposalSubmitter {
         long id = requestIds.next();
         Command command = proposal.command();
         byte[] data = encode(id, proposal, nativeOnly);
-        if (data.length > maxRequestBytes) {
+        if (data.length > maxRequestBytes && !fitsWithoutCondition(id, proposal, data.length)) {
             return CompletableFuture.failedFuture(EtcdError.REQUEST_TOO_LARGE.exception());
         }
         // A physical compaction stays pending for minutes, and would block the window.
@@ -98,6 +104,19 @@ public final class ProposalSubmitter {
                                 () -> post(proposal, id, encode(id, proposal, nativeOnly)));
         var unused = result.whenComplete((done, thrown) -> window.release(bytes));
         return result;
+    }
+
+    /** Other members do not check the limit, because it may differ between members. */
+    private boolean fitsWithoutCondition(long id, Proposal proposal, int entryBytes) {
+        return proposal.requester().exemptsCondition()
+                && entryBytes
+                        <= Math.min(maxRequestBytes + MAX_CONDITION_BYTES, STORABLE_ENTRY_BYTES)
+                && proposal.command() instanceof Command.Txn txn
+                && txn.compares().size() == 1
+                && txn.failure().isEmpty()
+                && txn.success().size() == 1
+                && txn.success().getFirst() instanceof Command.Put put
+                && CommandCodec.encode(id, put, proposal.caller()).length <= maxRequestBytes;
     }
 
     /**

@@ -168,6 +168,12 @@ public final class ProposalValidator {
         switch (command) {
             case AuthCommand.UserAdd add -> checkNameLength(add.request().getName());
             case AuthCommand.RoleAdd add -> checkNameLength(add.request().getName());
+            case AuthCommand.Logout logout -> {
+                if (logout.tokenId().length() > AuthCommand.Logout.MAX_ID_CHARS) {
+                    throw EtcdError.INVALID_AUTH_TOKEN.exception();
+                }
+                checkUnicode(logout.user(), logout.tokenId());
+            }
             // These commands store no new name, and must accept overlong names that are already
             // stored.
             case AuthCommand.Enable _,

@@ -3,6 +3,7 @@ package io.quorate.engine.node.proposal;
 import static io.quorate.engine.node.raft.Proposal.ANY_TERM;
 
 import io.quorate.api.common.LogFields;
+import io.quorate.engine.node.codec.SelfServiceCodec;
 import io.quorate.engine.node.maintenance.BackendQuota;
 import io.quorate.engine.node.maintenance.SpaceAlarm;
 import io.quorate.engine.node.maintenance.StateMemoryLimit;
@@ -142,6 +143,9 @@ public final class Proposer {
         if ((proposal.caller().isExternal() || command instanceof AuthCommand.ExternalLogin)
                 && state.protocol().isEtcdCompatible()) {
             return CompletableFuture.failedFuture(EtcdError.EXTERNAL_USERS_UNSUPPORTED.exception());
+        }
+        if (SelfServiceCodec.requiredProtocol(command) > state.protocol().version()) {
+            return CompletableFuture.failedFuture(EtcdError.NOT_CAPABLE.exception());
         }
         if (!proposal.idempotent() && raftState.isRefusingClients()) {
             return CompletableFuture.failedFuture(EtcdError.REFUSED.exception());

@@ -185,7 +185,7 @@ class CommandCodecTest {
     }
 
     private AuthCommand randomAuthCommand() {
-        return switch (random.nextInt(17)) {
+        return switch (random.nextInt(19)) {
             case 0 -> new AuthCommand.Enable();
             case 1 -> new AuthCommand.Disable();
             case 2 -> new AuthCommand.Status();
@@ -209,6 +209,8 @@ class CommandCodecTest {
                                             random.nextInt(5), randomBytes(), randomBytes()));
             case 14 -> new AuthCommand.RoleRevokePermission("r", randomBytes(), randomBytes());
             case 15 -> new AuthCommand.RoleGet("r");
+            case 16 -> new AuthCommand.Logout("u", "id", random.nextLong(), random.nextLong());
+            case 17 -> new AuthCommand.UserChangePassword("u", "aGFzaA==").asOwner();
             default -> new AuthCommand.RoleList();
         };
     }

@@ -76,6 +76,18 @@ final class ProtocolGateTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"3,", ",", "4,4"})
+    void version4WaitsForAMemberThatIsOlderOrDown(Integer third, Integer next) {
+        startCluster(3);
+        var upgraded = new ProtocolNegotiator(1, 4, ELECTION_TICKS, state);
+        upgraded.onPeerRequest(2, 4);
+        if (third != null) upgraded.onPeerRequest(3, third);
+
+        assertEquals(
+                next == null ? OptionalInt.empty() : OptionalInt.of(next), upgraded.nextVersion());
+    }
+
+    @ParameterizedTest
     @CsvSource({"-1,false", "0,true", "3,true"})
     void etcdLeaderIsNotReplacedEarly(int request, boolean tolerates) {
         startCluster(0);

@@ -48,9 +48,11 @@ public final class AuthStore {
      */
     private static final long FIRST_REVISION = 1;
 
+    private final RevokedTokens revokedTokens;
     private volatile AuthState state;
 
     public AuthStore(ReadView view) {
+        revokedTokens = new RevokedTokens(view);
         byte[] enabled = view.get(Keyspaces.AUTH, ENABLED_KEY);
         byte[] revision = view.get(Keyspaces.AUTH, REVISION_KEY);
         if (revision != null && revision.length != Long.BYTES) {
@@ -90,6 +92,10 @@ public final class AuthStore {
         return state;
     }
 
+    public RevokedTokens revokedTokens() {
+        return revokedTokens;
+    }
+
     /**
      * Applies an auth command.
      *
@@ -110,7 +116,8 @@ public final class AuthStore {
             case AuthCommand.Disable disable -> disable(batch);
             case AuthCommand.UserAdd(var add) -> addUser(add, batch);
             case AuthCommand.UserDelete(var delete) -> deleteUser(delete.getName(), batch);
-            case AuthCommand.UserChangePassword(var change) -> changePassword(change, batch);
+            case AuthCommand.UserChangePassword change -> changePassword(change.request(), batch);
+            case AuthCommand.Logout logout -> revokedTokens.apply(logout, batch);
             case AuthCommand.UserGrantRole(var grant) ->
                     grantRole(grant.getUser(), grant.getRole(), protocol, batch);
             case AuthCommand.UserRevokeRole(var revoke) ->

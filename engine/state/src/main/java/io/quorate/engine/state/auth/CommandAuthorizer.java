@@ -102,6 +102,7 @@ public record CommandAuthorizer(
             case AuthCommand.Status status -> {}
             case AuthCommand.Authenticate authenticate -> {}
             case AuthCommand.ExternalLogin login -> {}
+            case AuthCommand.Logout logout -> {}
             // The result in etcd, which takes the empty name for that of an anonymous caller.
             case AuthCommand.UserGet(var get)
                     when get.getName().isEmpty() && caller.user().isEmpty() ->
@@ -116,6 +117,15 @@ public record CommandAuthorizer(
             case AuthCommand.Disable disable -> auth.requireRoot(caller);
             case AuthCommand.UserAdd add -> auth.requireRoot(caller);
             case AuthCommand.UserDelete delete -> auth.requireRoot(caller);
+            case AuthCommand.UserChangePassword(var change, boolean byOwner) when byOwner -> {
+                if (caller.isExternal() || !change.getName().equals(caller.user())) {
+                    throw EtcdError.PERMISSION_DENIED.exception();
+                }
+                // Root may have reset the password since the old one was verified.
+                if (caller.authRevision() != auth.revision()) {
+                    throw EtcdError.AUTH_OLD_REVISION.exception();
+                }
+            }
             case AuthCommand.UserChangePassword change -> auth.requireRoot(caller);
             case AuthCommand.UserGrantRole grant -> auth.requireRoot(caller);
             case AuthCommand.UserRevokeRole revoke -> auth.requireRoot(caller);

@@ -56,6 +56,25 @@ public sealed interface AuthCommand extends Command {
         }
     }
 
+    /**
+     * Revokes a token, which the proposing member has verified. The auth revision stays the same.
+     *
+     * @param tokenId identifies the token among all tokens
+     * @param expiry until when the token could verify without its login entry, in seconds since the
+     *     epoch
+     * @param now the time of the proposing member, in seconds since the epoch
+     */
+    record Logout(String user, String tokenId, long expiry, long now) implements AuthCommand {
+        /** The maximum length of a token ID. */
+        public static final int MAX_ID_CHARS = 64;
+
+        /** Omits the ID, which is the text of a simple token. */
+        @Override
+        public String toString() {
+            return "Logout[user=" + user + "]";
+        }
+    }
+
     /** Adds a user. The request must not have a plaintext password. */
     record UserAdd(AuthUserAddRequest request) implements AuthCommand {
         /** Takes the base64-encoded bcrypt hash, which is ignored if {@code noPassword} is set. */
@@ -82,15 +101,27 @@ public sealed interface AuthCommand extends Command {
         }
     }
 
-    /** Changes a user's password. The request must not have it in plaintext. */
-    record UserChangePassword(AuthUserChangePasswordRequest request) implements AuthCommand {
+    /**
+     * Changes a user's password. The request must not have it in plaintext.
+     *
+     * @param byOwner whether the caller is that user instead of root. The proposing member has then
+     *     verified the old password, as of the caller's auth revision
+     */
+    record UserChangePassword(AuthUserChangePasswordRequest request, boolean byOwner)
+            implements AuthCommand {
         /** Takes the base64-encoded bcrypt hash. */
         public UserChangePassword(String name, String hashedPassword) {
             this(
                     AuthUserChangePasswordRequest.newBuilder()
                             .setName(name)
                             .setHashedPassword(hashedPassword)
-                            .build());
+                            .build(),
+                    /* byOwner= */ false);
+        }
+
+        /** Returns the same change, made by the user whose password it is. */
+        public UserChangePassword asOwner() {
+            return new UserChangePassword(request, /* byOwner= */ true);
         }
 
         /** Omits the password hash. */

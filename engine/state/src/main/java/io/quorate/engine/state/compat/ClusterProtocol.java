@@ -20,6 +20,7 @@ import java.util.Optional;
  *
  * 0        those of the etcd release of the cluster   sinceIndex, settings
  * 3        Quorate's own                              all components
+ * 4        also logout and own password changes       all components
  * </pre>
  *
  * <p>The ninth byte of a record is the version. No release has used versions 1 and 2.
@@ -39,8 +40,11 @@ public record ClusterProtocol(
     /** The lowest version of native mode, in which Quorate's own rules apply. */
     public static final int NATIVE = 3;
 
+    /** The lowest version at which users can log out and change their own password. */
+    public static final int SELF_SERVICE = 4;
+
     /** The highest version that this build supports. */
-    public static final int LATEST = 3;
+    public static final int LATEST = 4;
 
     /** The key in the {@code meta} keyspace. The record is excluded from snapshot files. */
     public static final String META_KEY = "rules";

@@ -1,10 +1,13 @@
 package io.quorate.engine.state.mvcc;
 
+import io.quorate.engine.state.index.ChangeSearch;
 import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.index.KeyIndex;
+import io.quorate.engine.state.index.KeyRange;
 import io.quorate.engine.state.model.KeySpan;
 import io.quorate.engine.state.schema.KeyValueCodec;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 
@@ -55,6 +58,25 @@ public final class KeyScan {
     public boolean ascend(KeySpan span, Predicate<Version> visitor) {
         return KeyIndex.ascend(
                 snapshot.root(), span.from(), span.to(), entry -> visitor.test(new Version(entry)));
+    }
+
+    /**
+     * Returns the puts of all keys in a range of revisions, oldest first. The cost depends on the
+     * number of changes, so the range should be short and recent.
+     *
+     * @param lastRevision inclusive
+     */
+    public List<Version> puts(long firstRevision, long lastRevision) {
+        var all = new KeyRange(new byte[0], null, /* single= */ false);
+        return new ChangeSearch(snapshot.root(), all, firstRevision, 0)
+                        .oldest(
+                                Integer.MAX_VALUE,
+                                lastRevision,
+                                /* puts= */ true,
+                                /* deletions= */ false)
+                        .stream()
+                        .map(Version::new)
+                        .toList();
     }
 
     /** A put or a deletion of a key. Only {@link #value()} may access the store. */

@@ -5,6 +5,7 @@ import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.HttpRequestListener;
 import io.quorate.api.http.HttpResponseWriter;
+import io.quorate.engine.auth.Passwords;
 import io.quorate.engine.node.NodeApi;
 import io.quorate.engine.service.console.keys.BusyPrefixesQuery;
 import io.quorate.engine.service.console.keys.ChildrenQuery;
@@ -13,6 +14,7 @@ import io.quorate.engine.service.console.keys.LargePrefixesQuery;
 import io.quorate.engine.service.console.keys.LeaseKeysQuery;
 import io.quorate.engine.service.console.keys.LeasesQuery;
 import io.quorate.engine.service.console.keys.LockQueuesQuery;
+import io.quorate.engine.service.console.keys.RevokeLeaseQuery;
 import io.quorate.engine.service.console.keys.SearchQuery;
 import io.quorate.engine.service.console.query.ConsoleException;
 import io.quorate.engine.service.console.query.JsonEncoder;
@@ -20,10 +22,13 @@ import io.quorate.engine.service.console.query.QueryHandler;
 import io.quorate.engine.service.console.status.AccountQueries;
 import io.quorate.engine.service.console.status.ClusterStatusCollector;
 import io.quorate.engine.service.console.status.Heartbeat;
+import io.quorate.engine.service.console.status.LogoutQuery;
 import io.quorate.engine.service.console.status.MetricsQuery;
+import io.quorate.engine.service.console.status.OwnPasswordQuery;
 import io.quorate.engine.service.console.status.SupportBundleQuery;
 import io.quorate.engine.service.extension.ExtensionHost;
 import io.quorate.engine.service.extension.ServerInfo;
+import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.engine.state.KvReader;
 
 import java.time.InstantSource;
@@ -33,8 +38,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Routes a console request to a static file, a query handler or the v3 JSON gateway. The console
- * has no separate write path, so its writes are authorized, rate-limited and audited like any
+ * Routes a console request to a static file, a query handler or the v3 JSON gateway. The console's
+ * writes pass the request pipeline, so they are authorized, rate-limited and audited like any
  * client's. Thread-safe.
  */
 final class ConsoleRouter {
@@ -60,7 +65,6 @@ final class ConsoleRouter {
                     "/v3/kv/txn",
                     "/v3/lease/grant",
                     "/v3/lease/keepalive",
-                    "/v3/lease/revoke",
                     "/v3/maintenance/alarm",
                     "/v3/maintenance/defragment",
                     "/v3/maintenance/snapshot",
@@ -103,10 +107,8 @@ final class ConsoleRouter {
                 Map.entry("session", context -> AccountQueries.session(context, serverInfo)),
                 Map.entry(
                         "accounts", QueryHandler.aboutAccounts(AccountQueries::listUsersAndRoles)),
-                Map.entry(
-                        "logout",
-                        QueryHandler.aboutAccounts(
-                                context -> AccountQueries.logOut(context, node))),
+                Map.entry("logout", new LogoutQuery(node.auth().tokens())),
+                Map.entry("own-password", new OwnPasswordQuery(new Passwords(host.bcryptCost()))),
                 Map.entry("key-access", QueryHandler.aboutAccounts(AccountQueries::keyAccess)),
                 Map.entry("cluster", context -> cluster.collect()),
                 Map.entry("chart-metrics", context -> metrics.chartMetrics()),
@@ -118,6 +120,7 @@ final class ConsoleRouter {
                         "busy-prefixes", new BusyPrefixesQuery(keys, node.maintenance().storage())),
                 Map.entry("leases", new LeasesQuery(node.leases())),
                 Map.entry("lease-keys", new LeaseKeysQuery(node.leases())),
+                Map.entry("revoke-lease", new RevokeLeaseQuery(node.leases(), node.kv())),
                 Map.entry("queues", new LockQueuesQuery(keys)),
                 Map.entry("support", new SupportBundleQuery(serverInfo, cluster, metrics, clock)));
     }
@@ -154,6 +157,9 @@ final class ConsoleRouter {
                         .filter(name -> !request.header(name).isEmpty())
                         .flatMap(name -> Stream.of(name, request.header(name)))
                         .toList();
-        return new HttpRequest("POST", path, headers, request.attributes());
+        // An import must be able to put any value on the condition that its key does not exist.
+        var attributes =
+                request.attributes().toBuilder().set(RequestContext.EXEMPTS_CONDITION, true);
+        return new HttpRequest("POST", path, headers, attributes.build());
     }
 }

@@ -66,27 +66,33 @@ final class QueryDispatcher {
             if (!context.tryPassRateLimits(() -> cost(arguments.key()))) {
                 throw EtcdError.TOO_MANY_REQUESTS.exception();
             }
-            var query = new QueryContext(arguments, new ConsoleUser(caller, auth), budget);
+            var query = new QueryContext(arguments, new ConsoleUser(caller, auth), budget, context);
             byte[] response = JsonEncoder.encode(handler.execute(query));
             context.chargeResponse(response.length);
             // The user may have lost a permission, or auth may have been enabled, while the query
             // ran.
-            if (context.authState().enabled()
+            if (!handler.isWrite()
+                    && context.authState().enabled()
                     && (!auth.enabled() || context.authState().revision() != auth.revision())) {
                 throw new ConsoleException(
                         409, "users or roles changed during the request; try again");
             }
-            audit(context, request, arguments, 200, "");
+            audit(context, handler, request, arguments, 200, "");
             return response;
         } catch (RuntimeException e) {
             ConsoleException consoleError =
                     switch (e instanceof CompletionException ? e.getCause() : e) {
                         case ConsoleException consoleException -> consoleException;
-                        case EtcdException etcdException ->
-                                ConsoleException.of(etcdException.error());
+                        case EtcdException etcdException -> ConsoleException.of(etcdException);
                         case null, default -> throw e;
                     };
-            audit(context, request, arguments, consoleError.status, consoleError.getMessage());
+            audit(
+                    context,
+                    handler,
+                    request,
+                    arguments,
+                    consoleError.status,
+                    consoleError.getMessage());
             throw consoleError;
         }
     }
@@ -105,16 +111,18 @@ final class QueryDispatcher {
     /** Audits a query. Search terms are omitted, because they may be part of a value. */
     private static void audit(
             RequestContext context,
+            QueryHandler handler,
             HttpRequest request,
             QueryArguments arguments,
             int status,
             String error) {
         context.audit(
-                /* isWrite= */ false,
+                handler.isWrite(),
                 status == 401 || status == 403,
                 () -> {
                     var targets = new AuditTargets();
                     if (arguments.key().length > 0) targets.addKey(arguments.key());
+                    handler.addAuditTargets(arguments, targets);
                     return new AuditEvent(
                             "POST " + request.path(), targets, 0, Integer.toString(status), error);
                 });

@@ -30,8 +30,8 @@ import java.util.function.Supplier;
  * virtual thread. Thread-safe.
  */
 public final class HttpPeerClient implements PeerClient {
-    /** A console waits for the responses of all members. */
-    private static final Duration CONSOLE_TIMEOUT = Duration.ofSeconds(2);
+    /** A console waits for the progress of all members. */
+    private static final Duration PROGRESS_TIMEOUT = Duration.ofSeconds(2);
 
     private final long clusterId;
     private final Supplier<ByteString> clusterIdentity;
@@ -114,19 +114,6 @@ public final class HttpPeerClient implements PeerClient {
     }
 
     @Override
-    @SuppressWarnings("NullAway") // Null is the only value of Void.
-    public CompletableFuture<Void> revokeToken(Member peer, String token) {
-        Request request =
-                Request.of("POST", MembersEndpoints.REVOKE_PATH, CONSOLE_TIMEOUT)
-                        .withHeader("Authorization", token)
-                        .asIdempotent();
-        return call(() -> {
-            pool.exchange(peer, request);
-            return null;
-        });
-    }
-
-    @Override
     public CompletableFuture<Boolean> runsEtcd(Member peer) {
         Request request = Request.of("GET", MembersEndpoints.LIST_PATH, timeout);
         return call(
@@ -157,7 +144,7 @@ public final class HttpPeerClient implements PeerClient {
 
     @Override
     public CompletableFuture<PeerProgress> progress(Member peer) {
-        Request request = statusRequest(PeerStatusEndpoints.PROGRESS_PATH, CONSOLE_TIMEOUT);
+        Request request = statusRequest(PeerStatusEndpoints.PROGRESS_PATH, PROGRESS_TIMEOUT);
         return call(() -> StatusCodec.parseProgress(pool.query(peer, request).text()));
     }
 

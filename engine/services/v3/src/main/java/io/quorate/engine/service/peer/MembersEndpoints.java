@@ -24,15 +24,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletionException;
 
 /**
- * The peer endpoints for listing members, revoking a token and promoting a learner. Only the leader
- * can validate a promotion. While auth is enabled, a promotion requires a token with the root role,
- * as on the client URLs, because peer URLs may be reachable by non-members.
+ * The peer endpoints for listing members and for promoting a learner, which only the leader can
+ * validate. While auth is enabled, a promotion requires a token with the root role, as on the
+ * client URLs, because peer URLs may be reachable by non-members.
  */
 final class MembersEndpoints implements HttpService {
     static final String LIST_PATH = "/members";
     static final String PROMOTE_PATH = "/members/promote/";
-
-    static final String REVOKE_PATH = "/members/revoke-token";
 
     private static final String BEARER_PREFIX = "Bearer ";
     private static final Header ALLOW_POST = HeaderValues.createCached(HeaderNames.ALLOW, "POST");
@@ -51,18 +49,6 @@ final class MembersEndpoints implements HttpService {
     public void routing(HttpRules rules) {
         rules.any(LIST_PATH, PlainResponses.allowOnlyGet(this::listMembers));
         rules.any(PROMOTE_PATH + "{id}", this::promote);
-        rules.post(REVOKE_PATH, this::revokeToken);
-    }
-
-    /** The response does not reveal whether the token was valid. */
-    private void revokeToken(ServerRequest request, ServerResponse response) {
-        try {
-            service.revokeToken(authToken(request)).join();
-            PlainResponses.send(request, response, "");
-        } catch (CompletionException e) {
-            if (!(e.getCause() instanceof EtcdException etcdException)) throw e;
-            sendError(request, response, etcdException.error());
-        }
     }
 
     private void listMembers(ServerRequest request, ServerResponse response) {

@@ -46,6 +46,10 @@ import java.util.function.Supplier;
  * EtcdException}.
  */
 public final class RequestContext implements AutoCloseable {
+    /** Marks a request for which {@link Requester#exemptsCondition} is set. */
+    public static final Attributes.Key<Boolean> EXEMPTS_CONDITION =
+            Attributes.Key.create("exempts-condition");
+
     private final Pipeline pipeline;
     private final Attributes connection;
     private final Credentials credentials;
@@ -191,13 +195,18 @@ public final class RequestContext implements AutoCloseable {
             AuthState before = authState();
             Caller caller = authenticate();
             // Otherwise it is unknown which password the token belongs to.
-            if (before.equals(authState())) return new StreamCaller(pipeline.auth, before, caller);
+            if (!before.equals(authState())) continue;
+            BooleanSupplier isTokenRevoked =
+                    credentials.token == null || caller.equals(Caller.ANONYMOUS)
+                            ? () -> false
+                            : pipeline.auth.tokens().revocationOf(credentials.token);
+            return new StreamCaller(pipeline.auth, before, caller, isTokenRevoked);
         }
     }
 
     /**
-     * Calls a listener shortly after each change of users or roles, until the returned task is run.
-     * Does not block.
+     * Calls a listener shortly after each logout and each change of users or roles, until the
+     * returned task is run. Does not block.
      *
      * @param listener must not block
      */
@@ -335,17 +344,19 @@ public final class RequestContext implements AutoCloseable {
     private Result propose(Validated<?> command, Caller caller, BooleanSupplier cancelled) {
         requirePermission(caller, command.command());
         if (trace == null) {
-            return await(
-                    pipeline.kv.propose(command, caller, user(), new Requester(cancelled, null)));
+            return await(pipeline.kv.propose(command, caller, user(), requester(cancelled, null)));
         }
         var timeline = new ProposalTimeline(System::nanoTime);
         try {
             return await(
-                    pipeline.kv.propose(
-                            command, caller, user(), new Requester(cancelled, timeline)));
+                    pipeline.kv.propose(command, caller, user(), requester(cancelled, timeline)));
         } finally {
             trace.addProposal(command.command(), timeline);
         }
+    }
+
+    private Requester requester(BooleanSupplier cancelled, @Nullable ProposalTimeline timeline) {
+        return new Requester(cancelled, timeline, connection.get(EXEMPTS_CONDITION) != null);
     }
 
     /** Validates a command, and proposes it like {@link #propose(Validated, Caller)}. */

@@ -9,25 +9,29 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.Arrays;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 
 /**
  * The caller of an established stream, whose access is checked again before each message.
  * Thread-safe; no method blocks.
  *
- * <p>The checks use the current users and roles, but not the token, because etcd's clients rely on
- * a stream outliving its token. They fail once the user has been deleted or has another password.
+ * <p>The checks use the current users and roles, but not the token's expiry, because etcd's clients
+ * rely on a stream outliving its token. They fail once the user has been deleted, has another
+ * password or has logged out with the token.
  */
 public final class StreamCaller {
     private final Auth auth;
     private final Caller caller;
     private final byte @Nullable [] credential;
+    private final BooleanSupplier isTokenRevoked;
 
     /**
      * Creates the caller.
      *
      * @param state the state in which the caller was authenticated
      */
-    StreamCaller(Auth auth, AuthState state, Caller caller) {
+    StreamCaller(Auth auth, AuthState state, Caller caller, BooleanSupplier isTokenRevoked) {
+        this.isTokenRevoked = isTokenRevoked;
         this.auth = auth;
         this.caller = caller;
         this.credential = state.credentialOf(caller.user());
@@ -51,6 +55,7 @@ public final class StreamCaller {
     private boolean passes(BiConsumer<AuthState, Caller> check) {
         AuthState state = auth.state();
         if (!state.enabled()) return true;
+        if (isTokenRevoked.getAsBoolean()) return false;
         if (!caller.isExternal()
                 && (credential == null
                         || !Arrays.equals(credential, state.credentialOf(caller.user())))) {

@@ -116,6 +116,22 @@ class RevokedAccessStreamsTest {
     }
 
     @Test
+    void logoutEndsOnlyTheStreamsOfItsToken() {
+        apply(new AuthCommand.Enable());
+        Metadata eve = login("eve");
+        try (WatchClient watch = watch(eve);
+                WatchClient other = watch(login("eve"))) {
+            String token = eve.get(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER));
+            apply(new AuthCommand.Logout("eve", token, 0, 0));
+            server.tick();
+
+            assertRevoked(watch.awaitCloseStatus());
+            put("after");
+            assertEquals(1, other.next().getEventsCount());
+        }
+    }
+
+    @Test
     void anonymousWatchEndsWhenAuthIsEnabled() {
         try (WatchClient watch = watch(new Metadata())) {
             apply(new AuthCommand.Enable());

@@ -40,14 +40,20 @@ public record LeaseKeysQuery(Leases leases) implements QueryHandler {
         byte[] from = context.arguments().bytes("from");
         List<byte[]> rows = new ArrayList<>();
         Optional<byte[]> next = Optional.empty();
-        var checksum = new CRC32C();
         for (byte[] key : keys) {
-            checksum.update(key.length);
-            checksum.update(key);
             if (next.isPresent() || Arrays.compareUnsigned(key, from) < 0) continue;
             if (rows.size() == PAGE_SIZE || budget.isExhausted()) next = Optional.of(key);
             else rows.add(budget.chargeResponse(key));
         }
-        return new Page(rows, next, keys.size(), checksum.getValue());
+        return new Page(rows, next, keys.size(), checksum(keys));
+    }
+
+    static long checksum(List<byte[]> keys) {
+        var checksum = new CRC32C();
+        for (byte[] key : keys) {
+            checksum.update(key.length);
+            checksum.update(key);
+        }
+        return checksum.getValue();
     }
 }

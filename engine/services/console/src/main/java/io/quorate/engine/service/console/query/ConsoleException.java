@@ -2,6 +2,7 @@ package io.quorate.engine.service.console.query;
 
 import io.quorate.api.http.HttpResponseWriter;
 import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
 
 import java.util.Map;
 import java.util.Objects;
@@ -31,14 +32,20 @@ public final class ConsoleException extends RuntimeException {
     }
 
     public static ConsoleException of(EtcdError error) {
+        return of(error.exception());
+    }
+
+    public static ConsoleException of(EtcdException exception) {
         int status =
-                switch (error) {
+                switch (exception.error()) {
                     case USER_EMPTY, USER_NOT_FOUND, INVALID_AUTH_TOKEN, AUTH_OLD_REVISION -> 401;
                     case PERMISSION_DENIED -> 403;
+                    case ADMISSION_DENIED, ADMISSION_FAILED, NOT_CAPABLE, NO_PASSWORD_USER -> 400;
+                    case LEASE_NOT_FOUND -> 404;
                     case TOO_MANY_REQUESTS, OVERLOADED -> 429;
                     default -> 503;
                 };
-        return new ConsoleException(status, error.message());
+        return new ConsoleException(status, exception.getMessage());
     }
 
     public void sendTo(HttpResponseWriter responseWriter) {

@@ -1,8 +1,8 @@
 package io.quorate.engine.service.console.query;
 
-/**
- * A console query that etcd's API cannot serve. It must be thread-safe and not change the store.
- */
+import io.quorate.engine.service.policy.AuditTargets;
+
+/** A console query that etcd's API cannot serve. It must be thread-safe. */
 public interface QueryHandler {
     /**
      * Executes the query against this member's local state. May block.
@@ -16,6 +16,17 @@ public interface QueryHandler {
     default boolean requiresCurrentAuthRevision() {
         return true;
     }
+
+    /**
+     * Returns whether the query proposes a command, through {@link QueryContext#request}. It is
+     * then audited as a write, and its result stands even if users or roles have changed since.
+     */
+    default boolean isWrite() {
+        return false;
+    }
+
+    /** Names what the query is about, besides its key. Must accept malformed arguments. */
+    default void addAuditTargets(QueryArguments arguments, AuditTargets targets) {}
 
     /**
      * Marks a query that reads only users and roles. Like {@code UserGet} and {@code RoleGet}, it

@@ -1,7 +1,5 @@
 package io.quorate.engine.service.console.status;
 
-import io.quorate.engine.node.Cluster;
-import io.quorate.engine.node.NodeApi;
 import io.quorate.engine.service.console.query.ConsoleException;
 import io.quorate.engine.service.console.query.ConsoleUser;
 import io.quorate.engine.service.console.query.QueryContext;
@@ -12,7 +10,6 @@ import io.quorate.engine.state.model.Permission;
 
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 
 /** Queries about users and roles. Root can inspect all users; other users only themselves. */
 public final class AccountQueries {
@@ -29,11 +26,17 @@ public final class AccountQueries {
     /**
      * The current user.
      *
+     * @param external whether an authentication plugin has authenticated the user
      * @param readable the key ranges that the user may read
      * @param v2 whether this member serves the v2 API
      */
     public record Session(
-            boolean auth, String user, boolean root, List<Span> readable, boolean v2) {}
+            boolean auth,
+            String user,
+            boolean root,
+            boolean external,
+            List<Span> readable,
+            boolean v2) {}
 
     public record Span(byte[] from, Optional<byte[]> to) {}
 
@@ -56,25 +59,9 @@ public final class AccountQueries {
                 consoleUser.auth().enabled(),
                 consoleUser.caller().user(),
                 consoleUser.isRoot(),
+                consoleUser.caller().isExternal(),
                 readable,
                 serverInfo.extensions().contains("v2"));
-    }
-
-    /**
-     * Revokes the token in the arguments on all members. The bearer of a token may revoke it.
-     *
-     * @return false if a member has not confirmed the revocation
-     */
-    public static boolean logOut(QueryContext context, NodeApi node) {
-        String token = context.arguments().text("token");
-        if (!node.auth().tokens().revoke(token).join()) return true;
-        Cluster cluster = node.cluster();
-        CompletableFuture<?>[] revocations =
-                cluster.membership().members().stream()
-                        .filter(member -> member.id() != cluster.memberId())
-                        .map(member -> cluster.peerClient().revokeToken(member, token))
-                        .toArray(CompletableFuture<?>[]::new);
-        return CompletableFuture.allOf(revocations).handle((_, failure) -> failure == null).join();
     }
 
     public static UsersAndRoles listUsersAndRoles(QueryContext context) {

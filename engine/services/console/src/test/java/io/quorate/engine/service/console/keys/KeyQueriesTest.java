@@ -101,7 +101,38 @@ class KeyQueriesTest {
         return new QueryContext(
                 new QueryArguments(fields),
                 new ConsoleUser(alice, state.auth()),
-                new QueryBudget(throttle, () -> false, bytes -> {}));
+                new QueryBudget(throttle, () -> false, bytes -> {}),
+                null);
+    }
+
+    @Test
+    void keysAttachedBetweenTheCheckAndTheRevocationAreFound() {
+        apply(new Command.LeaseGrant(7, 60));
+        apply(new Command.LeaseGrant(8, 60));
+        put("detachedEarlier", "v", 7);
+        put("detachedEarlier", "v", 0);
+        put("shown", "v", 7);
+        long checkedRevision = state.revision();
+        List<byte[]> shown = state.leases().keys(7);
+        put("late", "v", 7);
+        put("late", "again", 7);
+        put("shown", "again", 7);
+        put("moved", "v", 7);
+        put("moved", "v", 8);
+        put("other", "v", 8);
+        apply(new Command.LeaseRevoke(7));
+        long revision = state.revision();
+        put("late", "created again", 0);
+
+        var late =
+                state.kv()
+                        .scan(scan ->
+                                RevokeLeaseQuery.lateKeys(
+                                        scan, 7, shown, checkedRevision, revision));
+
+        assertEquals(
+                List.of("late"),
+                late.stream().map(key -> new String(key, StandardCharsets.UTF_8)).toList());
     }
 
     private List<String> listKeysRecursively(String prefix) {
