@@ -225,7 +225,7 @@ public final class Authentication {
      * members reject it for good.
      *
      * @param token one that has been {@linkplain #resolveCaller resolved} to {@code user}
-     * @return empty if the token cannot be revoked, because Quorate has not issued it
+     * @return empty if the token has no ID, as those of etcd and of plugins
      * @throws EtcdException {@code OVERLOADED} if too many tokens have been revoked
      */
     public Optional<AuthCommand.Logout> revokeLocally(String user, String token) {

@@ -143,6 +143,7 @@ final class ConsoleDeploymentsIT extends ConsoleFixture {
                     (Map<?, ?>)
                             JsonReader.parse(
                                     Files.readString(browser.awaitDownload("support.json")));
+            Files.delete(browser.awaitDownload("support.json"));
             String settings =
                     (String) ((Map<?, ?>) bundle.get("settings")).get("authentication-setting");
             assertTrue(settings.contains("***"), settings);
@@ -293,6 +294,7 @@ final class ConsoleDeploymentsIT extends ConsoleFixture {
                         open(member, "support")
                                 .click("Download support bundle")
                                 .awaitDownload("support.json"));
+        Files.delete(browser.awaitDownload("support.json"));
         open(member, "watch").awaitText(".badge", "live");
         client.delete("/b/", "/b0");
         time("watch", () -> browser.awaitText("40,000 changes"));

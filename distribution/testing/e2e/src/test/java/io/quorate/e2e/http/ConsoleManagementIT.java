@@ -545,6 +545,14 @@ final class ConsoleManagementIT {
         String config = v2("GET", "/network/config");
         assertTrue(config.contains("é;") && config.contains("\"ttl\":3"), config);
 
+        // To the page, a deletion looks like an expiry.
+        browser.click("Edit").type("textarea", "late");
+        v2("DELETE", "/network/config");
+        browser.click("Save")
+                .awaitText("This key was to expire")
+                .click("Save without expiry")
+                .awaitText(".value", "late");
+
         browser.click("New key…")
                 .type("[name=key]", "/network/<b>?#% é")
                 .type("[name=value]", "<i>");

@@ -92,6 +92,16 @@ final class ConsoleOutageIT extends ConsoleFixture {
     }
 
     @Test
+    @Tag("nightly")
+    void memberWhoseBackupFailsIsNotShownAsStandby() throws IOException {
+        Path file = Files.createFile(members.newDirectory("backup").resolve("file"));
+        Member member =
+                members.start(
+                        "m", Binaries.quorate(), "--backup-url=" + file.resolve("backup").toUri());
+        open(member, "cluster").awaitText("does not upload; its log shows the last failure");
+    }
+
+    @Test
     void fullStoreIsRecovered() throws IOException {
         checkRecovery(members.start("m", Binaries.quorate(), QUOTA_FLAG));
     }

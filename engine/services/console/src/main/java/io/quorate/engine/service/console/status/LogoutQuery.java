@@ -21,8 +21,7 @@ public record LogoutQuery(Authentication tokens) implements QueryHandler {
                 tokens.revokeLocally(context.user().caller().user(), context.request().token())
                         .orElseThrow(() ->
                                 new ConsoleException(
-                                        400,
-                                        "Quorate has not issued this token, so it cannot revoke it"));
+                                        400, "this token has no ID, so it cannot be revoked"));
         try {
             // A page that is being closed does not wait for the response.
             context.request().proposeCleanup(ProposalValidator.validate(logout), Caller.ANONYMOUS);
