@@ -276,7 +276,7 @@ final class ConsoleManagementIT {
     @Test
     void otherUsersCannotManageAccounts() {
         openAs("alice", "access").awaitText("read, write /app/…");
-        assertEquals("", browser.text("main button"));
+        assertEquals("Password…", browser.text("main button"));
         assertEquals(
                 "etcdserver: permission denied",
                 browser.eval(
@@ -315,7 +315,7 @@ final class ConsoleManagementIT {
                 .awaitText("dialog", "1 key attached /app/session");
         confirm("Revoke");
         assertEquals(Optional.empty(), root().get("/app/session"));
-        awaitAuditRecord("\"alice\"", "LeaseRevoke");
+        awaitAuditRecord("\"alice\"", "/console/query/revoke-lease", id);
 
         browser.clickOn("[aria-label='Revoke: -1a']");
         confirm("Revoke");
@@ -544,6 +544,14 @@ final class ConsoleManagementIT {
                 .awaitText(".value", "a+b&c=é;");
         String config = v2("GET", "/network/config");
         assertTrue(config.contains("é;") && config.contains("\"ttl\":3"), config);
+
+        // To the page, a deletion looks like an expiry.
+        browser.click("Edit").type("textarea", "late");
+        v2("DELETE", "/network/config");
+        browser.click("Save")
+                .awaitText("This key was to expire")
+                .click("Save without expiry")
+                .awaitText(".value", "late");
 
         browser.click("New key…")
                 .type("[name=key]", "/network/<b>?#% é")

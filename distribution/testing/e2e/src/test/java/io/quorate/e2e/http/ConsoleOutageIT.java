@@ -2,6 +2,7 @@ package io.quorate.e2e.http;
 
 import static io.quorate.e2e.http.JsonClient.base64;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.quorate.e2e.framework.Binaries;
@@ -36,6 +37,26 @@ final class ConsoleOutageIT extends ConsoleFixture {
         browser.awaitText("Healthy");
     }
 
+    /** Uses the page's timers as the clock, so that the load of the machine does not matter. */
+    @Test
+    void watchIsNotLiveOnceAReadHasTakenTwoSeconds() {
+        Member member = members.start("m", Binaries.quorate());
+        open(member, "watch").awaitText(".badge", "live");
+        // The stream stays open and reads get no response, as on a member that is cut off.
+        interceptRequests(
+                """
+                (send, url, options) => url !== 'v3/kv/range' ? send(url, options) : new Promise((_, reject) => {
+                  options.signal.onabort = reject;
+                  window.liveTimer ??= setTimeout(() => (window.wasAborted = options.signal.aborted), 2500);
+                })\
+                """);
+        browser.awaitText(".badge", "reconnecting")
+                .awaitCondition(
+                        "the timer has fired",
+                        () -> (Boolean) browser.eval("'wasAborted' in window"));
+        assertEquals(true, browser.eval("wasAborted"));
+    }
+
     @Test
     @Tag("nightly")
     void watchMarksARestoreAsAGap() {
@@ -68,6 +89,16 @@ final class ConsoleOutageIT extends ConsoleFixture {
         browser.awaitText("tbody", "The cluster was restored");
         client.put("after", "v");
         browser.awaitText("tbody", "put after");
+    }
+
+    @Test
+    @Tag("nightly")
+    void memberWhoseBackupFailsIsNotShownAsStandby() throws IOException {
+        Path file = Files.createFile(members.newDirectory("backup").resolve("file"));
+        Member member =
+                members.start(
+                        "m", Binaries.quorate(), "--backup-url=" + file.resolve("backup").toUri());
+        open(member, "cluster").awaitText("does not upload; its log shows the last failure");
     }
 
     @Test
