@@ -47,7 +47,7 @@ function App() {
   useEffect(() => void (isAuthDisabled && logIn(undefined, begin).catch(() => {})), [member.data]);
   // The layout stays mounted behind the login form, so that unsaved edits survive token expiry. Another user gets a new one.
   return html`
-    ${locked && html`<${Login} onSession=${begin} logoutError=${!session && logout.error} />`}
+    ${locked && html`<${Login} onSession=${begin} logout=${session ? {} : logout} />`}
     <div hidden=${locked}>
       ${session
         ? html`<${Layout} key=${session.user} session=${session} member=${member} onLogout=${logout.run} />`
@@ -55,7 +55,7 @@ function App() {
     </div>`;
 }
 
-function Login({ onSession, logoutError }) {
+function Login({ onSession, logout }) {
   const login = useAction(({ target: form }) => logIn({ name: form.user.value, password: form.password.value }, onSession));
   // The form is modal, because a dialog that was open when the token expired would otherwise make it inert.
   const dialog = useRef();
@@ -67,7 +67,8 @@ function Login({ onSession, logoutError }) {
         <img src="logo.svg" alt="" width="44" height="44" />
         <h1>Log in to ${PRODUCT}</h1>
         <p class="muted">Your roles determine what you can see. Closing or reloading this page logs you out.</p>
-        ${logoutError && html`<p class="note warn">${logoutError.message} A change of the password ends all sessions.</p>`}
+        ${logout.busy && html`<p class="note" role="status">Waiting for the cluster to confirm the logout…</p>`}
+        ${logout.error && html`<p class="note warn">${logout.error.message} A change of the password ends all sessions.</p>`}
         <label>User<input name="user" autocomplete="username" autocapitalize="none" required autofocus /></label>
         <label>Password<input name="password" type="password" autocomplete="current-password" required /></label>
         <${ErrorMessage} error=${login.error} />

@@ -12,7 +12,7 @@ export async function send(url, { signal, timeoutMillis = TIMEOUT_MILLIS, ...opt
     try {
       return await step;
     } catch {
-      throw new Error('Cannot reach the member. Check that it is running, or open the console of another member.');
+      throw new Error('Cannot reach the member, or it does not answer. Check that it is running and has a leader, or open the console of another member.');
     } finally {
       clearTimeout(timer);
     }

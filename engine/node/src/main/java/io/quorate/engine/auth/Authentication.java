@@ -226,7 +226,6 @@ public final class Authentication {
      *
      * @param token one that has been {@linkplain #resolveCaller resolved} to {@code user}
      * @return empty if the token has no ID, as those of etcd and of plugins
-     * @throws EtcdException {@code OVERLOADED} if too many tokens have been revoked
      */
     public Optional<AuthCommand.Logout> revokeLocally(String user, String token) {
         long now = wallClock.instant().getEpochSecond();
@@ -237,7 +236,7 @@ public final class Authentication {
                                         user, id.value(), Math.max(id.expiry(), now), now));
         logout.ifPresent(command -> {
             tokenProvider.forget(command.tokenId());
-            var _ = locallyRevoked.add(command);
+            locallyRevoked.add(command);
             hasNewLogout.set(true);
         });
         return logout;
@@ -247,19 +246,20 @@ public final class Authentication {
      * Returns a test of whether a token has been revoked. The test does not block, and works after
      * the token has expired. The listeners of {@link #onChange} are called after a revocation.
      *
-     * @param token one that has been {@linkplain #resolveCaller resolved}
+     * @param token one that has been {@linkplain #resolveCaller resolved} to {@code user}
      */
-    public BooleanSupplier revocationOf(String token) {
+    public BooleanSupplier revocationOf(String user, String token) {
         Optional<TokenProvider.TokenId> id = idOf(token);
-        return () -> id.isPresent() && isRevoked(id.get());
+        return () -> id.isPresent() && isRevoked(user, id.get());
     }
 
     private Optional<TokenProvider.TokenId> idOf(String token) {
         return tokenProvider.hasOwnFormat(token) ? tokenProvider.idOf(token) : Optional.empty();
     }
 
-    private boolean isRevoked(TokenProvider.TokenId id) {
-        return state.revokedTokens().contains(id.value()) || locallyRevoked.contains(id.value());
+    private boolean isRevoked(String user, TokenProvider.TokenId id) {
+        return state.revokedTokens().contains(user, id.value(), id.expiry())
+                || locallyRevoked.contains(user, id.value(), id.expiry());
     }
 
     /** Returns whether {@link #resolveCaller} may wait for a plugin or for the log. */
@@ -297,7 +297,7 @@ public final class Authentication {
                         .resolveCaller(token, currentRevision)
                         .orElseThrow(EtcdError.INVALID_AUTH_TOKEN::exception);
         if (!(state.revokedTokens().isEmpty() && locallyRevoked.isEmpty())
-                && tokenProvider.idOf(token).filter(this::isRevoked).isPresent()) {
+                && revocationOf(caller.user(), token).getAsBoolean()) {
             throw EtcdError.INVALID_AUTH_TOKEN.exception();
         }
         if (caller.authRevision() < currentRevision && !hasSameCredentials(caller)) {

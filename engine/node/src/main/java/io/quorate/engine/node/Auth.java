@@ -3,10 +3,12 @@ package io.quorate.engine.node;
 import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
 
 import io.quorate.engine.auth.Authentication;
+import io.quorate.engine.auth.LogoutRetrier;
 import io.quorate.engine.node.codec.CommandCodec;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.auth.AuthState;
+import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
@@ -17,11 +19,13 @@ public final class Auth {
     private final NodeConfig config;
     private final StateReader state;
     private final Authentication authentication;
+    private final LogoutRetrier logoutRetrier;
 
     Auth(NodeComponents node) {
         this.config = node.config;
         this.state = node.state;
         this.authentication = node.authentication;
+        this.logoutRetrier = node.logoutRetrier;
     }
 
     /** Returns the current users and roles, as an immutable snapshot. */
@@ -32,6 +36,11 @@ public final class Auth {
     /** Returns the component that issues tokens and resolves them to users. */
     public Authentication tokens() {
         return authentication;
+    }
+
+    /** Proposes a failed logout again in the background, until the cluster has applied it. */
+    public void retry(AuthCommand.Logout logout) {
+        logoutRetrier.add(logout);
     }
 
     /**

@@ -145,6 +145,7 @@ public final class Node implements AutoCloseable {
         components.leases.tick();
         components.v2Expirer.tick();
         components.authentication.tick();
+        components.logoutRetrier.tick();
         components.publisher.tick();
         components.negotiator.tick();
         components.versionMonitor.tick();

@@ -11,6 +11,7 @@ import io.quorate.api.common.CloseStack;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.auth.Authentication;
+import io.quorate.engine.auth.LogoutRetrier;
 import io.quorate.engine.node.admission.AdmissionGate;
 import io.quorate.engine.node.admission.EtcdMemberDetector;
 import io.quorate.engine.node.apply.ApplyLoop;
@@ -167,6 +168,7 @@ final class NodeComponents {
     final ProtocolNegotiator negotiator;
     final ClusterVersionMonitor versionMonitor;
     final RestoreCompleter restoreCompleter;
+    final LogoutRetrier logoutRetrier;
     final V2KeyExpirer v2Expirer;
     final Lessor lessor;
     final LeaseManager leases;
@@ -336,6 +338,13 @@ final class NodeComponents {
                         command -> proposer.propose(command, raftState.term()),
                         negotiator::nextVersion,
                         versionClient::fetchLowestVersion);
+        this.logoutRetrier =
+                new LogoutRetrier(
+                        () ->
+                                raftState.leader() != 0
+                                        && state.protocol().version()
+                                                >= ClusterProtocol.SELF_SERVICE,
+                        proposer::propose);
         this.restoreCompleter =
                 new RestoreCompleter(
                         state,

@@ -125,7 +125,7 @@ class AuthenticationTest {
         enableAuth();
         String otherToken = login("u");
         String token = login("u");
-        BooleanSupplier isRevoked = authentication.revocationOf(token);
+        BooleanSupplier isRevoked = authentication.revocationOf("u", token);
         var notifications = new AtomicInteger();
         authentication.tick();
         authentication.onChange(notifications::incrementAndGet);

@@ -379,7 +379,7 @@ final class MixedClusterApplyTest {
             append(EntryType.NORMAL, CommandCodec.encode(1, logout, Caller.ANONYMOUS));
             LogReplayer.replay(log, state, any -> true);
 
-            assertEquals(version == 4, state.revokedTokens().contains(logout.tokenId()));
+            assertEquals(version == 4, state.revokedTokens().contains("u", logout.tokenId(), 0));
         }
     }
 

@@ -119,8 +119,31 @@ final class ConsoleAccessIT extends ConsoleFixture {
         assertEquals(401, readStatus(member, token));
 
         openAsAlice();
+        member.pause();
+        browser.click("Log out").awaitText("Waiting for the cluster to confirm the logout");
         member.kill();
-        browser.click("Log out").awaitText("the cluster has not confirmed");
+        browser.awaitText("the cluster has not confirmed");
+    }
+
+    @Test
+    void logoutThatTheLogCouldNotTakeReachesTheOtherMembersLater() throws IOException {
+        var cluster = new Cluster(members, Binaries.quorate());
+        String tokens = tokenFlag("jwt");
+        cluster.withMember("m1", "--bcrypt-cost=4", tokens);
+        cluster.withMember("m2", "--bcrypt-cost=4", tokens);
+        cluster.withMember("m3", "--bcrypt-cost=4", tokens, "--transport=rafthttp");
+        cluster.start().awaitLeader();
+        member = cluster.member("m1");
+        Member peer = cluster.member("m3");
+        enableAuth(member);
+        String token = openAsAlice();
+        browser.click("Log out").awaitText("Only this member has revoked the token");
+        assertEquals(200, readStatus(peer, token));
+
+        peer.stop();
+        peer.removeFlags("--transport").addFlags("--transport=tcp").start();
+
+        Wait.until(() -> readStatus(peer, token) == 401);
     }
 
     @Test

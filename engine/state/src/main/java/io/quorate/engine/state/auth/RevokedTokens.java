@@ -1,8 +1,8 @@
 package io.quorate.engine.state.auth;
 
+import static java.util.Objects.requireNonNull;
+
 import io.quorate.engine.state.command.AuthCommand;
-import io.quorate.engine.state.model.EtcdError;
-import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.mvcc.RecordReader;
 import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.spi.storage.Cursor;
@@ -13,9 +13,13 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * The IDs of the tokens that users have logged out with. Thread-safe; reads take no lock.
@@ -24,6 +28,10 @@ import java.util.concurrent.ConcurrentHashMap;
  * value is the expiry and a hash of the user name, as two big-endian longs. etcd copies these
  * records without reading them. Each logout deletes the records that have expired by its own time,
  * so all members delete the same ones.
+ *
+ * <p>No logout is refused. At a limit, the older half of the user's records is replaced with one
+ * <em>cutoff</em>, which revokes all tokens of that user that expire no later. A user therefore
+ * adds at most three records beyond {@link #MAX_TOKENS}.
  */
 public final class RevokedTokens {
     /** The limit for one user, so that nobody can use up {@link #MAX_TOKENS}. */
@@ -36,6 +44,8 @@ public final class RevokedTokens {
 
     private static final String KEY_PREFIX = "revokedToken/";
     private static final int RECORD_BYTES = 2 * Long.BYTES;
+    private static final Comparator<Map.Entry<String, Revocation>> BY_EXPIRY =
+            Comparator.comparingLong(entry -> entry.getValue().expiry);
 
     private record Revocation(long expiry, long userHash) {}
 
@@ -65,48 +75,74 @@ public final class RevokedTokens {
         return byId.isEmpty();
     }
 
-    public boolean contains(String tokenId) {
-        return byId.containsKey(tokenId);
+    /**
+     * Returns whether a token is revoked.
+     *
+     * @param expiry in seconds since the epoch, or 0 for a token that a logout deletes, to which no
+     *     cutoff applies
+     */
+    public boolean contains(String user, String tokenId, long expiry) {
+        if (byId.containsKey(tokenId)) return true;
+        Revocation cutoff = expiry == 0 ? null : byId.get(cutoffId(hash(user)));
+        return cutoff != null && expiry <= cutoff.expiry;
+    }
+
+    /** Adds a token in memory only. */
+    public void add(AuthCommand.Logout logout) {
+        apply(logout, new WriteBatch());
+    }
+
+    /** Adds a token, and removes the expired ones. */
+    synchronized void apply(AuthCommand.Logout logout, WriteBatch batch) {
+        long userHash = hash(logout.user());
+        ids(each -> each.expiry < logout.now() - GRACE_SECONDS).forEach(id -> remove(id, batch));
+        List<String> ofUser = ids(each -> each.userHash == userHash);
+        if (ofUser.size() >= MAX_TOKENS_PER_USER || byId.size() >= MAX_TOKENS) {
+            ofUser.remove(cutoffId(userHash));
+            replaceWithCutoff(ofUser.subList(0, Math.ceilDiv(ofUser.size(), 2)), userHash, batch);
+        }
+        put(logout.tokenId(), new Revocation(logout.expiry(), userHash), batch);
     }
 
     /**
-     * Adds a token in memory, and removes the expired ones.
-     *
-     * @return the IDs that were removed
-     * @throws EtcdException OVERLOADED if the user or all users have too many revoked tokens, in
-     *     which case nothing has changed
+     * Returns the IDs of the matching records by their expiry, in the same order on all members.
      */
-    public synchronized List<String> add(AuthCommand.Logout logout) {
-        long userHash = hash(logout.user());
-        long oldest = logout.now() - GRACE_SECONDS;
-        List<String> expired =
-                byId.entrySet().stream()
-                        .filter(entry -> entry.getValue().expiry < oldest)
-                        .map(Map.Entry::getKey)
-                        .sorted()
-                        .toList();
-        long ofUser =
-                byId.values().stream()
-                        .filter(each -> each.userHash == userHash && each.expiry >= oldest)
-                        .count();
-        if (ofUser >= MAX_TOKENS_PER_USER || byId.size() - expired.size() >= MAX_TOKENS) {
-            throw EtcdError.OVERLOADED.exception();
-        }
-        expired.forEach(byId::remove);
-        byId.put(logout.tokenId(), new Revocation(logout.expiry(), userHash));
-        return expired;
+    private List<String> ids(Predicate<Revocation> filter) {
+        return byId.entrySet().stream()
+                .filter(entry -> filter.test(entry.getValue()))
+                .sorted(BY_EXPIRY.thenComparing(Map.Entry::getKey))
+                .map(Map.Entry::getKey)
+                .collect(Collectors.toCollection(ArrayList::new));
     }
 
-    /** Like {@link #add}, and stores the change. */
-    void apply(AuthCommand.Logout logout, WriteBatch batch) {
-        for (String expired : add(logout)) batch.delete(Keyspaces.AUTH, key(expired));
+    /** Raises the cutoff first, so that a concurrent read finds either it or the ID. */
+    private void replaceWithCutoff(List<String> ids, long userHash, WriteBatch batch) {
+        if (ids.isEmpty()) return;
+        Revocation latest = requireNonNull(byId.get(ids.getLast()));
+        Revocation cutoff = byId.get(cutoffId(userHash));
+        if (cutoff == null || cutoff.expiry < latest.expiry) put(cutoffId(userHash), latest, batch);
+        ids.forEach(id -> remove(id, batch));
+    }
+
+    private void put(String id, Revocation revocation, WriteBatch batch) {
+        byId.put(id, revocation);
         batch.put(
                 Keyspaces.AUTH,
-                key(logout.tokenId()),
+                key(id),
                 ByteBuffer.allocate(RECORD_BYTES)
-                        .putLong(logout.expiry())
-                        .putLong(hash(logout.user()))
+                        .putLong(revocation.expiry)
+                        .putLong(revocation.userHash)
                         .array());
+    }
+
+    private void remove(String id, WriteBatch batch) {
+        byId.remove(id);
+        batch.delete(Keyspaces.AUTH, key(id));
+    }
+
+    /** No token ID begins with an asterisk. */
+    private static String cutoffId(long userHash) {
+        return "*" + Long.toHexString(userHash);
     }
 
     private static byte[] key(String tokenId) {

@@ -15,6 +15,10 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.state.schema.Keyspaces;
+import io.quorate.spi.storage.Cursor;
+import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.StateStore;
 
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -31,37 +35,58 @@ class SelfServiceTest {
         fixture.apply(new AuthCommand.Logout("u", "first", 100, 0));
         fixture.apply(new AuthCommand.Logout("v", "second", 101, 100 + GRACE_SECONDS));
         fixture.restart();
-        assertTrue(fixture.state.revokedTokens().contains("first"));
+        assertTrue(isRevoked("u", "first", 100));
 
         fixture.apply(new AuthCommand.Logout("v", "third", 9999, 101 + GRACE_SECONDS));
-        assertFalse(fixture.state.revokedTokens().contains("first"));
+        assertFalse(isRevoked("u", "first", 100));
         fixture.restart();
-        assertFalse(fixture.state.revokedTokens().contains("first"));
-        assertTrue(fixture.state.revokedTokens().contains("second"));
+        assertFalse(isRevoked("u", "first", 100));
+        assertTrue(isRevoked("v", "second", 101));
         assertEquals(authRevision, fixture.state.auth().revision());
     }
 
     @Test
-    void userAtTheLimitBlocksNobodyElseAndRevivesNoToken() {
-        for (int i = 0; i < MAX_TOKENS_PER_USER; i++) {
-            fixture.apply(new AuthCommand.Logout("u", "u" + i, 100, 0));
+    void logoutsBeyondTheLimitStayRevokedAndSpareNewerTokensAndOtherUsers() {
+        int count = 4 * MAX_TOKENS_PER_USER;
+        for (int i = 1; i <= count; i++) {
+            // The tokens are not logged out in the order of their expiry.
+            fixture.apply(new AuthCommand.Logout("u", "u" + i, i * 7L % count + 1, 0));
         }
         fixture.restart();
 
-        fixture.assertRejected(EtcdError.OVERLOADED, new AuthCommand.Logout("u", "more", 100, 0));
-        fixture.apply(new AuthCommand.Logout("v", "other", 100, 0));
-        assertTrue(fixture.state.revokedTokens().contains("u0"));
-        fixture.apply(new AuthCommand.Logout("u", "later", 9999, 101 + GRACE_SECONDS));
+        for (int i = 1; i <= count; i++) assertTrue(isRevoked("u", "u" + i, i * 7L % count + 1));
+        assertTrue(isRevoked("u", "old", 1));
+        assertFalse(isRevoked("u", "simple", 0));
+        assertFalse(isRevoked("u", "new", count + 1));
+        assertFalse(isRevoked("v", "old", 1));
+        assertTrue(authRecordCount() <= MAX_TOKENS_PER_USER + 2);
     }
 
     @Test
-    void allUsersTogetherHaveALimit() {
-        var tokens = new RevokedTokens();
+    void beyondTheLimitOfAllUsersEachAddsThreeRecords() {
         for (int i = 0; i < MAX_TOKENS; i++) {
-            tokens.add(new AuthCommand.Logout("u" + i, "t" + i, 100, 0));
+            fixture.apply(new AuthCommand.Logout("u" + i, "t" + i, 100, 0));
         }
-        assertThrows(
-                EtcdException.class, () -> tokens.add(new AuthCommand.Logout("v", "t", 100, 0)));
+        int atTheLimit = authRecordCount();
+        for (int i = 1; i <= 100; i++) fixture.apply(new AuthCommand.Logout("v", "v" + i, i, 0));
+
+        for (int i = 1; i <= 100; i++) assertTrue(isRevoked("v", "v" + i, i));
+        assertTrue(isRevoked("u0", "t0", 100));
+        assertTrue(authRecordCount() <= atTheLimit + 3);
+    }
+
+    private boolean isRevoked(String user, String tokenId, long expiry) {
+        return fixture.state.revokedTokens().contains(user, tokenId, expiry);
+    }
+
+    private int authRecordCount() {
+        fixture.state.commit(StateStore.Durability.LAZY).join();
+        int count = 0;
+        try (ReadView view = fixture.state.storage().view();
+                Cursor cursor = view.cursor(Keyspaces.AUTH, null, null, false)) {
+            while (cursor.next()) count++;
+        }
+        return count;
     }
 
     @Test

@@ -107,7 +107,7 @@ final class ConsoleRouter {
                 Map.entry("session", context -> AccountQueries.session(context, serverInfo)),
                 Map.entry(
                         "accounts", QueryHandler.aboutAccounts(AccountQueries::listUsersAndRoles)),
-                Map.entry("logout", new LogoutQuery(node.auth().tokens())),
+                Map.entry("logout", new LogoutQuery(node.auth())),
                 Map.entry("own-password", new OwnPasswordQuery(new Passwords(host.bcryptCost()))),
                 Map.entry("key-access", QueryHandler.aboutAccounts(AccountQueries::keyAccess)),
                 Map.entry("cluster", context -> cluster.collect()),

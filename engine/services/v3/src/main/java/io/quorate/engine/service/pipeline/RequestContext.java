@@ -199,7 +199,7 @@ public final class RequestContext implements AutoCloseable {
             BooleanSupplier isTokenRevoked =
                     credentials.token == null || caller.equals(Caller.ANONYMOUS)
                             ? () -> false
-                            : pipeline.auth.tokens().revocationOf(credentials.token);
+                            : pipeline.auth.tokens().revocationOf(caller.user(), credentials.token);
             return new StreamCaller(pipeline.auth, before, caller, isTokenRevoked);
         }
     }
