@@ -222,7 +222,7 @@ public final class Authentication {
 
     /**
      * Makes this member reject a token until it restarts, and returns the command that makes all
-     * members reject it for good.
+     * members reject it until it expires.
      *
      * @param token one that has been {@linkplain #resolveCaller resolved} to {@code user}
      * @return empty if the token has no ID, as those of etcd and of plugins

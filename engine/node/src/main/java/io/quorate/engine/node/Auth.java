@@ -38,7 +38,7 @@ public final class Auth {
         return authentication;
     }
 
-    /** Proposes a failed logout again in the background, until the cluster has applied it. */
+    /** Proposes a failed logout again in the background; see {@link LogoutRetrier#add}. */
     public void retry(AuthCommand.Logout logout) {
         logoutRetrier.add(logout);
     }

@@ -34,7 +34,7 @@ import java.util.stream.Collectors;
  * adds at most three records beyond {@link #MAX_TOKENS}.
  */
 public final class RevokedTokens {
-    /** The limit for one user, so that nobody can use up {@link #MAX_TOKENS}. */
+    /** The limit for one user, which keeps a single user from reaching {@link #MAX_TOKENS}. */
     static final int MAX_TOKENS_PER_USER = 256;
 
     static final int MAX_TOKENS = 8192;
@@ -43,6 +43,10 @@ public final class RevokedTokens {
     static final long GRACE_SECONDS = 3600;
 
     private static final String KEY_PREFIX = "revokedToken/";
+
+    /** No token ID begins with this. */
+    private static final String CUTOFF_PREFIX = "*";
+
     private static final int RECORD_BYTES = 2 * Long.BYTES;
     private static final Comparator<Map.Entry<String, Revocation>> BY_EXPIRY =
             Comparator.comparingLong(entry -> entry.getValue().expiry);
@@ -50,6 +54,9 @@ public final class RevokedTokens {
     private record Revocation(long expiry, long userHash) {}
 
     private final Map<String, Revocation> byId = new ConcurrentHashMap<>();
+
+    /** False until the first cutoff, so that a check of a request or an event needs no hash. */
+    private volatile boolean mayHaveCutoff;
 
     /** Creates an empty set. */
     public RevokedTokens() {}
@@ -69,6 +76,7 @@ public final class RevokedTokens {
                         new Revocation(record.getLong(), record.getLong()));
             }
         }
+        mayHaveCutoff = byId.keySet().stream().anyMatch(id -> id.startsWith(CUTOFF_PREFIX));
     }
 
     public boolean isEmpty() {
@@ -83,7 +91,8 @@ public final class RevokedTokens {
      */
     public boolean contains(String user, String tokenId, long expiry) {
         if (byId.containsKey(tokenId)) return true;
-        Revocation cutoff = expiry == 0 ? null : byId.get(cutoffId(hash(user)));
+        if (expiry == 0 || !mayHaveCutoff) return false;
+        Revocation cutoff = byId.get(cutoffId(hash(user)));
         return cutoff != null && expiry <= cutoff.expiry;
     }
 
@@ -118,6 +127,7 @@ public final class RevokedTokens {
     /** Raises the cutoff first, so that a concurrent read finds either it or the ID. */
     private void replaceWithCutoff(List<String> ids, long userHash, WriteBatch batch) {
         if (ids.isEmpty()) return;
+        mayHaveCutoff = true;
         Revocation latest = requireNonNull(byId.get(ids.getLast()));
         Revocation cutoff = byId.get(cutoffId(userHash));
         if (cutoff == null || cutoff.expiry < latest.expiry) put(cutoffId(userHash), latest, batch);
@@ -140,9 +150,8 @@ public final class RevokedTokens {
         batch.delete(Keyspaces.AUTH, key(id));
     }
 
-    /** No token ID begins with an asterisk. */
     private static String cutoffId(long userHash) {
-        return "*" + Long.toHexString(userHash);
+        return CUTOFF_PREFIX + Long.toHexString(userHash);
     }
 
     private static byte[] key(String tokenId) {
