@@ -3,6 +3,7 @@ package io.quorate.discovery.token;
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
+import io.quorate.api.common.ExponentialBackoff;
 import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.LogFields;
 import io.quorate.discovery.token.DiscoveryRegistry.Entry;
@@ -26,8 +27,7 @@ import java.util.List;
 final class DiscoverySession {
     private static final System.Logger LOG = LogFields.logger("io.quorate.discovery.token");
 
-    /** Caps the backoff at 256 seconds. */
-    private static final int MAX_BACKOFF_EXPONENT = 8;
+    private static final ExponentialBackoff BACKOFF_SECONDS = new ExponentialBackoff(2, 256);
 
     private final DiscoveryRegistry registry;
     private final DiscoveryEnv env;
@@ -154,9 +154,7 @@ final class DiscoverySession {
                 return result;
             } catch (UnavailableException e) {
                 consecutiveFailures++;
-                Duration backoff =
-                        Duration.ofSeconds(
-                                1L << Math.min(consecutiveFailures, MAX_BACKOFF_EXPONENT));
+                Duration backoff = Duration.ofSeconds(BACKOFF_SECONDS.delay(consecutiveFailures));
                 LOG.log(
                         WARNING,
                         "retry connecting to discovery service",

@@ -1,10 +1,10 @@
 package io.quorate.transport.common;
 
+import io.quorate.api.common.ExponentialBackoff;
 import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.transport.TransportEnv;
 
 import java.time.Duration;
-import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * The settings that the socket-based transports share; the module's README lists their keys and
@@ -72,9 +72,6 @@ public record TransportSettings(
      * exponential with jitter, so that members that failed together do not reconnect in lockstep.
      */
     public long backoffNanos(int failures) {
-        long minNanos = minBackoff().toNanos();
-        long maxNanos = maxBackoff().toNanos();
-        long backoff = Math.min(maxNanos, minNanos << Math.min(failures - 1, 20));
-        return backoff / 2 + ThreadLocalRandom.current().nextLong(backoff / 2 + 1);
+        return ExponentialBackoff.ofNanos(minBackoff, maxBackoff).jitteredDelay(failures);
     }
 }

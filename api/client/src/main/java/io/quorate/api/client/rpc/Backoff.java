@@ -1,8 +1,7 @@
 package io.quorate.api.client.rpc;
 
 import io.quorate.api.client.connection.ClientConfig;
-
-import java.util.concurrent.ThreadLocalRandom;
+import io.quorate.api.common.ExponentialBackoff;
 
 /**
  * Exponential backoff with jitter. The first delay is zero, because another member is probably
@@ -12,14 +11,12 @@ import java.util.concurrent.ThreadLocalRandom;
  * reset it, so a server that accepts each attempt and then ends it is not flooded. Not thread-safe.
  */
 public final class Backoff {
-    private final long initialNanos;
-    private final long maxNanos;
-    private long ceilingNanos;
+    private final ExponentialBackoff nanos;
+    private long delays;
     private long lastDelayEndNanos;
 
     Backoff(ClientConfig config) {
-        this.initialNanos = config.initialBackoff().toNanos();
-        this.maxNanos = config.maxBackoff().toNanos();
+        this.nanos = ExponentialBackoff.ofNanos(config.initialBackoff(), config.maxBackoff());
     }
 
     /**
@@ -28,9 +25,8 @@ public final class Backoff {
      * @param nowNanos the current {@link System#nanoTime}
      */
     public long nextDelayNanos(long nowNanos) {
-        if (nowNanos - lastDelayEndNanos > 2 * maxNanos) ceilingNanos = 0;
-        long delayNanos = ThreadLocalRandom.current().nextLong(ceilingNanos / 2, ceilingNanos + 1);
-        ceilingNanos = Math.clamp(2 * ceilingNanos, initialNanos, maxNanos);
+        if (nowNanos - lastDelayEndNanos > 2 * nanos.max()) delays = 0;
+        long delayNanos = nanos.jitteredDelay(delays++);
         lastDelayEndNanos = nowNanos + delayNanos;
         return delayNanos;
     }

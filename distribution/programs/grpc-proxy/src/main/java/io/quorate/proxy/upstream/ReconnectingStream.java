@@ -9,6 +9,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.quorate.api.common.ExponentialBackoff;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.http.MessageTooLargeException;
 import io.quorate.api.http.grpc.server.CoalescingTask;
@@ -19,7 +20,6 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * A bidirectional stream to the cluster that reconnects to the next member for as long as its
@@ -88,9 +88,7 @@ public final class ReconnectingStream<RespT> {
     private static final String NO_LEADER_MESSAGE = "etcdserver: no leader";
 
     /** Reconnect delay after the second consecutive failure; it doubles up to the maximum. */
-    private static final long INITIAL_BACKOFF_MILLIS = 25;
-
-    private static final long MAX_BACKOFF_MILLIS = 1000;
+    private static final ExponentialBackoff BACKOFF_MILLIS = new ExponentialBackoff(25, 1000);
 
     /** Lack of memory counts as this many failures, so that the retry waits about 300 ms. */
     private static final int OVERLOAD_FAILURES = 6;
@@ -218,7 +216,7 @@ public final class ReconnectingStream<RespT> {
     private void connect() {
         try {
             if (consecutiveFailures > 1) {
-                Thread.sleep(backoffMillis(consecutiveFailures));
+                Thread.sleep(BACKOFF_MILLIS.jitteredDelay(consecutiveFailures - 1));
             }
             Connection newConnection =
                     new Connection(upstream.newStreamingCall(method, handler.callOptions()));
@@ -251,14 +249,6 @@ public final class ReconnectingStream<RespT> {
         }
         if (failedConnection != null) failedConnection.call.cancel("the proxy failed", failure);
         sendTask.schedule();
-    }
-
-    private static long backoffMillis(int consecutiveFailures) {
-        long ceiling =
-                Math.min(
-                        MAX_BACKOFF_MILLIS,
-                        INITIAL_BACKOFF_MILLIS << Math.min(consecutiveFailures - 2, 10));
-        return ThreadLocalRandom.current().nextLong(ceiling / 2, ceiling + 1);
     }
 
     /** Handles a failed connection attempt or a closed connection. */

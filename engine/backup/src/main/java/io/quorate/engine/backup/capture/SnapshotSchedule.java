@@ -1,5 +1,6 @@
 package io.quorate.engine.backup.capture;
 
+import io.quorate.api.common.ExponentialBackoff;
 import io.quorate.engine.backup.catalog.Generation;
 
 import org.jspecify.annotations.Nullable;
@@ -12,8 +13,7 @@ final class SnapshotSchedule {
     /** Another member's snapshot counts as abandoned if it gains no part for this long. */
     private static final Duration ABANDONED_AFTER = Duration.ofSeconds(15);
 
-    private static final Duration MIN_BACKOFF = Duration.ofSeconds(1);
-    private static final Duration MAX_BACKOFF = Duration.ofMinutes(5);
+    private static final ExponentialBackoff BACKOFF_SECONDS = new ExponentialBackoff(1, 300);
 
     // A log that is much larger than the state would dominate the time of a restore.
     private static final long MIN_LOG_BYTES = 1L << 30;
@@ -24,7 +24,7 @@ final class SnapshotSchedule {
     private final long memberId;
     private final Stopwatch sinceProgress;
     private final Stopwatch sinceAttempt;
-    private Duration backoff = Duration.ZERO;
+    private long failures;
     private @Nullable Generation generation;
     private int pendingParts;
     private long logBytes;
@@ -42,7 +42,7 @@ final class SnapshotSchedule {
         boolean isNewGeneration = !head.generation().equals(generation);
         if (isNewGeneration) logBytes = 0;
         if (isNewGeneration || head.pendingParts() > pendingParts) sinceProgress.restart();
-        if (head.isSnapshotComplete()) backoff = Duration.ZERO;
+        if (head.isSnapshotComplete()) failures = 0;
         generation = head.generation();
         pendingParts = head.pendingParts();
     }
@@ -57,12 +57,11 @@ final class SnapshotSchedule {
      */
     void onAttemptEnded() {
         sinceAttempt.restart();
-        Duration doubled = backoff.isZero() ? MIN_BACKOFF : backoff.multipliedBy(2);
-        backoff = doubled.compareTo(MAX_BACKOFF) < 0 ? doubled : MAX_BACKOFF;
+        failures++;
     }
 
     boolean isBackingOff() {
-        return !sinceAttempt.hasElapsed(backoff);
+        return !sinceAttempt.hasElapsed(Duration.ofSeconds(BACKOFF_SECONDS.delay(failures)));
     }
 
     /** Returns whether a snapshot is due, given that this member is not uploading one. */

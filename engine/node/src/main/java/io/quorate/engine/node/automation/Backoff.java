@@ -1,12 +1,14 @@
 package io.quorate.engine.node.automation;
 
+import io.quorate.api.common.ExponentialBackoff;
+
 /** Delays the retry of a failed operation by a number of rounds. Not thread-safe. */
 final class Backoff {
     private static final int MIN_ROUNDS = 8;
 
-    private final int maxRounds;
-    private int nextRounds = MIN_ROUNDS;
-    private int remainingRounds;
+    private final ExponentialBackoff rounds;
+    private long failures;
+    private long remainingRounds;
 
     /** Creates a short, constant delay. */
     Backoff() {
@@ -15,19 +17,18 @@ final class Backoff {
 
     /** Creates a delay that doubles with each failure, up to a limit. */
     Backoff(int maxRounds) {
-        this.maxRounds = maxRounds;
+        this.rounds = new ExponentialBackoff(MIN_ROUNDS, maxRounds);
     }
 
     /** Records a failure. */
     void start() {
-        remainingRounds = nextRounds;
-        nextRounds = Math.min(2 * nextRounds, maxRounds);
+        remainingRounds = rounds.delay(++failures);
     }
 
     /** Forgets all failures. */
     void reset() {
         remainingRounds = 0;
-        nextRounds = MIN_ROUNDS;
+        failures = 0;
     }
 
     /** Counts a round, and returns whether it is too early to retry. */

@@ -1,5 +1,7 @@
 package io.quorate.engine.node.raft;
 
+import io.quorate.api.common.ExponentialBackoff;
+
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
@@ -17,10 +19,10 @@ import java.util.function.LongPredicate;
  * <p>Confined to the Raft thread.
  */
 public final class ReplicaSnapshots {
-    /** The longest backoff, in election timeouts. The first is one. */
-    private static final int MAX_BACKOFF_TIMEOUTS = 32;
+    /** In election timeouts. */
+    private static final ExponentialBackoff BACKOFF = new ExponentialBackoff(1, 32);
 
-    private record Backoff(int timeouts, long untilTick) {}
+    private record Backoff(long failures, long untilTick) {}
 
     private final LongPredicate isReplica;
     private final int electionTicks;
@@ -62,8 +64,8 @@ public final class ReplicaSnapshots {
         receiver = 0;
         Backoff previous = backoffs.remove(to);
         if (received) return;
-        int timeouts = previous == null ? 1 : Math.min(2 * previous.timeouts, MAX_BACKOFF_TIMEOUTS);
-        backoffs.put(to, new Backoff(timeouts, ticks + (long) timeouts * electionTicks));
+        long failures = previous == null ? 1 : previous.failures + 1;
+        backoffs.put(to, new Backoff(failures, ticks + BACKOFF.delay(failures) * electionTicks));
     }
 
     /** Advances the clock, and returns a member whose turn has come. One that was promoted has. */
