@@ -10,6 +10,7 @@ module io.quorate.engine.node {
     requires static transitive org.jspecify;
     requires transitive com.google.protobuf;
     requires transitive io.quorate.engine.raft;
+    requires transitive io.quorate.engine.settings;
     requires transitive io.quorate.engine.state;
     requires transitive io.quorate.api.common;
     requires transitive io.quorate.spi.discovery;
@@ -35,7 +36,6 @@ module io.quorate.engine.node {
     exports io.quorate.engine.node.peer;
     exports io.quorate.engine.node.proposal;
     exports io.quorate.engine.node.raft;
-    exports io.quorate.engine.node.settings;
     exports io.quorate.engine.node.snapshot;
     exports io.quorate.engine.node.witness;
     exports io.quorate.engine.auth;

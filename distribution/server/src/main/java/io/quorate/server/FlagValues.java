@@ -1,12 +1,12 @@
 package io.quorate.server;
 
-import static io.quorate.engine.node.settings.ClusteringSettings.AUTO_COMPACTION_RETENTION;
+import static io.quorate.engine.settings.ClusteringSettings.AUTO_COMPACTION_RETENTION;
 
 import io.quorate.api.common.GoDurations;
-import io.quorate.engine.node.settings.Configuration;
-import io.quorate.engine.node.settings.Setting;
-import io.quorate.engine.node.settings.SettingCatalog;
-import io.quorate.engine.node.settings.SettingType;
+import io.quorate.engine.settings.Configuration;
+import io.quorate.engine.settings.Setting;
+import io.quorate.engine.settings.SettingCatalog;
+import io.quorate.engine.settings.SettingType;
 
 import java.nio.file.FileSystems;
 import java.nio.file.Path;

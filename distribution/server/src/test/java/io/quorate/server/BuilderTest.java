@@ -1,20 +1,20 @@
 package io.quorate.server;
 
-import static io.quorate.engine.node.settings.ClusteringSettings.AUTO_COMPACTION_RETENTION;
-import static io.quorate.engine.node.settings.MemberSettings.ELECTION_TIMEOUT;
-import static io.quorate.engine.node.settings.MemberSettings.HEARTBEAT_INTERVAL;
-import static io.quorate.engine.node.settings.SecuritySettings.AUTH_TOKEN_TTL;
+import static io.quorate.engine.settings.ClusteringSettings.AUTO_COMPACTION_RETENTION;
+import static io.quorate.engine.settings.MemberSettings.ELECTION_TIMEOUT;
+import static io.quorate.engine.settings.MemberSettings.HEARTBEAT_INTERVAL;
+import static io.quorate.engine.settings.SecuritySettings.AUTH_TOKEN_TTL;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.node.settings.AutoCompaction;
-import io.quorate.engine.node.settings.Configuration;
-import io.quorate.engine.node.settings.PluginOptions;
-import io.quorate.engine.node.settings.Setting;
-import io.quorate.engine.node.settings.SettingCatalog;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.settings.AutoCompaction;
+import io.quorate.engine.settings.Configuration;
+import io.quorate.engine.settings.PluginOptions;
+import io.quorate.engine.settings.Setting;
+import io.quorate.engine.settings.SettingCatalog;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;

@@ -1,14 +1,14 @@
 package io.quorate.etcd;
 
-import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
-import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER;
-import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
-import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
-import static io.quorate.engine.node.settings.MemberSettings.NAME;
-import static io.quorate.engine.node.settings.MemberSettings.VERSION;
-import static io.quorate.engine.node.settings.PluginSettings.CRYPTO_PLUGIN;
-import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_SERVICE_PATH;
-import static io.quorate.engine.node.settings.PolicySettings.ENABLE_CONSOLE;
+import static io.quorate.engine.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
+import static io.quorate.engine.settings.ClusteringSettings.INITIAL_CLUSTER;
+import static io.quorate.engine.settings.MemberSettings.LISTEN_CLIENT_URLS;
+import static io.quorate.engine.settings.MemberSettings.LISTEN_PEER_URLS;
+import static io.quorate.engine.settings.MemberSettings.NAME;
+import static io.quorate.engine.settings.MemberSettings.VERSION;
+import static io.quorate.engine.settings.PluginSettings.CRYPTO_PLUGIN;
+import static io.quorate.engine.settings.PluginSettings.DISCOVERY_SERVICE_PATH;
+import static io.quorate.engine.settings.PolicySettings.ENABLE_CONSOLE;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
@@ -21,13 +21,13 @@ import io.quorate.cli.system.DistributionConfig;
 import io.quorate.cli.system.SignalExit;
 import io.quorate.cli.system.SystemdNotify;
 import io.quorate.cli.terminal.Terminal;
-import io.quorate.engine.node.settings.Setting;
 import io.quorate.engine.server.StartException;
 import io.quorate.engine.server.config.LocalMemberMismatchException;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.CryptoPlugins;
 import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.engine.server.storage.Ownership;
+import io.quorate.engine.settings.Setting;
 import io.quorate.etcd.flags.HelpText;
 import io.quorate.etcd.logging.Log;
 import io.quorate.plugins.PluginsCommand;

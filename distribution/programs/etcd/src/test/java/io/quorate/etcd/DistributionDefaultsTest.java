@@ -1,8 +1,8 @@
 package io.quorate.etcd;
 
-import static io.quorate.engine.node.settings.MemberSettings.NAME;
-import static io.quorate.engine.node.settings.PluginSettings.ADMISSION_PLUGIN;
-import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_URLS;
+import static io.quorate.engine.settings.MemberSettings.NAME;
+import static io.quorate.engine.settings.PluginSettings.ADMISSION_PLUGIN;
+import static io.quorate.engine.settings.PluginSettings.LISTEN_EXTENSION_URLS;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

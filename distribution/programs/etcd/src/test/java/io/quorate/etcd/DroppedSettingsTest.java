@@ -1,6 +1,6 @@
 package io.quorate.etcd;
 
-import static io.quorate.engine.node.settings.MemberSettings.WAL_DIR;
+import static io.quorate.engine.settings.MemberSettings.WAL_DIR;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

@@ -1,7 +1,7 @@
 package io.quorate.proxy;
 
-import static io.quorate.engine.node.settings.FeatureSettings.WATCH_PROGRESS_NOTIFY_INTERVAL;
-import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
+import static io.quorate.engine.settings.FeatureSettings.WATCH_PROGRESS_NOTIFY_INTERVAL;
+import static io.quorate.engine.settings.SecuritySettings.BCRYPT_COST;
 
 import io.grpc.ServerServiceDefinition;
 import io.helidon.webserver.http.HttpRouting;
@@ -14,9 +14,9 @@ import io.quorate.api.http.grpc.server.GrpcServerSettings;
 import io.quorate.api.http.server.HttpListener;
 import io.quorate.api.http.server.http2.GrpcEndpoint;
 import io.quorate.engine.auth.AuthenticationPlugins;
-import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.node.testing.TestMember;
 import io.quorate.engine.service.v3.V3Services;
+import io.quorate.engine.settings.Configuration;
 import io.quorate.engine.state.command.Command;
 
 import java.time.Duration;

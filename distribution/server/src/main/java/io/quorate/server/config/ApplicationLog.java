@@ -1,13 +1,13 @@
 package io.quorate.server.config;
 
-import static io.quorate.engine.node.settings.ObservabilitySettings.ENABLE_LOG_ROTATION;
-import static io.quorate.engine.node.settings.ObservabilitySettings.LOG_FORMAT;
-import static io.quorate.engine.node.settings.ObservabilitySettings.LOG_LEVEL;
-import static io.quorate.engine.node.settings.ObservabilitySettings.LOG_OUTPUTS;
+import static io.quorate.engine.settings.ObservabilitySettings.ENABLE_LOG_ROTATION;
+import static io.quorate.engine.settings.ObservabilitySettings.LOG_FORMAT;
+import static io.quorate.engine.settings.ObservabilitySettings.LOG_LEVEL;
+import static io.quorate.engine.settings.ObservabilitySettings.LOG_OUTPUTS;
 
 import io.quorate.api.common.LogFields;
-import io.quorate.engine.node.settings.Configuration;
-import io.quorate.engine.node.settings.Setting;
+import io.quorate.engine.settings.Configuration;
+import io.quorate.engine.settings.Setting;
 
 import java.util.List;
 

@@ -3,9 +3,9 @@ package io.quorate.server.config;
 import io.quorate.api.common.Redaction;
 import io.quorate.cli.flag.GoFlags;
 import io.quorate.cli.flag.UsageException;
-import io.quorate.engine.node.settings.Configuration;
-import io.quorate.engine.node.settings.Setting;
-import io.quorate.engine.node.settings.SettingCatalog;
+import io.quorate.engine.settings.Configuration;
+import io.quorate.engine.settings.Setting;
+import io.quorate.engine.settings.SettingCatalog;
 import io.quorate.spi.plugin.ClosestMatch;
 
 import java.util.ArrayList;

@@ -1,20 +1,20 @@
 package io.quorate.server.config;
 
-import static io.quorate.engine.node.settings.ClusteringSettings.DISCOVERY_FALLBACK;
-import static io.quorate.engine.node.settings.ClusteringSettings.V2_DEPRECATION;
-import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
-import static io.quorate.engine.node.settings.ObservabilitySettings.LOG_LEVEL;
-import static io.quorate.engine.node.settings.SecuritySettings.CLIENT_SKIP_SAN_VERIFICATION;
-import static io.quorate.engine.node.settings.SecuritySettings.ROOT_PASSWORD_FILE;
+import static io.quorate.engine.settings.ClusteringSettings.DISCOVERY_FALLBACK;
+import static io.quorate.engine.settings.ClusteringSettings.V2_DEPRECATION;
+import static io.quorate.engine.settings.MemberSettings.FEATURE_GATES;
+import static io.quorate.engine.settings.ObservabilitySettings.LOG_LEVEL;
+import static io.quorate.engine.settings.SecuritySettings.CLIENT_SKIP_SAN_VERIFICATION;
+import static io.quorate.engine.settings.SecuritySettings.ROOT_PASSWORD_FILE;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.FileErrors;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.Redaction;
-import io.quorate.engine.node.settings.Configuration;
-import io.quorate.engine.node.settings.Setting;
-import io.quorate.engine.node.settings.SettingCatalog;
-import io.quorate.engine.node.settings.SettingType;
+import io.quorate.engine.settings.Configuration;
+import io.quorate.engine.settings.Setting;
+import io.quorate.engine.settings.SettingCatalog;
+import io.quorate.engine.settings.SettingType;
 
 import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.api.YamlUnicodeReader;

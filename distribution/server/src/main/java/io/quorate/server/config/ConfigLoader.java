@@ -1,21 +1,21 @@
 package io.quorate.server.config;
 
-import static io.quorate.engine.node.settings.ClusteringSettings.AUTO_COMPACTION_MODE;
-import static io.quorate.engine.node.settings.ClusteringSettings.AUTO_COMPACTION_RETENTION;
-import static io.quorate.engine.node.settings.MemberSettings.CONFIG_FILE;
-import static io.quorate.engine.node.settings.MemberSettings.DATA_DIR;
-import static io.quorate.engine.node.settings.PluginSettings.STORAGE_LOG;
-import static io.quorate.engine.node.settings.PluginSettings.STORAGE_STATE;
-import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
+import static io.quorate.engine.settings.ClusteringSettings.AUTO_COMPACTION_MODE;
+import static io.quorate.engine.settings.ClusteringSettings.AUTO_COMPACTION_RETENTION;
+import static io.quorate.engine.settings.MemberSettings.CONFIG_FILE;
+import static io.quorate.engine.settings.MemberSettings.DATA_DIR;
+import static io.quorate.engine.settings.PluginSettings.STORAGE_LOG;
+import static io.quorate.engine.settings.PluginSettings.STORAGE_STATE;
+import static io.quorate.engine.settings.PluginSettings.TRANSPORT;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.Redaction;
 import io.quorate.cli.flag.UsageException;
 import io.quorate.cli.system.DistributionConfig;
-import io.quorate.engine.node.settings.Configuration;
-import io.quorate.engine.node.settings.Setting;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry;
+import io.quorate.engine.settings.Configuration;
+import io.quorate.engine.settings.Setting;
 import io.quorate.server.config.CommandLine.Arguments;
 import io.quorate.spi.storage.StorageProvider.Part;
 

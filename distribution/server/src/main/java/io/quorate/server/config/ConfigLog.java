@@ -1,6 +1,6 @@
 package io.quorate.server.config;
 
-import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.settings.Configuration;
 
 /** Receives the messages about a configuration. Fields are alternating names and values. */
 public interface ConfigLog {

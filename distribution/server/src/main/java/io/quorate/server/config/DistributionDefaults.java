@@ -1,18 +1,18 @@
 package io.quorate.server.config;
 
-import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_URLS;
-import static io.quorate.engine.node.settings.PluginSettings.SERVICE_PLUGIN;
+import static io.quorate.engine.settings.PluginSettings.LISTEN_EXTENSION_URLS;
+import static io.quorate.engine.settings.PluginSettings.SERVICE_PLUGIN;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.cli.flag.UsageException;
 import io.quorate.cli.system.DistributionConfig;
 import io.quorate.cli.system.DistributionConfig.Default;
-import io.quorate.engine.node.settings.Configuration;
-import io.quorate.engine.node.settings.PluginOptions;
-import io.quorate.engine.node.settings.Setting;
-import io.quorate.engine.node.settings.SettingCatalog;
-import io.quorate.engine.node.settings.SettingType;
 import io.quorate.engine.server.config.DiscoverySelection;
+import io.quorate.engine.settings.Configuration;
+import io.quorate.engine.settings.PluginOptions;
+import io.quorate.engine.settings.Setting;
+import io.quorate.engine.settings.SettingCatalog;
+import io.quorate.engine.settings.SettingType;
 
 import java.io.IOException;
 import java.nio.file.Path;

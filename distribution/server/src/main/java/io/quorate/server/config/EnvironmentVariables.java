@@ -4,9 +4,9 @@ import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.Redaction;
 import io.quorate.cli.flag.FlagVariables;
-import io.quorate.engine.node.settings.Configuration;
-import io.quorate.engine.node.settings.Setting;
-import io.quorate.engine.node.settings.SettingCatalog;
+import io.quorate.engine.settings.Configuration;
+import io.quorate.engine.settings.Setting;
+import io.quorate.engine.settings.SettingCatalog;
 import io.quorate.spi.plugin.ClosestMatch;
 
 import java.util.ArrayList;

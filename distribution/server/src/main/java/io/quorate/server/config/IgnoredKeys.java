@@ -1,7 +1,7 @@
 package io.quorate.server.config;
 
 import io.quorate.api.common.ConfigException;
-import io.quorate.engine.node.settings.Setting;
+import io.quorate.engine.settings.Setting;
 import io.quorate.spi.plugin.ClosestMatch;
 
 import org.snakeyaml.engine.v2.nodes.MappingNode;

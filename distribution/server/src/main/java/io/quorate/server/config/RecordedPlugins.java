@@ -1,18 +1,18 @@
 package io.quorate.server.config;
 
-import static io.quorate.engine.node.settings.MemberSettings.DATA_DIR;
-import static io.quorate.engine.node.settings.MemberSettings.NAME;
-import static io.quorate.engine.node.settings.MemberSettings.WAL_DIR;
-import static io.quorate.engine.node.settings.PluginSettings.STORAGE_DECORATOR;
 import static io.quorate.engine.server.config.ServerConfig.Storage.NO_DECORATOR;
+import static io.quorate.engine.settings.MemberSettings.DATA_DIR;
+import static io.quorate.engine.settings.MemberSettings.NAME;
+import static io.quorate.engine.settings.MemberSettings.WAL_DIR;
+import static io.quorate.engine.settings.PluginSettings.STORAGE_DECORATOR;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.cli.system.DistributionConfig;
-import io.quorate.engine.node.settings.Configuration;
-import io.quorate.engine.node.settings.Setting;
-import io.quorate.engine.node.settings.SettingCatalog;
 import io.quorate.engine.server.storage.MemberDescriptor;
 import io.quorate.engine.server.storage.MemberLayout;
+import io.quorate.engine.settings.Configuration;
+import io.quorate.engine.settings.Setting;
+import io.quorate.engine.settings.SettingCatalog;
 import io.quorate.spi.storage.StorageException;
 
 import java.nio.file.InvalidPathException;

@@ -1,22 +1,22 @@
 package io.quorate.server.config;
 
-import static io.quorate.engine.node.settings.BackupSettings.BACKUP_URL;
-import static io.quorate.engine.node.settings.PluginSettings.ADMISSION_PLUGIN;
-import static io.quorate.engine.node.settings.PluginSettings.AUTHENTICATION_PLUGIN;
-import static io.quorate.engine.node.settings.PluginSettings.SERVICE_PLUGIN;
-import static io.quorate.engine.node.settings.PluginSettings.STORAGE_DECORATOR;
-import static io.quorate.engine.node.settings.PluginSettings.STORAGE_LOG;
-import static io.quorate.engine.node.settings.PluginSettings.STORAGE_STATE;
-import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
-import static io.quorate.engine.node.settings.PolicySettings.AUDIT_PLUGIN;
-import static io.quorate.engine.node.settings.WitnessSettings.WITNESS_URL;
+import static io.quorate.engine.settings.BackupSettings.BACKUP_URL;
+import static io.quorate.engine.settings.PluginSettings.ADMISSION_PLUGIN;
+import static io.quorate.engine.settings.PluginSettings.AUTHENTICATION_PLUGIN;
+import static io.quorate.engine.settings.PluginSettings.SERVICE_PLUGIN;
+import static io.quorate.engine.settings.PluginSettings.STORAGE_DECORATOR;
+import static io.quorate.engine.settings.PluginSettings.STORAGE_LOG;
+import static io.quorate.engine.settings.PluginSettings.STORAGE_STATE;
+import static io.quorate.engine.settings.PluginSettings.TRANSPORT;
+import static io.quorate.engine.settings.PolicySettings.AUDIT_PLUGIN;
+import static io.quorate.engine.settings.WitnessSettings.WITNESS_URL;
 
 import io.quorate.api.common.ConfigException;
-import io.quorate.engine.node.settings.Configuration;
-import io.quorate.engine.node.settings.PluginOptions;
-import io.quorate.engine.node.settings.Setting;
-import io.quorate.engine.node.settings.SettingType;
 import io.quorate.engine.server.config.DiscoverySelection;
+import io.quorate.engine.settings.Configuration;
+import io.quorate.engine.settings.PluginOptions;
+import io.quorate.engine.settings.Setting;
+import io.quorate.engine.settings.SettingType;
 
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

@@ -1,16 +1,16 @@
 package io.quorate.server.config;
 
-import static io.quorate.engine.node.settings.MemberSettings.DATA_DIR;
-import static io.quorate.engine.node.settings.MemberSettings.NAME;
-import static io.quorate.engine.node.settings.MemberSettings.WAL_DIR;
+import static io.quorate.engine.settings.MemberSettings.DATA_DIR;
+import static io.quorate.engine.settings.MemberSettings.NAME;
+import static io.quorate.engine.settings.MemberSettings.WAL_DIR;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.cli.system.DistributionConfig;
-import io.quorate.engine.node.settings.Configuration;
-import io.quorate.engine.node.settings.PluginOptions;
-import io.quorate.engine.node.settings.Setting;
-import io.quorate.engine.node.settings.SettingType;
 import io.quorate.engine.server.storage.MemberLayout;
+import io.quorate.engine.settings.Configuration;
+import io.quorate.engine.settings.PluginOptions;
+import io.quorate.engine.settings.Setting;
+import io.quorate.engine.settings.SettingType;
 import io.quorate.spi.storage.StorageException;
 
 import java.nio.file.InvalidPathException;

@@ -2,6 +2,8 @@ package io.quorate.engine.auth;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.api.common.ConfigException;
+import io.quorate.engine.settings.TokenConfig;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.auth.RevokedTokens;
@@ -100,6 +102,19 @@ public final class Authentication {
 
     /** The state of which the listeners were last notified. Confined to the ticker thread. */
     private AuthState notifiedState;
+
+    /**
+     * Checks the algorithm and the keys of JWTs, so that a start fails before it modifies any data.
+     *
+     * @throws ConfigException if they are invalid, or if the JWT library is not installed
+     */
+    public static void checkKeys(TokenConfig config) {
+        try {
+            if (config instanceof TokenConfig.Jwt jwt) TokenProvider.parseKeys(jwt);
+        } catch (IllegalArgumentException e) {
+            throw new ConfigException(e.getMessage(), e);
+        }
+    }
 
     /**
      * Creates the authenticator.

@@ -1,5 +1,7 @@
 package io.quorate.engine.auth;
 
+import io.quorate.api.optional.OptionalModules;
+import io.quorate.engine.settings.TokenConfig;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Caller;
 
@@ -27,9 +29,24 @@ interface TokenProvider {
                     new SimpleTokenProvider(
                             ttl.toNanos(), maxBytes, nanoTime, wallClock, new SecureRandom());
             case TokenConfig.Jwt jwt ->
-                    new JwtTokenProvider(jwt.parseKeys(), jwt.ttl(), maxBytes, wallClock);
+                    new JwtTokenProvider(parseKeys(jwt), jwt.ttl(), maxBytes, wallClock);
             case TokenConfig.None none -> new NoopTokenProvider();
         };
+    }
+
+    /**
+     * Parses the keys. This is outside {@link JwtKeys}, which cannot be loaded without its library.
+     *
+     * @throws IllegalArgumentException if the algorithm is unknown or the keys do not suit it
+     */
+    static JwtKeys parseKeys(TokenConfig.Jwt jwt) {
+        JwtAlgorithm algorithm =
+                JwtAlgorithm.fromJwsName(jwt.method())
+                        .orElseThrow(
+                                () -> new IllegalArgumentException(TokenConfig.INVALID_OPTIONS));
+        OptionalModules.requireLibrary(
+                "com.nimbusds.jose.JWSObject", "engine/jwt", "--auth-token=jwt");
+        return JwtKeys.of(algorithm, jwt.privateKey(), jwt.publicKey());
     }
 
     /** Returns the token prefix for a login proposal: random letters, or an empty string. */

@@ -1,6 +1,6 @@
 package io.quorate.engine.node;
 
-import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
+import static io.quorate.engine.settings.MemberSettings.MAX_REQUEST_BYTES;
 
 import io.quorate.engine.auth.Authentication;
 import io.quorate.engine.auth.LogoutRetrier;
@@ -21,11 +21,15 @@ public final class Auth {
     private final Authentication authentication;
     private final LogoutRetrier logoutRetrier;
 
-    Auth(NodeComponents node) {
-        this.config = node.config;
-        this.state = node.state;
-        this.authentication = node.authentication;
-        this.logoutRetrier = node.logoutRetrier;
+    Auth(
+            NodeConfig config,
+            StateReader state,
+            Authentication authentication,
+            LogoutRetrier logoutRetrier) {
+        this.config = config;
+        this.state = state;
+        this.authentication = authentication;
+        this.logoutRetrier = logoutRetrier;
     }
 
     /** Returns the current users and roles, as an immutable snapshot. */

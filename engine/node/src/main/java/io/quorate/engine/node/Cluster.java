@@ -1,24 +1,14 @@
 package io.quorate.engine.node;
 
 import io.quorate.engine.node.config.NodeConfig;
-import io.quorate.engine.node.membership.LearnerPromoter;
-import io.quorate.engine.node.membership.ReconfigValidator;
 import io.quorate.engine.node.metrics.AppendStatistics;
 import io.quorate.engine.node.peer.PeerClient;
 import io.quorate.engine.node.peer.PeerRoles;
 import io.quorate.engine.node.peer.TransportPeerClient;
-import io.quorate.engine.node.proposal.Proposer;
 import io.quorate.engine.node.raft.LeadershipTransfer;
 import io.quorate.engine.node.raft.LocalRaftState;
-import io.quorate.engine.node.raft.RaftEvent;
-import io.quorate.engine.node.raft.RaftInbox;
-import io.quorate.engine.node.raft.RollbackFence;
-import io.quorate.engine.node.raft.StallDetector;
-import io.quorate.engine.node.storage.DiskSpaceMonitor;
 import io.quorate.engine.node.witness.WitnessController;
 import io.quorate.engine.node.witness.WitnessStatus;
-import io.quorate.engine.raft.ElectionFloor;
-import io.quorate.engine.raft.protocol.EntryId;
 import io.quorate.engine.state.MembershipReader;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.Command;
@@ -39,40 +29,40 @@ public final class Cluster {
     private final LongSupplier nanoTime;
     private final StateReader state;
     private final LogIdentity identity;
-    private final DiskSpaceMonitor diskMonitor;
     private final LocalRaftState raftState;
-    private final RollbackFence rollbackFence;
-    private final RaftInbox inbox;
     private final PeerRoles roles;
-    private final Proposer proposer;
     private final Optional<PeerManager> peers;
     private final AppendStatistics appendStatistics;
-    private final ReconfigValidator reconfigValidator;
-    private final LearnerPromoter promoter;
     private final LeadershipTransfer leadershipTransfer;
-    private final StallDetector stallDetector;
     private final Optional<WitnessController> witness;
     private final TransportPeerClient peerClient;
+    private final MembershipChanges changes;
 
-    Cluster(NodeComponents node) {
-        this.config = node.config;
-        this.nanoTime = node.nanoTime;
-        this.state = node.state;
-        this.identity = node.identity;
-        this.diskMonitor = node.diskMonitor;
-        this.raftState = node.raftState;
-        this.rollbackFence = node.rollbackFence;
-        this.inbox = node.inbox;
-        this.roles = node.roles;
-        this.proposer = node.proposer;
-        this.peers = node.peers;
-        this.appendStatistics = node.appendStatistics;
-        this.reconfigValidator = node.reconfigValidator;
-        this.promoter = node.promoter;
-        this.leadershipTransfer = node.leadershipTransfer;
-        this.stallDetector = node.stallDetector;
-        this.witness = node.witness;
-        this.peerClient = node.peerClient;
+    Cluster(
+            NodeConfig config,
+            LongSupplier nanoTime,
+            StateReader state,
+            LogIdentity identity,
+            LocalRaftState raftState,
+            PeerRoles roles,
+            Optional<PeerManager> peers,
+            AppendStatistics appendStatistics,
+            LeadershipTransfer leadershipTransfer,
+            Optional<WitnessController> witness,
+            TransportPeerClient peerClient,
+            MembershipChanges changes) {
+        this.config = config;
+        this.nanoTime = nanoTime;
+        this.state = state;
+        this.identity = identity;
+        this.raftState = raftState;
+        this.roles = roles;
+        this.peers = peers;
+        this.appendStatistics = appendStatistics;
+        this.leadershipTransfer = leadershipTransfer;
+        this.witness = witness;
+        this.peerClient = peerClient;
+        this.changes = changes;
     }
 
     /** Returns the cluster ID, unsigned. */
@@ -110,7 +100,6 @@ public final class Cluster {
      * leader is accepted while this is true, and waits for the election like any other.
      */
     public boolean expectsLeader() {
-
         return leader() != 0 || raftState.hadLeaderContactWithin(2 * electionTimeout().toNanos());
     }
 
@@ -217,11 +206,7 @@ public final class Cluster {
      *     empty for none
      */
     public CompletableFuture<Result> reconfigure(Command change, String token) {
-        return change instanceof Command.MemberPromote promotion
-                ? promoter.promote(promotion, token)
-                : reconfigValidator
-                        .validate(change, inbox::status)
-                        .thenCompose(_ -> proposer.propose(change));
+        return changes.propose(change, token);
     }
 
     /**
@@ -242,56 +227,5 @@ public final class Cluster {
     /** Returns the statistics of sent and received append messages. */
     public AppendStatistics appendStatistics() {
         return appendStatistics;
-    }
-
-    /** Returns the last entry of this member's log. */
-    public EntryId lastEntry() {
-        return raftState.lastEntry();
-    }
-
-    /**
-     * Returns the last applied entry if this member's disk is full or it has a {@linkplain
-     * Maintenance#stallReason stall}, either of which can prevent its election. Never blocks.
-     */
-    public Optional<EntryId> stalledAt() {
-        boolean stalled =
-                diskMonitor.isDiskFull()
-                        || stallDetector.stallReason(nanoTime.getAsLong()).isPresent();
-        var applied = raftState.applied();
-        return stalled
-                ? Optional.of(new EntryId(applied.term(), applied.index()))
-                : Optional.empty();
-    }
-
-    /**
-     * Lets a member with automatic membership take part in Raft. Returns before that takes effect.
-     *
-     * @param floor what it may have forgotten; replaces that of an earlier call
-     */
-    public void participate(Optional<ElectionFloor> floor) {
-        inbox.post(new RaftEvent.Participate(floor));
-    }
-
-    /** Returns whether this member still waits for {@link #participate}. */
-    public boolean isSuspended() {
-        return raftState.isSuspended();
-    }
-
-    /**
-     * Stops relying on what a peer has announced as durable before its restart. Call this before
-     * reporting {@link #lastEntry} to it.
-     */
-    public void onPeerRestarted(long memberId) {
-        rollbackFence.onPeerRestarted(memberId);
-    }
-
-    /** Returns whether the transport is connected to a member. */
-    public boolean isConnectedTo(long memberId) {
-        return peers.filter(peers -> peers.isConnected(memberId)).isPresent();
-    }
-
-    /** Dials a member at the URL where it has been found, while the membership lists others. */
-    public void locate(long memberId, String peerUrl) {
-        peers.ifPresent(peers -> peers.locate(memberId, peerUrl));
     }
 }

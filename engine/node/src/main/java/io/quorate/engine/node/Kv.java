@@ -1,6 +1,6 @@
 package io.quorate.engine.node;
 
-import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
+import static io.quorate.engine.settings.MemberSettings.MAX_REQUEST_BYTES;
 
 import io.quorate.engine.node.admission.AdmissionGate;
 import io.quorate.engine.node.config.NodeConfig;
@@ -29,13 +29,19 @@ public final class Kv {
     private final LocalSpace localSpace;
     private final AdmissionGate admission;
 
-    Kv(NodeComponents node) {
-        this.config = node.config;
-        this.state = node.state;
-        this.raftState = node.raftState;
-        this.inbox = node.inbox;
-        this.localSpace = node.localSpace;
-        this.admission = node.admission;
+    Kv(
+            NodeConfig config,
+            StateReader state,
+            LocalRaftState raftState,
+            RaftInbox inbox,
+            LocalSpace localSpace,
+            AdmissionGate admission) {
+        this.config = config;
+        this.state = state;
+        this.raftState = raftState;
+        this.inbox = inbox;
+        this.localSpace = localSpace;
+        this.admission = admission;
     }
 
     /**

@@ -19,10 +19,10 @@ public final class Leases {
     private final StateReader state;
     private final LeaseManager leases;
 
-    Leases(NodeComponents node) {
-        this.config = node.config;
-        this.state = node.state;
-        this.leases = node.leases;
+    Leases(NodeConfig config, StateReader state, LeaseManager leases) {
+        this.config = config;
+        this.state = state;
+        this.leases = leases;
     }
 
     /** Returns the leases and their keys in the local state. */

@@ -6,54 +6,54 @@ import io.quorate.engine.node.proposal.ProposalSubmitter;
 import io.quorate.engine.node.raft.LocalRaftState;
 import io.quorate.engine.node.raft.RaftInbox;
 import io.quorate.engine.node.raft.RaftStatusJson;
-import io.quorate.engine.node.raft.StallDetector;
 import io.quorate.engine.state.KvReader;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.StorageReader;
 import io.quorate.engine.state.StoreHash;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.mvcc.KvHash;
-import io.quorate.spi.storage.LogIdentity;
 
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /** Reports this member's status and alarms, and hashes and defragments its store. Thread-safe. */
 public final class Maintenance {
-    private final LongSupplier nanoTime;
     private final StateReader state;
-    private final LogIdentity identity;
-    private final ShutdownCoordinator shutdown;
     private final LocalRaftState raftState;
     private final RaftInbox inbox;
     private final LocalSpace localSpace;
     private final ProposalSubmitter submitter;
     private final MaintenanceOperations maintenance;
-    private final StallDetector stallDetector;
     private final Cluster cluster;
+    private final Supplier<Optional<String>> stallReason;
 
-    Maintenance(NodeComponents node, Cluster cluster) {
-        this.nanoTime = node.nanoTime;
-        this.state = node.state;
-        this.identity = node.identity;
-        this.shutdown = node.shutdown;
-        this.raftState = node.raftState;
-        this.inbox = node.inbox;
-        this.localSpace = node.localSpace;
-        this.submitter = node.submitter;
-        this.maintenance = node.maintenance;
-        this.stallDetector = node.stallDetector;
+    Maintenance(
+            StateReader state,
+            LocalRaftState raftState,
+            RaftInbox inbox,
+            LocalSpace localSpace,
+            ProposalSubmitter submitter,
+            MaintenanceOperations maintenance,
+            Cluster cluster,
+            Supplier<Optional<String>> stallReason) {
+        this.state = state;
+        this.raftState = raftState;
+        this.inbox = inbox;
+        this.localSpace = localSpace;
+        this.submitter = submitter;
+        this.maintenance = maintenance;
         this.cluster = cluster;
+        this.stallReason = stallReason;
     }
 
     /** Returns the current status of this member. */
     public NodeStatus status() {
         LocalRaftState.View view = raftState.view();
         return new NodeStatus(
-                identity.clusterId(),
-                identity.memberId(),
+                cluster.clusterId(),
+                cluster.memberId(),
                 view.leader(),
                 view.term(),
                 view.commit(),
@@ -79,9 +79,7 @@ public final class Maintenance {
      * are not stalls. Never blocks.
      */
     public Optional<String> stallReason() {
-        return shutdown.isStopping()
-                ? Optional.empty()
-                : stallDetector.stallReason(nanoTime.getAsLong());
+        return stallReason.get();
     }
 
     /**

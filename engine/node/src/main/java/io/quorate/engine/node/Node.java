@@ -1,6 +1,6 @@
 package io.quorate.engine.node;
 
-import static io.quorate.engine.node.settings.MemberSettings.INITIAL_ELECTION_TICK_ADVANCE;
+import static io.quorate.engine.settings.MemberSettings.INITIAL_ELECTION_TICK_ADVANCE;
 
 import static java.lang.System.Logger.Level.INFO;
 
@@ -123,19 +123,9 @@ public final class Node implements AutoCloseable {
                         runtime,
                         this::halt,
                         resources);
-        var clusterApi = new Cluster(components);
-        this.api =
-                new NodeApi(
-                        new Kv(components),
-                        state().watches(),
-                        new Leases(components),
-                        clusterApi,
-                        new Auth(components),
-                        new Maintenance(components, clusterApi),
-                        new PeerService(components),
-                        config.memory());
+        this.api = components.createApi();
         NodeGauges.register(registry, this);
-        components.metrics.reloadStateGauges(clusterApi.memberId(), state());
+        components.metrics.reloadStateGauges(cluster().memberId(), state());
     }
 
     private void tick() {
@@ -284,6 +274,11 @@ public final class Node implements AutoCloseable {
     /** Returns the API for status, alarms and storage maintenance. */
     public Maintenance maintenance() {
         return api.maintenance();
+    }
+
+    /** Returns the controls for automatic membership. */
+    public Participation participation() {
+        return components.participation;
     }
 
     /** Returns the gate on which admission plugins are enabled at start-up. */

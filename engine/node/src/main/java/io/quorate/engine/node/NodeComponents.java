@@ -1,11 +1,11 @@
 package io.quorate.engine.node;
 
-import static io.quorate.engine.node.settings.ClusteringSettings.PRE_VOTE;
-import static io.quorate.engine.node.settings.FeatureSettings.FORCE_NEW_CLUSTER;
-import static io.quorate.engine.node.settings.FeatureSettings.MAX_LEARNERS;
-import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
-import static io.quorate.engine.node.settings.SecuritySettings.AUTH_TOKEN;
-import static io.quorate.engine.node.settings.SiteSettings.REPLICA;
+import static io.quorate.engine.settings.ClusteringSettings.PRE_VOTE;
+import static io.quorate.engine.settings.FeatureSettings.FORCE_NEW_CLUSTER;
+import static io.quorate.engine.settings.FeatureSettings.MAX_LEARNERS;
+import static io.quorate.engine.settings.MemberSettings.FEATURE_GATES;
+import static io.quorate.engine.settings.SecuritySettings.AUTH_TOKEN;
+import static io.quorate.engine.settings.SiteSettings.REPLICA;
 
 import io.quorate.api.common.CloseStack;
 import io.quorate.api.common.memory.MemoryBudget;
@@ -88,7 +88,6 @@ import io.quorate.engine.node.raft.RollbackFence;
 import io.quorate.engine.node.raft.StallDetector;
 import io.quorate.engine.node.raft.WitnessHooks;
 import io.quorate.engine.node.runtime.NodeRuntime;
-import io.quorate.engine.node.settings.FeatureGate;
 import io.quorate.engine.node.snapshot.OutgoingSnapshots;
 import io.quorate.engine.node.snapshot.SnapshotFormat;
 import io.quorate.engine.node.snapshot.VersionedSnapshotFormat;
@@ -100,6 +99,7 @@ import io.quorate.engine.node.witness.WitnessController;
 import io.quorate.engine.raft.RaftConfig;
 import io.quorate.engine.raft.RaftStatus;
 import io.quorate.engine.raft.RawNode;
+import io.quorate.engine.settings.FeatureGate;
 import io.quorate.engine.state.StateOptions;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.StateWriter;
@@ -144,26 +144,19 @@ final class NodeComponents {
 
     private static final int MAX_INFLIGHT_MESSAGES = 512;
 
-    final NodeConfig config;
-    final LongSupplier nanoTime;
-    final RaftLog log;
-    final StateStore store;
     final StateReader state;
     final LogIdentity identity;
-    final IdentityGate identityGate;
     final List<Member> initialPeers;
     final NodeMetrics metrics;
     final ShutdownCoordinator shutdown;
     final DiskSpaceMonitor diskMonitor;
     final LocalRaftState raftState;
-    final RollbackFence rollbackFence;
     final RaftInbox inbox;
     final PeerRoles roles;
     final LocalSpace localSpace;
     final ProposalSubmitter submitter;
     final Proposer proposer;
     final AdmissionGate admission;
-    final MaintenanceOperations maintenance;
     final MemberPublisher publisher;
     final ProtocolNegotiator negotiator;
     final ClusterVersionMonitor versionMonitor;
@@ -174,23 +167,29 @@ final class NodeComponents {
     final LeaseManager leases;
     final Authentication authentication;
     final Optional<PeerManager> peers;
-    final AppendStatistics appendStatistics;
-    final ReconfigValidator reconfigValidator;
-    final LearnerPromoter promoter;
     final LeadershipTransfer leadershipTransfer;
     final ApplyLoop applyLoop;
-    final StallDetector stallDetector;
     final LeaderPriority leaderPriority;
     final Optional<WitnessController> witness;
     final RaftLoop raftLoop;
     final TransportPeerClient peerClient;
+    final Participation participation;
 
+    private final NodeConfig config;
+    private final LongSupplier nanoTime;
+    private final RaftLog log;
+    private final StateStore store;
+    private final IdentityGate identityGate;
+    private final RollbackFence rollbackFence;
+    private final MaintenanceOperations maintenance;
+    private final AppendStatistics appendStatistics;
+    private final ReconfigValidator reconfigValidator;
+    private final LearnerPromoter promoter;
+    private final StallDetector stallDetector;
     private final StateWriter writer;
     private final TimelineGate timelines;
-
     private final NodeRuntime runtime;
     private final LogSubscriber subscriber;
-
     private final PendingProposals pendingProposals;
     private final BackendQuota quota;
     private final StateMemoryLimit stateMemory;
@@ -441,6 +440,57 @@ final class NodeComponents {
                         peers.map(present -> createLeaseForwarder()),
                         raftState::isLeader,
                         nanoTime);
+        this.participation =
+                new Participation(
+                        raftState,
+                        inbox,
+                        rollbackFence,
+                        peers,
+                        diskMonitor,
+                        stallDetector,
+                        nanoTime);
+    }
+
+    /** Creates the facades, each from the components that it uses. */
+    NodeApi createApi() {
+        var changes = new MembershipChanges(reconfigValidator, promoter, inbox, proposer);
+        var cluster =
+                new Cluster(
+                        config,
+                        nanoTime,
+                        state,
+                        identity,
+                        raftState,
+                        roles,
+                        peers,
+                        appendStatistics,
+                        leadershipTransfer,
+                        witness,
+                        peerClient,
+                        changes);
+        return new NodeApi(
+                new Kv(config, state, raftState, inbox, localSpace, admission),
+                state.watches(),
+                new Leases(config, state, leases),
+                cluster,
+                new Auth(config, state, authentication, logoutRetrier),
+                new Maintenance(
+                        state,
+                        raftState,
+                        inbox,
+                        localSpace,
+                        submitter,
+                        maintenance,
+                        cluster,
+                        this::stallReason),
+                new PeerService(identityGate, leases, promoter),
+                config.memory());
+    }
+
+    private Optional<String> stallReason() {
+        return shutdown.isStopping()
+                ? Optional.empty()
+                : stallDetector.stallReason(nanoTime.getAsLong());
     }
 
     private boolean isCaughtUpLeader() {

@@ -27,10 +27,10 @@ public final class PeerService implements TransportPeerClient.Service {
     private final LeaseManager leases;
     private final LearnerPromoter promoter;
 
-    PeerService(NodeComponents node) {
-        this.identityGate = node.identityGate;
-        this.leases = node.leases;
-        this.promoter = node.promoter;
+    PeerService(IdentityGate identityGate, LeaseManager leases, LearnerPromoter promoter) {
+        this.identityGate = identityGate;
+        this.leases = leases;
+        this.promoter = promoter;
     }
 
     /** Serves {@link PeerClient#renew}. */

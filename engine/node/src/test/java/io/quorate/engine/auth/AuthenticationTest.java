@@ -1,11 +1,16 @@
 package io.quorate.engine.auth;
 
+import static io.quorate.engine.settings.SecuritySettings.AUTH_TOKEN;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.api.common.ConfigException;
 import io.quorate.backend.memory.MemoryStorageProvider;
+import io.quorate.engine.settings.Configuration;
+import io.quorate.engine.settings.TokenConfig;
 import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Result;
@@ -403,8 +408,12 @@ class AuthenticationTest {
                 }) {
             var thrown =
                     assertThrows(
-                            IllegalArgumentException.class,
-                            () -> TokenConfig.parse(invalidValue, minute, Duration::parse));
+                            ConfigException.class,
+                            () ->
+                                    Authentication.checkKeys(
+                                            Configuration.DEFAULT
+                                                    .with(AUTH_TOKEN, invalidValue)
+                                                    .get(AUTH_TOKEN)));
             assertEquals("auth: invalid auth options", thrown.getMessage());
         }
     }

@@ -11,6 +11,7 @@ import com.nimbusds.jose.JWSObject;
 
 import io.quorate.api.common.PlatformThreadPool;
 import io.quorate.api.tls.pem.Pem;
+import io.quorate.engine.settings.TokenConfig;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;

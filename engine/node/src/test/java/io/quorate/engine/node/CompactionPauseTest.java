@@ -1,8 +1,8 @@
 package io.quorate.engine.node;
 
-import static io.quorate.engine.node.settings.FeatureSettings.COMPACTION_BATCH_LIMIT;
-import static io.quorate.engine.node.settings.FeatureSettings.COMPACTION_SLEEP_INTERVAL;
 import static io.quorate.engine.node.testing.TestMember.await;
+import static io.quorate.engine.settings.FeatureSettings.COMPACTION_BATCH_LIMIT;
+import static io.quorate.engine.settings.FeatureSettings.COMPACTION_SLEEP_INTERVAL;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

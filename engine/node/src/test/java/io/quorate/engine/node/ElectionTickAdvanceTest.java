@@ -1,10 +1,10 @@
 package io.quorate.engine.node;
 
-import static io.quorate.engine.node.settings.ClusteringSettings.PRE_VOTE;
-import static io.quorate.engine.node.settings.MemberSettings.ELECTION_TIMEOUT;
-import static io.quorate.engine.node.settings.MemberSettings.HEARTBEAT_INTERVAL;
-import static io.quorate.engine.node.settings.MemberSettings.INITIAL_ELECTION_TICK_ADVANCE;
-import static io.quorate.engine.node.settings.MemberSettings.NAME;
+import static io.quorate.engine.settings.ClusteringSettings.PRE_VOTE;
+import static io.quorate.engine.settings.MemberSettings.ELECTION_TIMEOUT;
+import static io.quorate.engine.settings.MemberSettings.HEARTBEAT_INTERVAL;
+import static io.quorate.engine.settings.MemberSettings.INITIAL_ELECTION_TICK_ADVANCE;
+import static io.quorate.engine.settings.MemberSettings.NAME;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

@@ -1,9 +1,9 @@
 package io.quorate.engine.node;
 
-import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
 import static io.quorate.engine.node.testing.TestMember.await;
 import static io.quorate.engine.node.testing.TestMember.bytes;
 import static io.quorate.engine.node.testing.TestMember.errorOf;
+import static io.quorate.engine.settings.MemberSettings.FEATURE_GATES;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;

@@ -1,9 +1,9 @@
 package io.quorate.engine.node;
 
-import static io.quorate.engine.node.settings.MemberSettings.QUOTA_BACKEND_BYTES;
 import static io.quorate.engine.node.testing.TestMember.await;
 import static io.quorate.engine.node.testing.TestMember.bytes;
 import static io.quorate.engine.node.testing.TestMember.errorOf;
+import static io.quorate.engine.settings.MemberSettings.QUOTA_BACKEND_BYTES;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;

@@ -1,9 +1,9 @@
 package io.quorate.engine.node;
 
-import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
 import static io.quorate.engine.node.testing.TestMember.await;
 import static io.quorate.engine.node.testing.TestMember.errorOf;
 import static io.quorate.engine.node.testing.TestMember.text;
+import static io.quorate.engine.settings.MemberSettings.MAX_REQUEST_BYTES;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

@@ -1,8 +1,8 @@
 package io.quorate.engine.node;
 
-import static io.quorate.engine.node.settings.BackupSettings.BACKUP_MAX_LOG_SIZE;
 import static io.quorate.engine.node.testing.TestMember.await;
 import static io.quorate.engine.node.testing.TestMember.text;
+import static io.quorate.engine.settings.BackupSettings.BACKUP_MAX_LOG_SIZE;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;

@@ -1,8 +1,8 @@
 package io.quorate.engine.node;
 
-import static io.quorate.engine.node.settings.FeatureSettings.SNAPSHOT_CATCHUP_ENTRIES;
 import static io.quorate.engine.node.testing.TestMember.await;
 import static io.quorate.engine.node.testing.TestMember.bytes;
+import static io.quorate.engine.settings.FeatureSettings.SNAPSHOT_CATCHUP_ENTRIES;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -13,8 +13,8 @@ import io.quorate.backend.file.FileStorageProvider;
 import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.backend.xodus.XodusStorageProvider;
 import io.quorate.engine.node.TestCluster.Replica;
-import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.node.testing.TestMember;
+import io.quorate.engine.settings.Configuration;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Member;

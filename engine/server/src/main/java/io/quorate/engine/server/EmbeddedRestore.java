@@ -1,9 +1,9 @@
 package io.quorate.engine.server;
 
-import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
-import static io.quorate.engine.node.settings.MemberSettings.NAME;
-import static io.quorate.engine.node.settings.MemberSettings.WAL_DIR;
-import static io.quorate.engine.node.settings.PluginSettings.PLUGINS_DIR;
+import static io.quorate.engine.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
+import static io.quorate.engine.settings.MemberSettings.NAME;
+import static io.quorate.engine.settings.MemberSettings.WAL_DIR;
+import static io.quorate.engine.settings.PluginSettings.PLUGINS_DIR;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.FileErrors;

@@ -1,10 +1,10 @@
 package io.quorate.engine.server;
 
-import static io.quorate.engine.node.settings.MemberSettings.NAME;
-import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_PLUGIN;
-import static io.quorate.engine.node.settings.PluginSettings.PLUGINS_DIR;
-import static io.quorate.engine.node.settings.SiteSettings.REPLICA;
 import static io.quorate.engine.server.StartException.wrapConfigErrors;
+import static io.quorate.engine.settings.MemberSettings.NAME;
+import static io.quorate.engine.settings.PluginSettings.DISCOVERY_PLUGIN;
+import static io.quorate.engine.settings.PluginSettings.PLUGINS_DIR;
+import static io.quorate.engine.settings.SiteSettings.REPLICA;
 
 import io.helidon.webserver.http.HttpService;
 import io.quorate.api.common.ConfigException;
@@ -14,6 +14,7 @@ import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.grpc.server.InProcessChannel;
 import io.quorate.engine.node.Cluster;
 import io.quorate.engine.node.Node;
+import io.quorate.engine.node.Participation;
 import io.quorate.engine.node.automation.Activity;
 import io.quorate.engine.node.automation.Activity.Progress;
 import io.quorate.engine.node.automation.LocalMember;
@@ -477,6 +478,11 @@ public final class ManagedServer implements Server {
         @Override
         public Cluster cluster() {
             return server.node().cluster();
+        }
+
+        @Override
+        public Participation participation() {
+            return server.node().participation();
         }
 
         @Override

@@ -1,6 +1,6 @@
 package io.quorate.engine.server;
 
-import static io.quorate.engine.node.settings.PluginSettings.PLUGINS_DIR;
+import static io.quorate.engine.settings.PluginSettings.PLUGINS_DIR;
 
 import io.helidon.webserver.http.HttpService;
 import io.quorate.api.metrics.MetricRegistry;

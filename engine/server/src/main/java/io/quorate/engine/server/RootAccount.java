@@ -1,7 +1,7 @@
 package io.quorate.engine.server;
 
-import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
-import static io.quorate.engine.node.settings.SecuritySettings.ROOT_PASSWORD_FILE;
+import static io.quorate.engine.settings.SecuritySettings.BCRYPT_COST;
+import static io.quorate.engine.settings.SecuritySettings.ROOT_PASSWORD_FILE;
 
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;

@@ -1,17 +1,17 @@
 package io.quorate.engine.server;
 
-import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER;
-import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
-import static io.quorate.engine.node.settings.ObservabilitySettings.LISTEN_METRICS_URLS;
-import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_URLS;
-import static io.quorate.engine.node.settings.SecuritySettings.CLIENT_CERT_AUTH;
+import static io.quorate.engine.settings.ClusteringSettings.INITIAL_CLUSTER;
+import static io.quorate.engine.settings.MemberSettings.LISTEN_PEER_URLS;
+import static io.quorate.engine.settings.ObservabilitySettings.LISTEN_METRICS_URLS;
+import static io.quorate.engine.settings.PluginSettings.LISTEN_EXTENSION_URLS;
+import static io.quorate.engine.settings.SecuritySettings.CLIENT_CERT_AUTH;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
-import io.quorate.engine.node.settings.Setting;
-import io.quorate.engine.node.settings.SettingCatalog;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.network.PeerExposure;
+import io.quorate.engine.settings.Setting;
+import io.quorate.engine.settings.SettingCatalog;
 
 import java.util.ArrayList;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.quorate.engine.server;
 
-import static io.quorate.engine.node.settings.PluginSettings.PLUGINS_DIR;
-import static io.quorate.engine.node.settings.PolicySettings.AUDIT_LOG;
-import static io.quorate.engine.node.settings.PolicySettings.AUDIT_PLUGIN;
-import static io.quorate.engine.node.settings.PolicySettings.AUDIT_SETTING;
+import static io.quorate.engine.settings.PluginSettings.PLUGINS_DIR;
+import static io.quorate.engine.settings.PolicySettings.AUDIT_LOG;
+import static io.quorate.engine.settings.PolicySettings.AUDIT_PLUGIN;
+import static io.quorate.engine.settings.PolicySettings.AUDIT_SETTING;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

@@ -1,6 +1,6 @@
 package io.quorate.engine.server;
 
-import static io.quorate.engine.node.settings.ClusteringSettings.AUTO_COMPACTION_RETENTION;
+import static io.quorate.engine.settings.ClusteringSettings.AUTO_COMPACTION_RETENTION;
 
 import io.quorate.testing.Wait;
 

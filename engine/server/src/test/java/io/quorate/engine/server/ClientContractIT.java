@@ -1,9 +1,9 @@
 package io.quorate.engine.server;
 
-import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
-import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
-import static io.quorate.engine.node.settings.SecuritySettings.AUTH_TOKEN_TTL;
-import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
+import static io.quorate.engine.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
+import static io.quorate.engine.settings.MemberSettings.LISTEN_CLIENT_URLS;
+import static io.quorate.engine.settings.SecuritySettings.AUTH_TOKEN_TTL;
+import static io.quorate.engine.settings.SecuritySettings.BCRYPT_COST;
 
 import io.quorate.api.client.Client;
 import io.quorate.api.client.connection.ClientConfig;

@@ -1,9 +1,9 @@
 package io.quorate.engine.server;
 
-import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_STATE;
-import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
-import static io.quorate.engine.node.settings.MemberSettings.HEARTBEAT_INTERVAL;
-import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
+import static io.quorate.engine.settings.ClusteringSettings.INITIAL_CLUSTER_STATE;
+import static io.quorate.engine.settings.MemberSettings.FEATURE_GATES;
+import static io.quorate.engine.settings.MemberSettings.HEARTBEAT_INTERVAL;
+import static io.quorate.engine.settings.PluginSettings.TRANSPORT;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;

@@ -1,10 +1,10 @@
 package io.quorate.engine.server;
 
-import static io.quorate.engine.node.settings.BackupSettings.BACKUP_SETTING;
-import static io.quorate.engine.node.settings.BackupSettings.BACKUP_URL;
-import static io.quorate.engine.node.settings.FeatureSettings.FORCE_NEW_CLUSTER;
-import static io.quorate.engine.node.settings.FeatureSettings.SNAPSHOT_CATCHUP_ENTRIES;
-import static io.quorate.engine.node.settings.MemberSettings.SNAPSHOT_COUNT;
+import static io.quorate.engine.settings.BackupSettings.BACKUP_SETTING;
+import static io.quorate.engine.settings.BackupSettings.BACKUP_URL;
+import static io.quorate.engine.settings.FeatureSettings.FORCE_NEW_CLUSTER;
+import static io.quorate.engine.settings.FeatureSettings.SNAPSHOT_CATCHUP_ENTRIES;
+import static io.quorate.engine.settings.MemberSettings.SNAPSHOT_COUNT;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;

@@ -1,7 +1,7 @@
 package io.quorate.engine.server;
 
-import static io.quorate.engine.node.settings.FeatureSettings.CORRUPT_CHECK_TIME;
-import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
+import static io.quorate.engine.settings.FeatureSettings.CORRUPT_CHECK_TIME;
+import static io.quorate.engine.settings.MemberSettings.FEATURE_GATES;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;

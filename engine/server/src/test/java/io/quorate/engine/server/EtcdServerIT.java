@@ -1,7 +1,7 @@
 package io.quorate.engine.server;
 
-import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER;
-import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
+import static io.quorate.engine.settings.ClusteringSettings.INITIAL_CLUSTER;
+import static io.quorate.engine.settings.MemberSettings.LISTEN_CLIENT_URLS;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

@@ -1,9 +1,9 @@
 package io.quorate.engine.server;
 
-import static io.quorate.engine.node.settings.SecuritySettings.ROOT_PASSWORD_FILE;
 import static io.quorate.engine.server.JavaClientIT.assertFails;
 import static io.quorate.engine.server.JavaClientIT.serializable;
 import static io.quorate.engine.server.TestConfigs.withShortTimeouts;
+import static io.quorate.engine.settings.SecuritySettings.ROOT_PASSWORD_FILE;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

@@ -1,14 +1,14 @@
 package io.quorate.engine.server;
 
-import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
-import static io.quorate.engine.node.settings.MemberSettings.MAX_CONCURRENT_STREAMS;
-import static io.quorate.engine.node.settings.PluginSettings.ADMISSION_PLUGIN;
-import static io.quorate.engine.node.settings.PluginSettings.PLUGINS_DIR;
-import static io.quorate.engine.node.settings.PolicySettings.AUDIT_LOG;
-import static io.quorate.engine.node.settings.PolicySettings.LIMITS;
-import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
-import static io.quorate.engine.node.settings.SecuritySettings.ROOT_PASSWORD_FILE;
 import static io.quorate.engine.server.TestConfigs.withShortTimeouts;
+import static io.quorate.engine.settings.MemberSettings.LISTEN_CLIENT_URLS;
+import static io.quorate.engine.settings.MemberSettings.MAX_CONCURRENT_STREAMS;
+import static io.quorate.engine.settings.PluginSettings.ADMISSION_PLUGIN;
+import static io.quorate.engine.settings.PluginSettings.PLUGINS_DIR;
+import static io.quorate.engine.settings.PolicySettings.AUDIT_LOG;
+import static io.quorate.engine.settings.PolicySettings.LIMITS;
+import static io.quorate.engine.settings.SecuritySettings.BCRYPT_COST;
+import static io.quorate.engine.settings.SecuritySettings.ROOT_PASSWORD_FILE;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

@@ -1,6 +1,6 @@
 package io.quorate.engine.server;
 
-import static io.quorate.engine.node.settings.FeatureSettings.FORCE_NEW_CLUSTER;
+import static io.quorate.engine.settings.FeatureSettings.FORCE_NEW_CLUSTER;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;

@@ -1,6 +1,6 @@
 package io.quorate.engine.server;
 
-import static io.quorate.engine.node.settings.MemberSettings.WAL_DIR;
+import static io.quorate.engine.settings.MemberSettings.WAL_DIR;
 
 import com.google.protobuf.ByteString;
 

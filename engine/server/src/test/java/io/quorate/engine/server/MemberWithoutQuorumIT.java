@@ -1,7 +1,7 @@
 package io.quorate.engine.server;
 
-import static io.quorate.engine.node.settings.ObservabilitySettings.LISTEN_METRICS_URLS;
 import static io.quorate.engine.server.LiveMember.httpGet;
+import static io.quorate.engine.settings.ObservabilitySettings.LISTEN_METRICS_URLS;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

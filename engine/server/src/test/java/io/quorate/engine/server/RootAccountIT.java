@@ -1,8 +1,8 @@
 package io.quorate.engine.server;
 
-import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
-import static io.quorate.engine.node.settings.SecuritySettings.ROOT_PASSWORD_FILE;
 import static io.quorate.engine.server.LiveMember.httpGet;
+import static io.quorate.engine.settings.SecuritySettings.BCRYPT_COST;
+import static io.quorate.engine.settings.SecuritySettings.ROOT_PASSWORD_FILE;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

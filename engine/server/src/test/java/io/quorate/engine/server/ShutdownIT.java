@@ -1,8 +1,8 @@
 package io.quorate.engine.server;
 
-import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_HTTP_URLS;
-import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
 import static io.quorate.engine.server.TestConfigs.withShortTimeouts;
+import static io.quorate.engine.settings.MemberSettings.LISTEN_CLIENT_HTTP_URLS;
+import static io.quorate.engine.settings.MemberSettings.LISTEN_CLIENT_URLS;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

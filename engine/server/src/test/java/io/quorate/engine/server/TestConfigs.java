@@ -1,27 +1,27 @@
 package io.quorate.engine.server;
 
-import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
-import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
-import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER;
-import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
-import static io.quorate.engine.node.settings.MemberSettings.DATA_DIR;
-import static io.quorate.engine.node.settings.MemberSettings.ELECTION_TIMEOUT;
-import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
-import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
-import static io.quorate.engine.node.settings.MemberSettings.NAME;
-import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_PLUGIN;
-import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_SETTING;
-import static io.quorate.engine.node.settings.PluginSettings.PLUGINS;
-import static io.quorate.engine.node.settings.PluginSettings.PLUGINS_DIR;
-import static io.quorate.engine.node.settings.PluginSettings.STORAGE_DECORATOR;
-import static io.quorate.engine.node.settings.PluginSettings.STORAGE_LOG;
-import static io.quorate.engine.node.settings.PluginSettings.STORAGE_SETTING;
-import static io.quorate.engine.node.settings.PluginSettings.STORAGE_STATE;
+import static io.quorate.engine.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
+import static io.quorate.engine.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
+import static io.quorate.engine.settings.ClusteringSettings.INITIAL_CLUSTER;
+import static io.quorate.engine.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
+import static io.quorate.engine.settings.MemberSettings.DATA_DIR;
+import static io.quorate.engine.settings.MemberSettings.ELECTION_TIMEOUT;
+import static io.quorate.engine.settings.MemberSettings.LISTEN_CLIENT_URLS;
+import static io.quorate.engine.settings.MemberSettings.LISTEN_PEER_URLS;
+import static io.quorate.engine.settings.MemberSettings.NAME;
+import static io.quorate.engine.settings.PluginSettings.DISCOVERY_PLUGIN;
+import static io.quorate.engine.settings.PluginSettings.DISCOVERY_SETTING;
+import static io.quorate.engine.settings.PluginSettings.PLUGINS;
+import static io.quorate.engine.settings.PluginSettings.PLUGINS_DIR;
+import static io.quorate.engine.settings.PluginSettings.STORAGE_DECORATOR;
+import static io.quorate.engine.settings.PluginSettings.STORAGE_LOG;
+import static io.quorate.engine.settings.PluginSettings.STORAGE_SETTING;
+import static io.quorate.engine.settings.PluginSettings.STORAGE_STATE;
 
 import io.quorate.api.common.MemberUrl;
-import io.quorate.engine.node.settings.PluginOptions;
-import io.quorate.engine.node.settings.Setting;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.settings.PluginOptions;
+import io.quorate.engine.settings.Setting;
 
 import java.nio.file.Path;
 import java.util.List;

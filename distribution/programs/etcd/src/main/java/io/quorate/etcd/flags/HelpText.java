@@ -1,9 +1,9 @@
 package io.quorate.etcd.flags;
 
 import io.quorate.cli.system.DistributionConfig;
-import io.quorate.engine.node.settings.Section;
-import io.quorate.engine.node.settings.Setting;
-import io.quorate.engine.node.settings.SettingCatalog;
+import io.quorate.engine.settings.Section;
+import io.quorate.engine.settings.Setting;
+import io.quorate.engine.settings.SettingCatalog;
 
 import java.util.List;
 

@@ -1,6 +1,6 @@
 package io.quorate.etcd.flags;
 
-import static io.quorate.engine.node.settings.PolicySettings.MEMORY_LIMIT;
+import static io.quorate.engine.settings.PolicySettings.MEMORY_LIMIT;
 
 import io.quorate.etcd.logging.Log;
 import io.quorate.server.config.ConfigFile;

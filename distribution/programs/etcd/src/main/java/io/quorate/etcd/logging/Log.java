@@ -4,12 +4,12 @@ import static ch.qos.logback.classic.Level.ERROR;
 import static ch.qos.logback.classic.Level.OFF;
 import static ch.qos.logback.classic.Level.WARN;
 
-import static io.quorate.engine.node.settings.ObservabilitySettings.ENABLE_LOG_ROTATION;
-import static io.quorate.engine.node.settings.ObservabilitySettings.LOGGER;
-import static io.quorate.engine.node.settings.ObservabilitySettings.LOG_FORMAT;
-import static io.quorate.engine.node.settings.ObservabilitySettings.LOG_LEVEL;
-import static io.quorate.engine.node.settings.ObservabilitySettings.LOG_OUTPUTS;
-import static io.quorate.engine.node.settings.ObservabilitySettings.LOG_ROTATION_CONFIG_JSON;
+import static io.quorate.engine.settings.ObservabilitySettings.ENABLE_LOG_ROTATION;
+import static io.quorate.engine.settings.ObservabilitySettings.LOGGER;
+import static io.quorate.engine.settings.ObservabilitySettings.LOG_FORMAT;
+import static io.quorate.engine.settings.ObservabilitySettings.LOG_LEVEL;
+import static io.quorate.engine.settings.ObservabilitySettings.LOG_OUTPUTS;
+import static io.quorate.engine.settings.ObservabilitySettings.LOG_ROTATION_CONFIG_JSON;
 
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
@@ -21,7 +21,7 @@ import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.FileErrors;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.RotatingFile;
-import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.settings.Configuration;
 import io.quorate.server.config.ConfigLog;
 
 import org.slf4j.LoggerFactory;

@@ -1,10 +1,10 @@
 package io.quorate.etcd.config;
 
-import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_STATE;
-import static io.quorate.engine.node.settings.MemberSettings.HEARTBEAT_INTERVAL;
-import static io.quorate.engine.node.settings.MemberSettings.NAME;
-import static io.quorate.engine.node.settings.MemberSettings.VERSION;
-import static io.quorate.engine.node.settings.PolicySettings.MEMORY_LIMIT;
+import static io.quorate.engine.settings.ClusteringSettings.INITIAL_CLUSTER_STATE;
+import static io.quorate.engine.settings.MemberSettings.HEARTBEAT_INTERVAL;
+import static io.quorate.engine.settings.MemberSettings.NAME;
+import static io.quorate.engine.settings.MemberSettings.VERSION;
+import static io.quorate.engine.settings.PolicySettings.MEMORY_LIMIT;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -13,7 +13,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.cli.flag.UsageException;
-import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.settings.Configuration;
 import io.quorate.etcd.logging.FormattedLog;
 import io.quorate.server.config.CommandLine;
 import io.quorate.server.config.EnvironmentVariables;

@@ -6,9 +6,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.cli.flag.UsageException;
-import io.quorate.engine.node.settings.Setting;
-import io.quorate.engine.node.settings.SettingCatalog;
-import io.quorate.engine.node.settings.SettingType;
+import io.quorate.engine.settings.Setting;
+import io.quorate.engine.settings.SettingCatalog;
+import io.quorate.engine.settings.SettingType;
 import io.quorate.etcd.logging.FormattedLog;
 import io.quorate.fuzz.FuzzInputs;
 import io.quorate.fuzz.FuzzTarget;

@@ -1,17 +1,17 @@
 package io.quorate.etcd.flags;
 
-import static io.quorate.engine.node.settings.BackupSettings.BACKUP_MAX_LOG_SIZE;
-import static io.quorate.engine.node.settings.BackupSettings.BACKUP_RETENTION;
-import static io.quorate.engine.node.settings.BackupSettings.BACKUP_SNAPSHOT_INTERVAL;
-import static io.quorate.engine.node.settings.BackupSettings.BACKUP_URL;
+import static io.quorate.engine.settings.BackupSettings.BACKUP_MAX_LOG_SIZE;
+import static io.quorate.engine.settings.BackupSettings.BACKUP_RETENTION;
+import static io.quorate.engine.settings.BackupSettings.BACKUP_SNAPSHOT_INTERVAL;
+import static io.quorate.engine.settings.BackupSettings.BACKUP_URL;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.common.ConfigException;
-import io.quorate.engine.node.settings.Configuration;
-import io.quorate.engine.node.settings.SettingCatalog;
+import io.quorate.engine.settings.Configuration;
+import io.quorate.engine.settings.SettingCatalog;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

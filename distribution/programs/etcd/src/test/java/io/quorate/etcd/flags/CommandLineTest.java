@@ -1,16 +1,16 @@
 package io.quorate.etcd.flags;
 
-import static io.quorate.engine.node.settings.ClusteringSettings.PRE_VOTE;
-import static io.quorate.engine.node.settings.MemberSettings.NAME;
-import static io.quorate.engine.node.settings.PluginSettings.STORAGE_SETTING;
+import static io.quorate.engine.settings.ClusteringSettings.PRE_VOTE;
+import static io.quorate.engine.settings.MemberSettings.NAME;
+import static io.quorate.engine.settings.PluginSettings.STORAGE_SETTING;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.flag.UsageException;
-import io.quorate.engine.node.settings.Configuration;
-import io.quorate.engine.node.settings.SettingCatalog;
+import io.quorate.engine.settings.Configuration;
+import io.quorate.engine.settings.SettingCatalog;
 import io.quorate.server.config.CommandLine;
 import io.quorate.server.config.CommandLine.Arguments;
 

@@ -2,9 +2,9 @@ package io.quorate.etcd.flags;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.quorate.engine.node.settings.Section;
-import io.quorate.engine.node.settings.Setting;
-import io.quorate.engine.node.settings.SettingCatalog;
+import io.quorate.engine.settings.Section;
+import io.quorate.engine.settings.Setting;
+import io.quorate.engine.settings.SettingCatalog;
 
 import org.junit.jupiter.api.Test;
 

@@ -1,6 +1,6 @@
 package io.quorate.etcd.flags;
 
-import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
+import static io.quorate.engine.settings.MemberSettings.FEATURE_GATES;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -8,11 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.flag.UsageException;
-import io.quorate.engine.node.settings.Configuration;
-import io.quorate.engine.node.settings.FeatureGate;
-import io.quorate.engine.node.settings.Section;
-import io.quorate.engine.node.settings.Setting;
-import io.quorate.engine.node.settings.SettingCatalog;
+import io.quorate.engine.settings.Configuration;
+import io.quorate.engine.settings.FeatureGate;
+import io.quorate.engine.settings.Section;
+import io.quorate.engine.settings.Setting;
+import io.quorate.engine.settings.SettingCatalog;
 import io.quorate.etcd.Launcher;
 import io.quorate.etcd.logging.FormattedLog;
 import io.quorate.server.config.CommandLine;

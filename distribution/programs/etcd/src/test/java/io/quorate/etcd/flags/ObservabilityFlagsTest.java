@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.flag.UsageException;
-import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.settings.Configuration;
 import io.quorate.etcd.logging.FormattedLog;
 import io.quorate.server.config.CommandLine;
 import io.quorate.server.config.ServerConfigFactory;

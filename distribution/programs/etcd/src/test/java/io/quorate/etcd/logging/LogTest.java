@@ -1,6 +1,6 @@
 package io.quorate.etcd.logging;
 
-import static io.quorate.engine.node.settings.ObservabilitySettings.LOG_LEVEL;
+import static io.quorate.engine.settings.ObservabilitySettings.LOG_LEVEL;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.InvalidValueException;
-import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.settings.Configuration;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -1,11 +1,11 @@
 package io.quorate.engine.node.apply;
 
-import static io.quorate.engine.node.settings.MemberSettings.SNAPSHOT_COUNT;
+import static io.quorate.engine.settings.MemberSettings.SNAPSHOT_COUNT;
 
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.metrics.NodeMetrics;
-import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.node.storage.DiskSpaceMonitor;
+import io.quorate.engine.settings.Configuration;
 import io.quorate.engine.state.StateWriter;
 import io.quorate.spi.storage.IoThread;
 import io.quorate.spi.storage.LogPosition;

@@ -1,9 +1,9 @@
 package io.quorate.engine.node.apply;
 
-import static io.quorate.engine.node.settings.FeatureSettings.COMPACTION_BATCH_LIMIT;
-import static io.quorate.engine.node.settings.FeatureSettings.COMPACTION_SLEEP_INTERVAL;
+import static io.quorate.engine.settings.FeatureSettings.COMPACTION_BATCH_LIMIT;
+import static io.quorate.engine.settings.FeatureSettings.COMPACTION_SLEEP_INTERVAL;
 
-import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.settings.Configuration;
 
 import java.time.Duration;
 

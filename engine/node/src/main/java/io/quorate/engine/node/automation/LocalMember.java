@@ -1,6 +1,7 @@
 package io.quorate.engine.node.automation;
 
 import io.quorate.engine.node.Cluster;
+import io.quorate.engine.node.Participation;
 
 import java.util.Optional;
 
@@ -8,6 +9,9 @@ import java.util.Optional;
 public interface LocalMember {
     /** Returns its view of the cluster. Thread-safe. */
     Cluster cluster();
+
+    /** Returns the controls of its part in Raft. Thread-safe. */
+    Participation participation();
 
     /** Returns whether it has caught up with a leader since it started. Thread-safe. */
     boolean isReady();

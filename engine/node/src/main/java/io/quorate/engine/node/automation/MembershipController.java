@@ -9,6 +9,7 @@ import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.node.Cluster;
+import io.quorate.engine.node.Participation;
 import io.quorate.engine.node.automation.Activity.Progress;
 import io.quorate.engine.node.automation.PeerStatus.LogState;
 import io.quorate.engine.node.automation.PeerStatus.Running;
@@ -131,12 +132,14 @@ public final class MembershipController {
     public Optional<PeerStatus> respond(StatusRequest request) {
         Started running = started;
         if (running == null) return Optional.ofNullable(joiner).map(ClusterJoiner::status);
-        if (request.askerRestarted()) running.member.cluster().onPeerRestarted(request.askerId());
+        if (request.askerRestarted())
+            running.member.participation().onPeerRestarted(request.askerId());
         return Optional.of(statusOf(running, request.askerId()));
     }
 
     private Running statusOf(Started running, long askerId) {
         Cluster cluster = running.member.cluster();
+        Participation participation = running.member.participation();
         return new Running(
                 peerUrl,
                 cluster.memberId(),
@@ -146,9 +149,12 @@ public final class MembershipController {
                 desiredSize,
                 running.origin,
                 cluster.membership().isRemoved(askerId),
-                cluster.isConnectedTo(askerId),
+                participation.isConnectedTo(askerId),
                 new LogState(
-                        cluster.term(), cluster.lastEntry(), unconfirmedCopy, cluster.stalledAt()),
+                        cluster.term(),
+                        participation.lastEntry(),
+                        unconfirmedCopy,
+                        participation.stalledAt()),
                 restoreCheck.plan());
     }
 
@@ -161,7 +167,7 @@ public final class MembershipController {
     public StatusRequest request() {
         Started running = started;
         return new StatusRequest(
-                memberId(), running != null && running.member.cluster().isSuspended());
+                memberId(), running != null && running.member.participation().isSuspended());
     }
 
     private long memberId() {
@@ -339,9 +345,9 @@ public final class MembershipController {
         }
         Cluster cluster = member.get().cluster();
         obsolescence = Optional.empty();
-        guard = new RollbackGuard(cluster, nanoTime);
+        guard = new RollbackGuard(member.get(), nanoTime);
         // The peers of a cluster that is being converted may not report a status yet.
-        if (origin.isEmpty()) endGuard(cluster);
+        if (origin.isEmpty()) endGuard(member.get());
         if (volume.location().isEmpty()) {
             volume.saveLocation(new Location(cluster.memberId(), peerUrl));
         }
@@ -353,27 +359,28 @@ public final class MembershipController {
         LOG.log(WARNING, "using an experimental feature", LogFields.of("feature", feature));
     }
 
-    private void endGuard(Cluster cluster) {
+    private void endGuard(LocalMember member) {
         guard = null;
         reportedUrls = List.of();
-        cluster.participate(Optional.empty());
+        member.participation().participate(Optional.empty());
         volume.acceptCopy();
         unconfirmedCopy = false;
-        volume.saveLocation(new Location(cluster.memberId(), peerUrl));
+        volume.saveLocation(new Location(member.cluster().memberId(), peerUrl));
     }
 
     /** Lets the member reach its peers and take part in Raft, and returns what that waits for. */
     private Optional<Progress> connect(
             Started running, List<String> desiredUrls, Running own, Peers peers) {
-        Cluster cluster = running.member.cluster();
+        Participation participation = running.member.participation();
         own.cluster()
                 .members()
                 .forEach(member ->
                         peers.statusOf(member, own.clusterId())
-                                .ifPresent(peer -> cluster.locate(member.id(), peer.peerUrl())));
+                                .ifPresent(
+                                        peer -> participation.locate(member.id(), peer.peerUrl())));
         if (guard == null) return Optional.empty();
         if (own.isReady()) {
-            endGuard(cluster);
+            endGuard(running.member);
             return Optional.empty();
         }
         unconfirmedCopy = volume.isCopy();

@@ -4,6 +4,7 @@ import static io.quorate.engine.node.automation.Activity.STARTING;
 import static io.quorate.engine.node.automation.Activity.WAITING_FOR_PEERS;
 
 import io.quorate.engine.node.Cluster;
+import io.quorate.engine.node.Participation;
 import io.quorate.engine.node.automation.Activity.Progress;
 import io.quorate.engine.node.automation.PeerStatus.Running;
 import io.quorate.engine.raft.ElectionFloor;
@@ -36,14 +37,16 @@ final class RollbackGuard {
     private static final EntryId NO_ENTRY = new EntryId(0, 0);
 
     private final Cluster cluster;
+    private final Participation participation;
     private final LongSupplier nanoTime;
 
     private long confirmedAt;
     private long noneStalledAt;
     private @Nullable ElectionFloor floor;
 
-    RollbackGuard(Cluster cluster, LongSupplier nanoTime) {
-        this.cluster = cluster;
+    RollbackGuard(LocalMember member, LongSupplier nanoTime) {
+        this.cluster = member.cluster();
+        this.participation = member.participation();
         this.nanoTime = nanoTime;
         this.confirmedAt = nanoTime.getAsLong();
         this.noneStalledAt = confirmedAt;
@@ -111,7 +114,7 @@ final class RollbackGuard {
                         ? floor.term()
                         : respondents.stream().mapToLong(peer -> peer.log().term()).max().orElse(0);
         floor = new ElectionFloor(term, last);
-        cluster.participate(Optional.of(floor));
+        participation.participate(Optional.of(floor));
     }
 
     /**

@@ -1,14 +1,14 @@
 package io.quorate.engine.node.config;
 
-import static io.quorate.engine.node.settings.BackupSettings.BACKUP_MAX_LOG_SIZE;
-import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
-import static io.quorate.engine.node.settings.MemberSettings.ELECTION_TIMEOUT;
-import static io.quorate.engine.node.settings.MemberSettings.HEARTBEAT_INTERVAL;
-import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
+import static io.quorate.engine.settings.BackupSettings.BACKUP_MAX_LOG_SIZE;
+import static io.quorate.engine.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
+import static io.quorate.engine.settings.MemberSettings.ELECTION_TIMEOUT;
+import static io.quorate.engine.settings.MemberSettings.HEARTBEAT_INTERVAL;
+import static io.quorate.engine.settings.MemberSettings.MAX_REQUEST_BYTES;
 
 import io.quorate.api.common.memory.MemoryBudget;
-import io.quorate.engine.node.settings.Configuration;
-import io.quorate.engine.node.settings.Setting;
+import io.quorate.engine.settings.Configuration;
+import io.quorate.engine.settings.Setting;
 import io.quorate.engine.state.checkpoint.CheckpointOptions;
 
 import java.time.Duration;

@@ -1,14 +1,14 @@
 package io.quorate.engine.node.maintenance;
 
-import static io.quorate.engine.node.settings.MemberSettings.QUOTA_BACKEND_BYTES;
+import static io.quorate.engine.settings.MemberSettings.QUOTA_BACKEND_BYTES;
 
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.ByteSizes;
 import io.quorate.api.common.LogFields;
-import io.quorate.engine.node.settings.Configuration;
-import io.quorate.engine.node.settings.MemberSettings;
+import io.quorate.engine.settings.Configuration;
+import io.quorate.engine.settings.MemberSettings;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.QuotaCost;
 

@@ -1,11 +1,11 @@
 package io.quorate.engine.node.maintenance;
 
-import static io.quorate.engine.node.settings.FeatureSettings.COMPACT_HASH_CHECK_TIME;
-import static io.quorate.engine.node.settings.FeatureSettings.CORRUPT_CHECK_TIME;
-import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
+import static io.quorate.engine.settings.FeatureSettings.COMPACT_HASH_CHECK_TIME;
+import static io.quorate.engine.settings.FeatureSettings.CORRUPT_CHECK_TIME;
+import static io.quorate.engine.settings.MemberSettings.FEATURE_GATES;
 
-import io.quorate.engine.node.settings.Configuration;
-import io.quorate.engine.node.settings.FeatureGate;
+import io.quorate.engine.settings.Configuration;
+import io.quorate.engine.settings.FeatureGate;
 
 import java.time.Duration;
 import java.util.Set;

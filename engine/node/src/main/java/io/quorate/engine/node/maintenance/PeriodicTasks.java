@@ -1,14 +1,14 @@
 package io.quorate.engine.node.maintenance;
 
-import static io.quorate.engine.node.settings.ClusteringSettings.AUTO_COMPACTION_RETENTION;
-import static io.quorate.engine.node.settings.SiteSettings.REPLICA;
+import static io.quorate.engine.settings.ClusteringSettings.AUTO_COMPACTION_RETENTION;
+import static io.quorate.engine.settings.SiteSettings.REPLICA;
 
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.node.runtime.Ticker;
-import io.quorate.engine.node.settings.AutoCompaction;
-import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.settings.AutoCompaction;
+import io.quorate.engine.settings.Configuration;
 import io.quorate.spi.storage.StorageException;
 
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package io.quorate.engine.node.maintenance;
 
 import io.quorate.api.common.LogFields;
-import io.quorate.engine.node.settings.AutoCompaction;
+import io.quorate.engine.settings.AutoCompaction;
 
 import java.time.Duration;
 import java.util.function.LongSupplier;

@@ -1,7 +1,7 @@
 package io.quorate.engine.node.membership;
 
-import static io.quorate.engine.node.settings.MemberSettings.NAME;
-import static io.quorate.engine.node.settings.SiteSettings.REPLICA;
+import static io.quorate.engine.settings.MemberSettings.NAME;
+import static io.quorate.engine.settings.SiteSettings.REPLICA;
 
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;

@@ -16,7 +16,7 @@ import java.util.Optional;
  *     50)
  * @param forcedStartStore remembers whether the previous start had {@code --force-new-cluster}
  * @param automatic whether the membership is automatic (ADR 45). The member then takes no part in
- *     Raft until {@link io.quorate.engine.node.Cluster#participate} is called
+ *     Raft until {@link io.quorate.engine.node.Participation#participate} is called
  * @param witness breaks ties while the cluster has two voters (ADR 48)
  */
 public record ClusterEnvironment(

@@ -1,8 +1,8 @@
 package io.quorate.engine.node.membership;
 
-import static io.quorate.engine.node.settings.FeatureSettings.FORCE_NEW_CLUSTER;
-import static io.quorate.engine.node.settings.MemberSettings.NAME;
-import static io.quorate.engine.node.settings.SiteSettings.REPLICA;
+import static io.quorate.engine.settings.FeatureSettings.FORCE_NEW_CLUSTER;
+import static io.quorate.engine.settings.MemberSettings.NAME;
+import static io.quorate.engine.settings.SiteSettings.REPLICA;
 
 import static java.lang.System.Logger.Level.WARNING;
 import static java.util.Objects.requireNonNull;

@@ -1,15 +1,15 @@
 package io.quorate.engine.node.membership;
 
-import static io.quorate.engine.node.settings.ClusteringSettings.STRICT_RECONFIG_CHECK;
-import static io.quorate.engine.node.settings.FeatureSettings.MAX_LEARNERS;
+import static io.quorate.engine.settings.ClusteringSettings.STRICT_RECONFIG_CHECK;
+import static io.quorate.engine.settings.FeatureSettings.MAX_LEARNERS;
 
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.api.common.LogFields;
-import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.raft.RaftStatus;
+import io.quorate.engine.settings.Configuration;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.EtcdError;

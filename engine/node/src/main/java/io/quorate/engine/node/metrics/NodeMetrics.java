@@ -6,7 +6,7 @@ import io.quorate.api.metrics.Histogram;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.node.lease.LeaseMetrics;
-import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.settings.Configuration;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.model.Alarm;
 

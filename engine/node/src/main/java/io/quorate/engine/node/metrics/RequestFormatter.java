@@ -1,6 +1,6 @@
 package io.quorate.engine.node.metrics;
 
-import static io.quorate.engine.node.settings.PluginSettings.STORAGE_DECORATOR;
+import static io.quorate.engine.settings.PluginSettings.STORAGE_DECORATOR;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
@@ -9,7 +9,7 @@ import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.DeleteRangeRequest;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
-import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.settings.Configuration;
 import io.quorate.engine.state.command.Command;
 
 import java.util.List;

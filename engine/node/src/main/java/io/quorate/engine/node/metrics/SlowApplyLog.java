@@ -1,6 +1,6 @@
 package io.quorate.engine.node.metrics;
 
-import static io.quorate.engine.node.settings.FeatureSettings.WARNING_APPLY_DURATION;
+import static io.quorate.engine.settings.FeatureSettings.WARNING_APPLY_DURATION;
 
 import static java.lang.System.Logger.Level.WARNING;
 
@@ -8,7 +8,7 @@ import io.quorate.api.common.LogFields;
 import io.quorate.api.common.LogLimiter;
 import io.quorate.api.metrics.Counter;
 import io.quorate.api.metrics.MetricRegistry;
-import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.settings.Configuration;
 import io.quorate.engine.state.command.Command;
 
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 package io.quorate.engine.node.proposal;
 
-import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
+import static io.quorate.engine.settings.MemberSettings.MAX_REQUEST_BYTES;
 
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.engine.node.apply.ApplyObserver;

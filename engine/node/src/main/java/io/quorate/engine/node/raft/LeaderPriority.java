@@ -1,6 +1,6 @@
 package io.quorate.engine.node.raft;
 
-import static io.quorate.engine.node.settings.SiteSettings.LEADER_PRIORITY;
+import static io.quorate.engine.settings.SiteSettings.LEADER_PRIORITY;
 
 import static java.lang.System.Logger.Level.INFO;
 

@@ -1,6 +1,6 @@
 package io.quorate.engine.node.raft;
 
-import static io.quorate.engine.node.settings.FeatureSettings.SNAPSHOT_CATCHUP_ENTRIES;
+import static io.quorate.engine.settings.FeatureSettings.SNAPSHOT_CATCHUP_ENTRIES;
 
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.storage.RaftLogStorage;

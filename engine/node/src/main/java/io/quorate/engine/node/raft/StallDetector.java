@@ -1,6 +1,6 @@
 package io.quorate.engine.node.raft;
 
-import static io.quorate.engine.node.settings.WitnessSettings.WITNESS_URL;
+import static io.quorate.engine.settings.WitnessSettings.WITNESS_URL;
 
 import static java.lang.System.Logger.Level.WARNING;
 

@@ -3,7 +3,7 @@ package io.quorate.engine.node.maintenance;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.quorate.engine.node.settings.AutoCompaction;
+import io.quorate.engine.settings.AutoCompaction;
 import io.quorate.engine.state.model.EtcdError;
 
 import org.junit.jupiter.api.Tag;

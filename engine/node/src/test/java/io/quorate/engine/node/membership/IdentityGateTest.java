@@ -1,7 +1,7 @@
 package io.quorate.engine.node.membership;
 
-import static io.quorate.engine.node.settings.FeatureSettings.FORCE_NEW_CLUSTER;
-import static io.quorate.engine.node.settings.SiteSettings.REPLICA;
+import static io.quorate.engine.settings.FeatureSettings.FORCE_NEW_CLUSTER;
+import static io.quorate.engine.settings.SiteSettings.REPLICA;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

@@ -1,20 +1,20 @@
 package io.quorate.engine.node.membership;
 
-import static io.quorate.engine.node.settings.ClusteringSettings.STRICT_RECONFIG_CHECK;
 import static io.quorate.engine.node.testing.TestMember.await;
 import static io.quorate.engine.node.testing.TestMember.errorOf;
+import static io.quorate.engine.settings.ClusteringSettings.STRICT_RECONFIG_CHECK;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.backend.memory.MemoryStorageProvider;
-import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.raft.RaftRole;
 import io.quorate.engine.raft.RaftStatus;
 import io.quorate.engine.raft.RaftStatus.ProgressStatus;
 import io.quorate.engine.raft.SoftState;
 import io.quorate.engine.raft.protocol.ConfState;
 import io.quorate.engine.raft.protocol.HardState;
+import io.quorate.engine.settings.Configuration;
 import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.EtcdError;

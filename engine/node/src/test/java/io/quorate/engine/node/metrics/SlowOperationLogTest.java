@@ -1,8 +1,8 @@
 package io.quorate.engine.node.metrics;
 
-import static io.quorate.engine.node.settings.PluginSettings.STORAGE_DECORATOR;
 import static io.quorate.engine.node.testing.TestMember.bytes;
 import static io.quorate.engine.node.testing.TestMember.putCommand;
+import static io.quorate.engine.settings.PluginSettings.STORAGE_DECORATOR;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -12,7 +12,7 @@ import com.google.protobuf.ByteString;
 
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.proto.Compare;
-import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.settings.Configuration;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.spi.storage.StorageEnv;

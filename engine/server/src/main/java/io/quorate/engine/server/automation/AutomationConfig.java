@@ -1,21 +1,21 @@
 package io.quorate.engine.server.automation;
 
-import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
-import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
-import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
-import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
-import static io.quorate.engine.node.settings.MemberSettings.NAME;
-import static io.quorate.engine.node.settings.MemberSettings.WAL_DIR;
-import static io.quorate.engine.node.settings.PluginSettings.MEMBERSHIP_SECRET_FILE;
-import static io.quorate.engine.node.settings.PluginSettings.STORAGE_DECORATOR;
-import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
+import static io.quorate.engine.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
+import static io.quorate.engine.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
+import static io.quorate.engine.settings.MemberSettings.LISTEN_CLIENT_URLS;
+import static io.quorate.engine.settings.MemberSettings.LISTEN_PEER_URLS;
+import static io.quorate.engine.settings.MemberSettings.NAME;
+import static io.quorate.engine.settings.MemberSettings.WAL_DIR;
+import static io.quorate.engine.settings.PluginSettings.MEMBERSHIP_SECRET_FILE;
+import static io.quorate.engine.settings.PluginSettings.STORAGE_DECORATOR;
+import static io.quorate.engine.settings.PluginSettings.TRANSPORT;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
-import io.quorate.engine.node.settings.Setting;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.storage.Stores;
+import io.quorate.engine.settings.Setting;
 
 import java.io.IOException;
 import java.net.InetAddress;

@@ -1,8 +1,8 @@
 package io.quorate.engine.server.automation;
 
-import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
-import static io.quorate.engine.node.settings.MemberSettings.SOCKET_REUSE_PORT;
-import static io.quorate.engine.node.settings.ObservabilitySettings.LISTEN_METRICS_URLS;
+import static io.quorate.engine.settings.MemberSettings.LISTEN_PEER_URLS;
+import static io.quorate.engine.settings.MemberSettings.SOCKET_REUSE_PORT;
+import static io.quorate.engine.settings.ObservabilitySettings.LISTEN_METRICS_URLS;
 
 import io.helidon.http.Status;
 import io.helidon.webserver.http.HttpRouting;

@@ -1,9 +1,9 @@
 package io.quorate.engine.server.automation;
 
-import static io.quorate.engine.node.settings.BackupSettings.BACKUP_SETTING;
-import static io.quorate.engine.node.settings.BackupSettings.BACKUP_URL;
-import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
-import static io.quorate.engine.node.settings.MemberSettings.NAME;
+import static io.quorate.engine.settings.BackupSettings.BACKUP_SETTING;
+import static io.quorate.engine.settings.BackupSettings.BACKUP_URL;
+import static io.quorate.engine.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
+import static io.quorate.engine.settings.MemberSettings.NAME;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.DurableFiles;

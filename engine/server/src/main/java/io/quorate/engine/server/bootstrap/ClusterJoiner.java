@@ -1,7 +1,7 @@
 package io.quorate.engine.server.bootstrap;
 
-import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
-import static io.quorate.engine.node.settings.SiteSettings.REPLICA;
+import static io.quorate.engine.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
+import static io.quorate.engine.settings.SiteSettings.REPLICA;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;

@@ -1,8 +1,8 @@
 package io.quorate.engine.server.bootstrap;
 
-import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
-import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
-import static io.quorate.engine.node.settings.MemberSettings.NAME;
+import static io.quorate.engine.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
+import static io.quorate.engine.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
+import static io.quorate.engine.settings.MemberSettings.NAME;
 
 import static java.lang.System.Logger.Level.INFO;
 

@@ -1,7 +1,7 @@
 package io.quorate.engine.server.config;
 
-import static io.quorate.engine.node.settings.PluginSettings.MEMBERSHIP_SECRET;
-import static io.quorate.engine.node.settings.PluginSettings.MEMBERSHIP_SECRET_FILE;
+import static io.quorate.engine.settings.PluginSettings.MEMBERSHIP_SECRET;
+import static io.quorate.engine.settings.PluginSettings.MEMBERSHIP_SECRET_FILE;
 
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;

@@ -1,14 +1,14 @@
 package io.quorate.engine.server.network;
 
-import static io.quorate.engine.node.settings.MemberSettings.GRPC_KEEPALIVE_INTERVAL;
-import static io.quorate.engine.node.settings.MemberSettings.GRPC_KEEPALIVE_MIN_TIME;
-import static io.quorate.engine.node.settings.MemberSettings.GRPC_KEEPALIVE_TIMEOUT;
-import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_HTTP_URLS;
-import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
-import static io.quorate.engine.node.settings.MemberSettings.MAX_CONCURRENT_STREAMS;
-import static io.quorate.engine.node.settings.MemberSettings.SOCKET_REUSE_PORT;
-import static io.quorate.engine.node.settings.ObservabilitySettings.LISTEN_METRICS_URLS;
-import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_URLS;
+import static io.quorate.engine.settings.MemberSettings.GRPC_KEEPALIVE_INTERVAL;
+import static io.quorate.engine.settings.MemberSettings.GRPC_KEEPALIVE_MIN_TIME;
+import static io.quorate.engine.settings.MemberSettings.GRPC_KEEPALIVE_TIMEOUT;
+import static io.quorate.engine.settings.MemberSettings.LISTEN_CLIENT_HTTP_URLS;
+import static io.quorate.engine.settings.MemberSettings.LISTEN_CLIENT_URLS;
+import static io.quorate.engine.settings.MemberSettings.MAX_CONCURRENT_STREAMS;
+import static io.quorate.engine.settings.MemberSettings.SOCKET_REUSE_PORT;
+import static io.quorate.engine.settings.ObservabilitySettings.LISTEN_METRICS_URLS;
+import static io.quorate.engine.settings.PluginSettings.LISTEN_EXTENSION_URLS;
 
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;

@@ -1,17 +1,17 @@
 package io.quorate.engine.server.network;
 
-import static io.quorate.engine.node.settings.MemberSettings.ENABLE_GRPC_GATEWAY;
-import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
-import static io.quorate.engine.node.settings.MemberSettings.SOCKET_REUSE_PORT;
-import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_SERVICE_MAX_AGE;
-import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_SERVICE_PATH;
-import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_SERVICE_RATE;
-import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_SERVICE_URL;
-import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_URLS;
-import static io.quorate.engine.node.settings.PluginSettings.SERVICE_TIMEOUT;
-import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
-import static io.quorate.engine.node.settings.SecuritySettings.CORS;
-import static io.quorate.engine.node.settings.SecuritySettings.HOST_WHITELIST;
+import static io.quorate.engine.settings.MemberSettings.ENABLE_GRPC_GATEWAY;
+import static io.quorate.engine.settings.MemberSettings.MAX_REQUEST_BYTES;
+import static io.quorate.engine.settings.MemberSettings.SOCKET_REUSE_PORT;
+import static io.quorate.engine.settings.PluginSettings.DISCOVERY_SERVICE_MAX_AGE;
+import static io.quorate.engine.settings.PluginSettings.DISCOVERY_SERVICE_PATH;
+import static io.quorate.engine.settings.PluginSettings.DISCOVERY_SERVICE_RATE;
+import static io.quorate.engine.settings.PluginSettings.DISCOVERY_SERVICE_URL;
+import static io.quorate.engine.settings.PluginSettings.LISTEN_EXTENSION_URLS;
+import static io.quorate.engine.settings.PluginSettings.SERVICE_TIMEOUT;
+import static io.quorate.engine.settings.SecuritySettings.BCRYPT_COST;
+import static io.quorate.engine.settings.SecuritySettings.CORS;
+import static io.quorate.engine.settings.SecuritySettings.HOST_WHITELIST;
 
 import io.grpc.Attributes;
 import io.grpc.Metadata;

@@ -1,8 +1,8 @@
 package io.quorate.engine.server.network;
 
-import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_HTTP_URLS;
-import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
-import static io.quorate.engine.node.settings.MemberSettings.SOCKET_REUSE_PORT;
+import static io.quorate.engine.settings.MemberSettings.LISTEN_CLIENT_HTTP_URLS;
+import static io.quorate.engine.settings.MemberSettings.LISTEN_CLIENT_URLS;
+import static io.quorate.engine.settings.MemberSettings.SOCKET_REUSE_PORT;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.http.server.ListenSocket;

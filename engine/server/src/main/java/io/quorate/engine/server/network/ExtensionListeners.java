@@ -1,11 +1,11 @@
 package io.quorate.engine.server.network;
 
-import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
-import static io.quorate.engine.node.settings.ObservabilitySettings.LISTEN_METRICS_URLS;
-import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_URLS;
-import static io.quorate.engine.node.settings.PluginSettings.SERVICE_PLUGIN;
-import static io.quorate.engine.node.settings.PluginSettings.SERVICE_SETTING;
-import static io.quorate.engine.node.settings.PluginSettings.SERVICE_TIMEOUT;
+import static io.quorate.engine.settings.MemberSettings.LISTEN_PEER_URLS;
+import static io.quorate.engine.settings.ObservabilitySettings.LISTEN_METRICS_URLS;
+import static io.quorate.engine.settings.PluginSettings.LISTEN_EXTENSION_URLS;
+import static io.quorate.engine.settings.PluginSettings.SERVICE_PLUGIN;
+import static io.quorate.engine.settings.PluginSettings.SERVICE_SETTING;
+import static io.quorate.engine.settings.PluginSettings.SERVICE_TIMEOUT;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;

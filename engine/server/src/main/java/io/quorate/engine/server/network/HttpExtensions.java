@@ -1,11 +1,11 @@
 package io.quorate.engine.server.network;
 
-import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
-import static io.quorate.engine.node.settings.MemberSettings.ENABLE_GRPC_GATEWAY;
-import static io.quorate.engine.node.settings.MemberSettings.ENABLE_V2;
-import static io.quorate.engine.node.settings.PolicySettings.ENABLE_CONSOLE;
-import static io.quorate.engine.node.settings.SecuritySettings.CORS;
-import static io.quorate.engine.node.settings.SecuritySettings.HOST_WHITELIST;
+import static io.quorate.engine.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
+import static io.quorate.engine.settings.MemberSettings.ENABLE_GRPC_GATEWAY;
+import static io.quorate.engine.settings.MemberSettings.ENABLE_V2;
+import static io.quorate.engine.settings.PolicySettings.ENABLE_CONSOLE;
+import static io.quorate.engine.settings.SecuritySettings.CORS;
+import static io.quorate.engine.settings.SecuritySettings.HOST_WHITELIST;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
@@ -14,13 +14,13 @@ import io.quorate.api.http.server.filter.CorsFilter;
 import io.quorate.api.http.server.filter.FilteredHttpHandler;
 import io.quorate.api.http.server.filter.HostAllowlistFilter;
 import io.quorate.api.optional.OptionalModules;
-import io.quorate.engine.node.settings.MemberSettings;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginOrigin;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.service.extension.ExtensionHost;
 import io.quorate.engine.service.extension.HttpExtension;
 import io.quorate.engine.service.extension.ServerInfo;
+import io.quorate.engine.settings.MemberSettings;
 
 import java.util.Collection;
 import java.util.HashSet;

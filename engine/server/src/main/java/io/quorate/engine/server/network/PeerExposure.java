@@ -1,8 +1,8 @@
 package io.quorate.engine.server.network;
 
-import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
-import static io.quorate.engine.node.settings.PluginSettings.ALLOW_UNAUTHENTICATED_PEERS;
-import static io.quorate.engine.node.settings.PluginSettings.MEMBERSHIP_SECRET_FILE;
+import static io.quorate.engine.settings.MemberSettings.LISTEN_PEER_URLS;
+import static io.quorate.engine.settings.PluginSettings.ALLOW_UNAUTHENTICATED_PEERS;
+import static io.quorate.engine.settings.PluginSettings.MEMBERSHIP_SECRET_FILE;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;

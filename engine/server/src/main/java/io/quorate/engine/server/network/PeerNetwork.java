@@ -1,10 +1,10 @@
 package io.quorate.engine.server.network;
 
-import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
-import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
-import static io.quorate.engine.node.settings.MemberSettings.SOCKET_REUSE_PORT;
-import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
-import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT_SETTING;
+import static io.quorate.engine.settings.MemberSettings.LISTEN_PEER_URLS;
+import static io.quorate.engine.settings.MemberSettings.MAX_REQUEST_BYTES;
+import static io.quorate.engine.settings.MemberSettings.SOCKET_REUSE_PORT;
+import static io.quorate.engine.settings.PluginSettings.TRANSPORT;
+import static io.quorate.engine.settings.PluginSettings.TRANSPORT_SETTING;
 
 import com.google.protobuf.ByteString;
 

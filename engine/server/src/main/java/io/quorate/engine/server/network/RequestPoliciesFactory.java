@@ -1,10 +1,10 @@
 package io.quorate.engine.server.network;
 
-import static io.quorate.engine.node.settings.PolicySettings.AUDIT_LOG;
-import static io.quorate.engine.node.settings.PolicySettings.AUDIT_LOG_CALLS;
-import static io.quorate.engine.node.settings.PolicySettings.AUDIT_LOG_ROTATION_CONFIG_JSON;
-import static io.quorate.engine.node.settings.PolicySettings.AUDIT_PLUGIN;
-import static io.quorate.engine.node.settings.PolicySettings.AUDIT_SETTING;
+import static io.quorate.engine.settings.PolicySettings.AUDIT_LOG;
+import static io.quorate.engine.settings.PolicySettings.AUDIT_LOG_CALLS;
+import static io.quorate.engine.settings.PolicySettings.AUDIT_LOG_ROTATION_CONFIG_JSON;
+import static io.quorate.engine.settings.PolicySettings.AUDIT_PLUGIN;
+import static io.quorate.engine.settings.PolicySettings.AUDIT_SETTING;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.metrics.MetricRegistry;

@@ -1,11 +1,11 @@
 package io.quorate.engine.server.network;
 
-import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
-import static io.quorate.engine.node.settings.ObservabilitySettings.LISTEN_METRICS_URLS;
-import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_URLS;
-import static io.quorate.engine.node.settings.SecuritySettings.AUTO_TLS;
-import static io.quorate.engine.node.settings.SecuritySettings.PEER_AUTO_TLS;
-import static io.quorate.engine.node.settings.SecuritySettings.SELF_SIGNED_CERT_VALIDITY;
+import static io.quorate.engine.settings.MemberSettings.LISTEN_PEER_URLS;
+import static io.quorate.engine.settings.ObservabilitySettings.LISTEN_METRICS_URLS;
+import static io.quorate.engine.settings.PluginSettings.LISTEN_EXTENSION_URLS;
+import static io.quorate.engine.settings.SecuritySettings.AUTO_TLS;
+import static io.quorate.engine.settings.SecuritySettings.PEER_AUTO_TLS;
+import static io.quorate.engine.settings.SecuritySettings.SELF_SIGNED_CERT_VALIDITY;
 
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;

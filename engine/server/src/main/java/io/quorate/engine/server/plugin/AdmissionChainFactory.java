@@ -1,9 +1,9 @@
 package io.quorate.engine.server.plugin;
 
-import static io.quorate.engine.node.settings.PluginSettings.ADMISSION_PLUGIN;
-import static io.quorate.engine.node.settings.PluginSettings.ADMISSION_SETTING;
-import static io.quorate.engine.node.settings.PluginSettings.ADMISSION_TIMEOUT;
-import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
+import static io.quorate.engine.settings.PluginSettings.ADMISSION_PLUGIN;
+import static io.quorate.engine.settings.PluginSettings.ADMISSION_SETTING;
+import static io.quorate.engine.settings.PluginSettings.ADMISSION_TIMEOUT;
+import static io.quorate.engine.settings.PluginSettings.TRANSPORT;
 
 import static java.util.Objects.requireNonNull;
 

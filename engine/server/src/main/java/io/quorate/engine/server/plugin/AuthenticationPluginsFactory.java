@@ -1,10 +1,10 @@
 package io.quorate.engine.server.plugin;
 
-import static io.quorate.engine.node.settings.PluginSettings.AUTHENTICATION_PLUGIN;
-import static io.quorate.engine.node.settings.PluginSettings.AUTHENTICATION_SESSION_TTL;
-import static io.quorate.engine.node.settings.PluginSettings.AUTHENTICATION_SETTING;
-import static io.quorate.engine.node.settings.PluginSettings.AUTHENTICATION_TIMEOUT;
-import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
+import static io.quorate.engine.settings.PluginSettings.AUTHENTICATION_PLUGIN;
+import static io.quorate.engine.settings.PluginSettings.AUTHENTICATION_SESSION_TTL;
+import static io.quorate.engine.settings.PluginSettings.AUTHENTICATION_SETTING;
+import static io.quorate.engine.settings.PluginSettings.AUTHENTICATION_TIMEOUT;
+import static io.quorate.engine.settings.PluginSettings.TRANSPORT;
 
 import static java.util.Objects.requireNonNull;
 

@@ -1,9 +1,9 @@
 package io.quorate.engine.server.plugin;
 
-import static io.quorate.engine.node.settings.BackupSettings.BACKUP_RETENTION;
-import static io.quorate.engine.node.settings.BackupSettings.BACKUP_SETTING;
-import static io.quorate.engine.node.settings.BackupSettings.BACKUP_SNAPSHOT_INTERVAL;
-import static io.quorate.engine.node.settings.BackupSettings.BACKUP_URL;
+import static io.quorate.engine.settings.BackupSettings.BACKUP_RETENTION;
+import static io.quorate.engine.settings.BackupSettings.BACKUP_SETTING;
+import static io.quorate.engine.settings.BackupSettings.BACKUP_SNAPSHOT_INTERVAL;
+import static io.quorate.engine.settings.BackupSettings.BACKUP_URL;
 
 import static java.lang.System.Logger.Level.INFO;
 

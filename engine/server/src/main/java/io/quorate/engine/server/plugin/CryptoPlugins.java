@@ -1,6 +1,6 @@
 package io.quorate.engine.server.plugin;
 
-import static io.quorate.engine.node.settings.PluginSettings.STORAGE_DECORATOR;
+import static io.quorate.engine.settings.PluginSettings.STORAGE_DECORATOR;
 
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;

@@ -1,7 +1,7 @@
 package io.quorate.engine.server.plugin;
 
-import static io.quorate.engine.node.settings.WitnessSettings.WITNESS_SETTING;
-import static io.quorate.engine.node.settings.WitnessSettings.WITNESS_URL;
+import static io.quorate.engine.settings.WitnessSettings.WITNESS_SETTING;
+import static io.quorate.engine.settings.WitnessSettings.WITNESS_URL;
 
 import static java.lang.System.Logger.Level.WARNING;
 

@@ -1,10 +1,10 @@
 package io.quorate.engine.server.process;
 
-import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
-import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
-import static io.quorate.engine.node.settings.MemberSettings.MEMORY_MLOCK;
-import static io.quorate.engine.node.settings.MemberSettings.NAME;
-import static io.quorate.engine.node.settings.PolicySettings.MEMORY_LIMIT;
+import static io.quorate.engine.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
+import static io.quorate.engine.settings.MemberSettings.MAX_REQUEST_BYTES;
+import static io.quorate.engine.settings.MemberSettings.MEMORY_MLOCK;
+import static io.quorate.engine.settings.MemberSettings.NAME;
+import static io.quorate.engine.settings.PolicySettings.MEMORY_LIMIT;
 
 import static java.lang.System.Logger.Level.WARNING;
 

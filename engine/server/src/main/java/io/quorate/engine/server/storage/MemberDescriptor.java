@@ -1,6 +1,6 @@
 package io.quorate.engine.server.storage;
 
-import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
+import static io.quorate.engine.settings.PluginSettings.TRANSPORT;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.DurableFiles;

@@ -1,6 +1,6 @@
 package io.quorate.engine.server.storage;
 
-import static io.quorate.engine.node.settings.MemberSettings.WAL_DIR;
+import static io.quorate.engine.settings.MemberSettings.WAL_DIR;
 
 import io.quorate.api.common.Platform;
 import io.quorate.engine.server.config.ServerConfig;

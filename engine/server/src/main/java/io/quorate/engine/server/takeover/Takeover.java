@@ -1,7 +1,7 @@
 package io.quorate.engine.server.takeover;
 
-import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
-import static io.quorate.engine.node.settings.MemberSettings.NAME;
+import static io.quorate.engine.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
+import static io.quorate.engine.settings.MemberSettings.NAME;
 
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
@@ -13,7 +13,6 @@ import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.formats.bbolt.BoltStateStore;
 import io.quorate.engine.formats.bbolt.SnapshotImporter;
 import io.quorate.engine.formats.datadir.EtcdMember;
-import io.quorate.engine.node.settings.ClusteringSettings;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.storage.DataDirectory;
@@ -21,6 +20,7 @@ import io.quorate.engine.server.storage.MemberDescriptor;
 import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.engine.server.storage.MemberReplacement;
 import io.quorate.engine.server.storage.Stores;
+import io.quorate.engine.settings.ClusteringSettings;
 import io.quorate.engine.state.membership.Membership;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.ReadView;

@@ -1,16 +1,16 @@
 package io.quorate.engine.server.automation;
 
-import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
-import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
-import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
-import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
-import static io.quorate.engine.node.settings.MemberSettings.NAME;
-import static io.quorate.engine.node.settings.MemberSettings.WAL_DIR;
-import static io.quorate.engine.node.settings.PluginSettings.MEMBERSHIP_SECRET_FILE;
-import static io.quorate.engine.node.settings.PluginSettings.STORAGE_DECORATOR;
-import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
-import static io.quorate.engine.node.settings.SecuritySettings.PEER_CLIENT_CERT_AUTH;
-import static io.quorate.engine.node.settings.SecuritySettings.PEER_TRUSTED_CA_FILE;
+import static io.quorate.engine.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
+import static io.quorate.engine.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
+import static io.quorate.engine.settings.MemberSettings.LISTEN_CLIENT_URLS;
+import static io.quorate.engine.settings.MemberSettings.LISTEN_PEER_URLS;
+import static io.quorate.engine.settings.MemberSettings.NAME;
+import static io.quorate.engine.settings.MemberSettings.WAL_DIR;
+import static io.quorate.engine.settings.PluginSettings.MEMBERSHIP_SECRET_FILE;
+import static io.quorate.engine.settings.PluginSettings.STORAGE_DECORATOR;
+import static io.quorate.engine.settings.PluginSettings.TRANSPORT;
+import static io.quorate.engine.settings.SecuritySettings.PEER_CLIENT_CERT_AUTH;
+import static io.quorate.engine.settings.SecuritySettings.PEER_TRUSTED_CA_FILE;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -19,10 +19,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
-import io.quorate.engine.node.settings.Setting;
 import io.quorate.engine.server.TestConfigs;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry;
+import io.quorate.engine.settings.Setting;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;

@@ -1,9 +1,9 @@
 package io.quorate.engine.server.bootstrap;
 
-import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
-import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_STATE;
-import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
-import static io.quorate.engine.node.settings.ClusteringSettings.STRICT_RECONFIG_CHECK;
+import static io.quorate.engine.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
+import static io.quorate.engine.settings.ClusteringSettings.INITIAL_CLUSTER_STATE;
+import static io.quorate.engine.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
+import static io.quorate.engine.settings.ClusteringSettings.STRICT_RECONFIG_CHECK;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;

@@ -1,12 +1,12 @@
 package io.quorate.engine.server.bootstrap;
 
-import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
-import static io.quorate.engine.node.settings.MemberSettings.DATA_DIR;
-import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
-import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
-import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_PLUGIN;
-import static io.quorate.engine.node.settings.PluginSettings.MEMBERSHIP_SECRET_FILE;
-import static io.quorate.engine.node.settings.PluginSettings.PLUGINS_DIR;
+import static io.quorate.engine.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
+import static io.quorate.engine.settings.MemberSettings.DATA_DIR;
+import static io.quorate.engine.settings.MemberSettings.LISTEN_CLIENT_URLS;
+import static io.quorate.engine.settings.MemberSettings.LISTEN_PEER_URLS;
+import static io.quorate.engine.settings.PluginSettings.DISCOVERY_PLUGIN;
+import static io.quorate.engine.settings.PluginSettings.MEMBERSHIP_SECRET_FILE;
+import static io.quorate.engine.settings.PluginSettings.PLUGINS_DIR;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;

@@ -1,7 +1,7 @@
 package io.quorate.engine.server.bootstrap;
 
-import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_SERVICE_PATH;
-import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
+import static io.quorate.engine.settings.PluginSettings.DISCOVERY_SERVICE_PATH;
+import static io.quorate.engine.settings.SecuritySettings.BCRYPT_COST;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;

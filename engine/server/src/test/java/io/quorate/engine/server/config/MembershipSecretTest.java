@@ -1,9 +1,9 @@
 package io.quorate.engine.server.config;
 
-import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
-import static io.quorate.engine.node.settings.PluginSettings.MEMBERSHIP_SECRET;
-import static io.quorate.engine.node.settings.PluginSettings.MEMBERSHIP_SECRET_FILE;
-import static io.quorate.engine.node.settings.SecuritySettings.TLS_MAX_VERSION;
+import static io.quorate.engine.settings.MemberSettings.LISTEN_PEER_URLS;
+import static io.quorate.engine.settings.PluginSettings.MEMBERSHIP_SECRET;
+import static io.quorate.engine.settings.PluginSettings.MEMBERSHIP_SECRET_FILE;
+import static io.quorate.engine.settings.SecuritySettings.TLS_MAX_VERSION;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;

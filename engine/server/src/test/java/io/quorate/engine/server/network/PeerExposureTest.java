@@ -1,16 +1,16 @@
 package io.quorate.engine.server.network;
 
-import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
-import static io.quorate.engine.node.settings.PluginSettings.ALLOW_UNAUTHENTICATED_PEERS;
+import static io.quorate.engine.settings.MemberSettings.LISTEN_PEER_URLS;
+import static io.quorate.engine.settings.PluginSettings.ALLOW_UNAUTHENTICATED_PEERS;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.common.ConfigException;
-import io.quorate.engine.node.settings.PluginSettings;
-import io.quorate.engine.node.settings.SecuritySettings;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.settings.PluginSettings;
+import io.quorate.engine.settings.SecuritySettings;
 import io.quorate.testing.CapturedLog;
 
 import org.junit.jupiter.params.ParameterizedTest;

@@ -1,12 +1,12 @@
 package io.quorate.engine.server.network;
 
-import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
-import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_STATE;
-import static io.quorate.engine.node.settings.ClusteringSettings.STRICT_RECONFIG_CHECK;
-import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
-import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
-import static io.quorate.engine.node.settings.SecuritySettings.AUTO_TLS;
-import static io.quorate.engine.node.settings.SecuritySettings.PEER_AUTO_TLS;
+import static io.quorate.engine.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
+import static io.quorate.engine.settings.ClusteringSettings.INITIAL_CLUSTER_STATE;
+import static io.quorate.engine.settings.ClusteringSettings.STRICT_RECONFIG_CHECK;
+import static io.quorate.engine.settings.MemberSettings.LISTEN_CLIENT_URLS;
+import static io.quorate.engine.settings.PluginSettings.TRANSPORT;
+import static io.quorate.engine.settings.SecuritySettings.AUTO_TLS;
+import static io.quorate.engine.settings.SecuritySettings.PEER_AUTO_TLS;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

@@ -1,8 +1,8 @@
 package io.quorate.engine.server.network;
 
-import static io.quorate.engine.node.settings.SecuritySettings.PEER_CERT_FILE;
-import static io.quorate.engine.node.settings.SecuritySettings.PEER_KEY_FILE;
-import static io.quorate.engine.node.settings.SecuritySettings.PEER_TRUSTED_CA_FILE;
+import static io.quorate.engine.settings.SecuritySettings.PEER_CERT_FILE;
+import static io.quorate.engine.settings.SecuritySettings.PEER_KEY_FILE;
+import static io.quorate.engine.settings.SecuritySettings.PEER_TRUSTED_CA_FILE;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;

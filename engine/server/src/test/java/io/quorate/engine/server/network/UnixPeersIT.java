@@ -1,6 +1,6 @@
 package io.quorate.engine.server.network;
 
-import static io.quorate.engine.node.settings.SecuritySettings.PEER_AUTO_TLS;
+import static io.quorate.engine.settings.SecuritySettings.PEER_AUTO_TLS;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

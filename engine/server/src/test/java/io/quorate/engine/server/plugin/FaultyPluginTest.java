@@ -1,6 +1,6 @@
 package io.quorate.engine.server.plugin;
 
-import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
+import static io.quorate.engine.settings.PluginSettings.TRANSPORT;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

@@ -1,8 +1,8 @@
 package io.quorate.engine.server.plugin;
 
-import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
-import static io.quorate.engine.node.settings.PluginSettings.PLUGINS_DIR;
-import static io.quorate.engine.node.settings.PluginSettings.STORAGE_DECORATOR;
+import static io.quorate.engine.settings.MemberSettings.MAX_REQUEST_BYTES;
+import static io.quorate.engine.settings.PluginSettings.PLUGINS_DIR;
+import static io.quorate.engine.settings.PluginSettings.STORAGE_DECORATOR;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;

@@ -418,8 +418,8 @@ enum InjectedBug {
             217,
             Scenario.AUTOMATION,
             "node/src/main/java/io/quorate/engine/node/automation/MembershipController.java",
-            "if (origin.isEmpty()) endGuard(cluster);",
-            "endGuard(cluster);"),
+            "if (origin.isEmpty()) endGuard(member.get());",
+            "endGuard(member.get());"),
     WAITING_COPY_BLOCKS_ELECTION(
             6259,
             Scenario.AUTOMATION,

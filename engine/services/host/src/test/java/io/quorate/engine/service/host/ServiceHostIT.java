@@ -1,21 +1,21 @@
 package io.quorate.engine.service.host;
 
-import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
-import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
-import static io.quorate.engine.node.settings.MemberSettings.DATA_DIR;
-import static io.quorate.engine.node.settings.MemberSettings.ENABLE_GRPC_GATEWAY;
-import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
-import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
-import static io.quorate.engine.node.settings.MemberSettings.NAME;
-import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_URLS;
-import static io.quorate.engine.node.settings.PluginSettings.SERVICE_PLUGIN;
-import static io.quorate.engine.node.settings.PluginSettings.SERVICE_SETTING;
-import static io.quorate.engine.node.settings.PluginSettings.SERVICE_TIMEOUT;
-import static io.quorate.engine.node.settings.PluginSettings.STORAGE_LOG;
-import static io.quorate.engine.node.settings.PluginSettings.STORAGE_STATE;
-import static io.quorate.engine.node.settings.PolicySettings.MEMORY_LIMIT;
-import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
-import static io.quorate.engine.node.settings.SecuritySettings.HOST_WHITELIST;
+import static io.quorate.engine.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
+import static io.quorate.engine.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
+import static io.quorate.engine.settings.MemberSettings.DATA_DIR;
+import static io.quorate.engine.settings.MemberSettings.ENABLE_GRPC_GATEWAY;
+import static io.quorate.engine.settings.MemberSettings.LISTEN_CLIENT_URLS;
+import static io.quorate.engine.settings.MemberSettings.LISTEN_PEER_URLS;
+import static io.quorate.engine.settings.MemberSettings.NAME;
+import static io.quorate.engine.settings.PluginSettings.LISTEN_EXTENSION_URLS;
+import static io.quorate.engine.settings.PluginSettings.SERVICE_PLUGIN;
+import static io.quorate.engine.settings.PluginSettings.SERVICE_SETTING;
+import static io.quorate.engine.settings.PluginSettings.SERVICE_TIMEOUT;
+import static io.quorate.engine.settings.PluginSettings.STORAGE_LOG;
+import static io.quorate.engine.settings.PluginSettings.STORAGE_STATE;
+import static io.quorate.engine.settings.PolicySettings.MEMORY_LIMIT;
+import static io.quorate.engine.settings.SecuritySettings.BCRYPT_COST;
+import static io.quorate.engine.settings.SecuritySettings.HOST_WHITELIST;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

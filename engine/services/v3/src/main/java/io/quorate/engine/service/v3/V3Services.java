@@ -1,9 +1,9 @@
 package io.quorate.engine.service.v3;
 
-import static io.quorate.engine.node.settings.MemberSettings.MAX_TXN_OPS;
-import static io.quorate.engine.node.settings.ObservabilitySettings.METRICS;
-import static io.quorate.engine.node.settings.ObservabilitySettings.WARNING_UNARY_REQUEST_DURATION;
-import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
+import static io.quorate.engine.settings.MemberSettings.MAX_TXN_OPS;
+import static io.quorate.engine.settings.ObservabilitySettings.METRICS;
+import static io.quorate.engine.settings.ObservabilitySettings.WARNING_UNARY_REQUEST_DURATION;
+import static io.quorate.engine.settings.SecuritySettings.BCRYPT_COST;
 
 import io.grpc.ServerServiceDefinition;
 import io.quorate.api.common.LogFields;
@@ -15,8 +15,6 @@ import io.quorate.engine.node.Kv;
 import io.quorate.engine.node.Maintenance;
 import io.quorate.engine.node.NodeApi;
 import io.quorate.engine.node.metrics.RequestFormatter;
-import io.quorate.engine.node.settings.Configuration;
-import io.quorate.engine.node.settings.MemberSettings;
 import io.quorate.engine.service.pipeline.Pipeline;
 import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.engine.service.policy.RequestPolicies;
@@ -40,6 +38,8 @@ import io.quorate.engine.service.v3.service.LeaseService;
 import io.quorate.engine.service.v3.service.MaintenanceService;
 import io.quorate.engine.service.v3.service.ReadMetrics;
 import io.quorate.engine.service.v3.watch.WatchService;
+import io.quorate.engine.settings.Configuration;
+import io.quorate.engine.settings.MemberSettings;
 
 import java.time.InstantSource;
 import java.util.List;

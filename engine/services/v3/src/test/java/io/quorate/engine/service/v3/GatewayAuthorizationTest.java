@@ -1,7 +1,7 @@
 package io.quorate.engine.service.v3;
 
-import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
-import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
+import static io.quorate.engine.settings.MemberSettings.MAX_REQUEST_BYTES;
+import static io.quorate.engine.settings.SecuritySettings.BCRYPT_COST;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -35,7 +35,7 @@ import io.quorate.api.proto.WatchGrpc;
 import io.quorate.api.proto.election.ElectionGrpc;
 import io.quorate.api.proto.lock.LockGrpc;
 import io.quorate.engine.auth.Passwords;
-import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.settings.Configuration;
 
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;

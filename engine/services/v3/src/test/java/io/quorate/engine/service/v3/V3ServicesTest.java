@@ -39,7 +39,7 @@ import io.quorate.api.proto.health.HealthGrpc;
 import io.quorate.api.proto.health.HealthListRequest;
 import io.quorate.api.proto.lock.LockGrpc;
 import io.quorate.engine.node.config.ServerVersion;
-import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.settings.Configuration;
 
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;

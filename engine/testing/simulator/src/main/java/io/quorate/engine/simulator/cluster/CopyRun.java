@@ -203,8 +203,8 @@ final class CopyRun {
         }
         for (Machine copy : copies.stream().filter(Machine::isUp).toList()) {
             // As automatic membership does among the processes that share a secret.
-            copies.forEach(
-                    peer -> node(copy).cluster().locate(peer.id(), Machine.peerUrl(peer.name())));
+            copies.forEach(peer ->
+                    node(copy).participation().locate(peer.id(), Machine.peerUrl(peer.name())));
             keysOfCopies.add("staging-" + keysOfCopies.size());
             var _ = put(copy, keysOfCopies.getLast());
         }

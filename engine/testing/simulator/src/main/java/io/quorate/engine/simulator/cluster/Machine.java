@@ -1,18 +1,18 @@
 package io.quorate.engine.simulator.cluster;
 
-import static io.quorate.engine.node.settings.BackupSettings.BACKUP_MAX_LOG_SIZE;
-import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
-import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
-import static io.quorate.engine.node.settings.ClusteringSettings.PRE_VOTE;
-import static io.quorate.engine.node.settings.ClusteringSettings.STRICT_RECONFIG_CHECK;
-import static io.quorate.engine.node.settings.FeatureSettings.FORCE_NEW_CLUSTER;
-import static io.quorate.engine.node.settings.FeatureSettings.MAX_LEARNERS;
-import static io.quorate.engine.node.settings.FeatureSettings.SNAPSHOT_CATCHUP_ENTRIES;
-import static io.quorate.engine.node.settings.MemberSettings.NAME;
-import static io.quorate.engine.node.settings.MemberSettings.SNAPSHOT_COUNT;
-import static io.quorate.engine.node.settings.SiteSettings.LEADER_PRIORITY;
-import static io.quorate.engine.node.settings.SiteSettings.REPLICA;
-import static io.quorate.engine.node.settings.WitnessSettings.WITNESS_URL;
+import static io.quorate.engine.settings.BackupSettings.BACKUP_MAX_LOG_SIZE;
+import static io.quorate.engine.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
+import static io.quorate.engine.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
+import static io.quorate.engine.settings.ClusteringSettings.PRE_VOTE;
+import static io.quorate.engine.settings.ClusteringSettings.STRICT_RECONFIG_CHECK;
+import static io.quorate.engine.settings.FeatureSettings.FORCE_NEW_CLUSTER;
+import static io.quorate.engine.settings.FeatureSettings.MAX_LEARNERS;
+import static io.quorate.engine.settings.FeatureSettings.SNAPSHOT_CATCHUP_ENTRIES;
+import static io.quorate.engine.settings.MemberSettings.NAME;
+import static io.quorate.engine.settings.MemberSettings.SNAPSHOT_COUNT;
+import static io.quorate.engine.settings.SiteSettings.LEADER_PRIORITY;
+import static io.quorate.engine.settings.SiteSettings.REPLICA;
+import static io.quorate.engine.settings.WitnessSettings.WITNESS_URL;
 
 import static java.util.Objects.requireNonNull;
 
@@ -30,7 +30,7 @@ import io.quorate.engine.node.peer.PeerClient;
 import io.quorate.engine.node.peer.PeerHandler;
 import io.quorate.engine.node.peer.TransportFactory;
 import io.quorate.engine.node.runtime.NodeRuntime;
-import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.settings.Configuration;
 import io.quorate.engine.state.checkpoint.CheckpointOptions;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.discovery.InitialCluster;

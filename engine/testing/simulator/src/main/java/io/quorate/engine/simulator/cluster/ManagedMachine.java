@@ -2,6 +2,7 @@ package io.quorate.engine.simulator.cluster;
 
 import io.quorate.engine.node.Cluster;
 import io.quorate.engine.node.Node;
+import io.quorate.engine.node.Participation;
 import io.quorate.engine.node.automation.Formation;
 import io.quorate.engine.node.automation.LocalMember;
 import io.quorate.engine.node.automation.Origin;
@@ -179,6 +180,11 @@ final class ManagedMachine extends Machine {
             @Override
             public Cluster cluster() {
                 return node.cluster();
+            }
+
+            @Override
+            public Participation participation() {
+                return node.participation();
             }
 
             @Override

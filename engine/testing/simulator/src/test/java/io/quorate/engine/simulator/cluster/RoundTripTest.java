@@ -124,11 +124,11 @@ class RoundTripTest extends ScriptedClusterTest {
     void announcementsFromBeforeARestartAreIgnored(long newSeed) {
         startThree(newSeed);
         Machine follower = followers.getFirst();
-        node(follower).cluster().onPeerRestarted(followers.getLast().id());
+        node(follower).participation().onPeerRestarted(followers.getLast().id());
         drop(APP_RESP);
         complete(put(follower));
 
-        node(follower).cluster().onPeerRestarted(leader.id());
+        node(follower).participation().onPeerRestarted(leader.id());
         CompletableFuture<?> write = put(follower);
         run(300);
         assertFalse(write.isDone());

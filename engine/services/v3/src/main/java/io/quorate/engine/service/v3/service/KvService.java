@@ -1,9 +1,9 @@
 package io.quorate.engine.service.v3.service;
 
 import static io.quorate.engine.node.proposal.ProposalValidator.validate;
-import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
-import static io.quorate.engine.node.settings.MemberSettings.MAX_TXN_OPS;
 import static io.quorate.engine.service.v3.response.ResponseStreamer.INLINE_BYTES;
+import static io.quorate.engine.settings.MemberSettings.MAX_REQUEST_BYTES;
+import static io.quorate.engine.settings.MemberSettings.MAX_TXN_OPS;
 
 import com.google.protobuf.Message;
 
@@ -18,7 +18,6 @@ import io.quorate.api.proto.TxnRequest;
 import io.quorate.engine.node.Kv;
 import io.quorate.engine.node.Maintenance;
 import io.quorate.engine.node.proposal.Validated;
-import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.pipeline.Access;
 import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.engine.service.v3.convert.Responses;
@@ -26,6 +25,7 @@ import io.quorate.engine.service.v3.response.ResponseStreamer;
 import io.quorate.engine.service.v3.response.StreamedResponse;
 import io.quorate.engine.service.v3.rpc.Route;
 import io.quorate.engine.service.v3.rpc.Rpc;
+import io.quorate.engine.settings.Configuration;
 import io.quorate.engine.state.RangeStream;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.RequestValidator;

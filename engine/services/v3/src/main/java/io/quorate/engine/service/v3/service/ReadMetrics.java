@@ -4,8 +4,8 @@ import io.quorate.api.metrics.Histogram;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.node.metrics.MvccMetrics;
 import io.quorate.engine.node.metrics.SlowApplyLog;
-import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.response.StreamedResponse;
+import io.quorate.engine.settings.Configuration;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 

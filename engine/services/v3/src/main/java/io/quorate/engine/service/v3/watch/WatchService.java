@@ -1,7 +1,7 @@
 package io.quorate.engine.service.v3.watch;
 
-import static io.quorate.engine.node.settings.FeatureSettings.WATCH_PROGRESS_NOTIFY_INTERVAL;
-import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
+import static io.quorate.engine.settings.FeatureSettings.WATCH_PROGRESS_NOTIFY_INTERVAL;
+import static io.quorate.engine.settings.MemberSettings.MAX_REQUEST_BYTES;
 
 import io.grpc.ServerCall;
 import io.quorate.api.common.LogFields;
@@ -10,13 +10,13 @@ import io.quorate.api.metrics.Histogram;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.proto.WatchGrpc;
 import io.quorate.api.proto.WatchRequest;
-import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.pipeline.Access;
 import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.response.StreamedResponse;
 import io.quorate.engine.service.v3.rpc.Route;
 import io.quorate.engine.service.v3.rpc.Rpc;
+import io.quorate.engine.settings.Configuration;
 import io.quorate.engine.state.watch.Watches;
 
 import org.jspecify.annotations.Nullable;

@@ -23,9 +23,9 @@ import io.quorate.api.proto.health.HealthCheckResponse;
 import io.quorate.api.proto.health.HealthCheckResponse.ServingStatus;
 import io.quorate.api.proto.health.HealthGrpc;
 import io.quorate.engine.node.metrics.RequestFormatter;
-import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.V3Server;
 import io.quorate.engine.service.v3.service.HealthService;
+import io.quorate.engine.settings.Configuration;
 import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;

@@ -16,13 +16,13 @@ import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.api.proto.LeaseKeepAliveRequest;
 import io.quorate.api.proto.LeaseKeepAliveResponse;
 import io.quorate.engine.node.metrics.RequestFormatter;
-import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.NativeGrpcServer;
 import io.quorate.engine.service.v3.TestRequests;
 import io.quorate.engine.service.v3.V3Server;
 import io.quorate.engine.service.v3.WatchClient;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.watch.WatchService;
+import io.quorate.engine.settings.Configuration;
 import io.quorate.engine.state.model.EtcdError;
 
 import org.junit.jupiter.api.AfterEach;

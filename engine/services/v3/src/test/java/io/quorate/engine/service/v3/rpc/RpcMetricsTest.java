@@ -13,9 +13,9 @@ import io.quorate.api.proto.WatchGrpc;
 import io.quorate.api.proto.WatchRequest;
 import io.quorate.api.proto.WatchResponse;
 import io.quorate.engine.node.metrics.RequestFormatter;
-import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.node.testing.TestMember;
 import io.quorate.engine.service.v3.V3Server;
+import io.quorate.engine.settings.Configuration;
 
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;

@@ -1,12 +1,12 @@
 package io.quorate.engine.service.v3.service;
 
-import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
 import static io.quorate.engine.service.v3.TestRequests.assertRejected;
 import static io.quorate.engine.service.v3.TestRequests.bytes;
 import static io.quorate.engine.service.v3.TestRequests.get;
 import static io.quorate.engine.service.v3.TestRequests.op;
 import static io.quorate.engine.service.v3.TestRequests.put;
 import static io.quorate.engine.service.v3.TestRequests.txnOf;
+import static io.quorate.engine.settings.SecuritySettings.BCRYPT_COST;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -73,10 +73,10 @@ import io.quorate.api.proto.election.LeaderRequest;
 import io.quorate.api.proto.lock.LockGrpc;
 import io.quorate.api.proto.lock.LockRequest;
 import io.quorate.engine.auth.Passwords;
-import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.TestRequests;
 import io.quorate.engine.service.v3.V3Server;
 import io.quorate.engine.service.v3.WatchClient;
+import io.quorate.engine.settings.Configuration;
 
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;

@@ -1,6 +1,5 @@
 package io.quorate.engine.service.v3.service;
 
-import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
 import static io.quorate.engine.service.v3.TestRequests.ALL_KEYS;
 import static io.quorate.engine.service.v3.TestRequests.assertRejected;
 import static io.quorate.engine.service.v3.TestRequests.bytes;
@@ -8,6 +7,7 @@ import static io.quorate.engine.service.v3.TestRequests.delete;
 import static io.quorate.engine.service.v3.TestRequests.get;
 import static io.quorate.engine.service.v3.TestRequests.getAll;
 import static io.quorate.engine.service.v3.TestRequests.put;
+import static io.quorate.engine.settings.MemberSettings.MAX_REQUEST_BYTES;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -38,8 +38,8 @@ import io.quorate.api.proto.RequestOp;
 import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.mvcc.KeyValue;
-import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.V3Server;
+import io.quorate.engine.settings.Configuration;
 
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;

@@ -1,11 +1,11 @@
 package io.quorate.engine.service.v3.service;
 
-import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
 import static io.quorate.engine.service.v3.TestRequests.assertRejected;
 import static io.quorate.engine.service.v3.TestRequests.bytes;
 import static io.quorate.engine.service.v3.TestRequests.get;
 import static io.quorate.engine.service.v3.TestRequests.getAll;
 import static io.quorate.engine.service.v3.TestRequests.put;
+import static io.quorate.engine.settings.MemberSettings.MAX_REQUEST_BYTES;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -21,8 +21,8 @@ import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RangeResponse;
 import io.quorate.api.proto.RangeStreamResponse;
 import io.quorate.api.proto.TxnRequest;
-import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.V3Server;
+import io.quorate.engine.settings.Configuration;
 import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AutoClose;

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.metrics.MetricRegistry;
-import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.response.Encoding;
 import io.quorate.engine.service.v3.response.StreamedResponse;
+import io.quorate.engine.settings.Configuration;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.RangeQuery;
 

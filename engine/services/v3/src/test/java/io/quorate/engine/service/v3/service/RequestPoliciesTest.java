@@ -1,6 +1,6 @@
 package io.quorate.engine.service.v3.service;
 
-import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
+import static io.quorate.engine.settings.SecuritySettings.BCRYPT_COST;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -39,13 +39,13 @@ import io.quorate.api.proto.auth.Permission;
 import io.quorate.api.proto.lock.LockGrpc;
 import io.quorate.api.proto.lock.LockRequest;
 import io.quorate.engine.auth.Passwords;
-import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.policy.AuditTrail;
 import io.quorate.engine.service.policy.RequestLimit;
 import io.quorate.engine.service.policy.RequestLimiter;
 import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.engine.service.v3.V3Server;
 import io.quorate.engine.service.v3.WatchClient;
+import io.quorate.engine.settings.Configuration;
 import io.quorate.spi.audit.AuditListener;
 import io.quorate.spi.audit.AuditRecord;
 

@@ -1,12 +1,12 @@
 package io.quorate.engine.service.v3.watch;
 
-import static io.quorate.engine.node.settings.FeatureSettings.WATCH_PROGRESS_NOTIFY_INTERVAL;
 import static io.quorate.engine.service.v3.TestRequests.bytes;
 import static io.quorate.engine.service.v3.TestRequests.delete;
 import static io.quorate.engine.service.v3.TestRequests.op;
 import static io.quorate.engine.service.v3.TestRequests.txnOf;
 import static io.quorate.engine.service.v3.WatchClient.keyRequest;
 import static io.quorate.engine.service.v3.WatchClient.rangeRequest;
+import static io.quorate.engine.settings.FeatureSettings.WATCH_PROGRESS_NOTIFY_INTERVAL;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -25,12 +25,12 @@ import io.quorate.api.proto.WatchCreateRequest.FilterType;
 import io.quorate.api.proto.WatchRequest;
 import io.quorate.api.proto.WatchResponse;
 import io.quorate.api.proto.mvcc.Event;
-import io.quorate.engine.node.settings.Configuration;
-import io.quorate.engine.node.settings.MemberSettings;
 import io.quorate.engine.service.v3.NativeGrpcServer;
 import io.quorate.engine.service.v3.TestRequests;
 import io.quorate.engine.service.v3.V3Server;
 import io.quorate.engine.service.v3.WatchClient;
+import io.quorate.engine.settings.Configuration;
+import io.quorate.engine.settings.MemberSettings;
 import io.quorate.engine.state.watch.Watches;
 import io.quorate.testing.Wait;
 

@@ -1,12 +1,12 @@
-package io.quorate.engine.node.settings;
+package io.quorate.engine.settings;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.GoDurations;
 import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.MemberUrl;
-import io.quorate.engine.node.settings.Setting.Support;
-import io.quorate.engine.node.settings.Setting.Trait;
+import io.quorate.engine.settings.Setting.Support;
+import io.quorate.engine.settings.Setting.Trait;
 
 import java.time.Duration;
 import java.util.List;

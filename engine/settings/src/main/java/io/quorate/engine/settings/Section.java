@@ -1,11 +1,11 @@
-package io.quorate.engine.node.settings;
+package io.quorate.engine.settings;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.GoDurations;
 import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.IpLiteral;
 import io.quorate.api.common.MemberUrl;
-import io.quorate.engine.node.settings.Setting.Builder;
+import io.quorate.engine.settings.Setting.Builder;
 
 import java.nio.file.Path;
 import java.time.Duration;

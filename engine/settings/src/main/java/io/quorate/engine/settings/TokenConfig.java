@@ -1,6 +1,4 @@
-package io.quorate.engine.auth;
-
-import io.quorate.api.optional.OptionalModules;
+package io.quorate.engine.settings;
 
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +26,8 @@ public sealed interface TokenConfig {
     record Simple(Duration ttl) implements TokenConfig {}
 
     /**
-     * JSON Web Tokens, which any member with the key can verify.
+     * JSON Web Tokens, which any member with the key can verify. The algorithm and the keys are not
+     * validated here, because that needs the optional JWT library.
      *
      * @param method the signing algorithm, such as {@code RS256}
      * @param privateKey PEM, or the raw secret for HMAC; empty for a member that only verifies
@@ -38,28 +37,6 @@ public sealed interface TokenConfig {
     record Jwt(String method, byte[] privateKey, byte[] publicKey, Duration ttl)
             implements TokenConfig {
         private static final Duration DEFAULT_TTL = Duration.ofMinutes(5);
-
-        /**
-         * Validates the keys.
-         *
-         * @throws IllegalArgumentException if they do not suit the signing algorithm
-         */
-        public Jwt {
-            parseKeys(method, privateKey, publicKey);
-        }
-
-        JwtKeys parseKeys() {
-            return parseKeys(method, privateKey, publicKey);
-        }
-
-        private static JwtKeys parseKeys(String method, byte[] privateKey, byte[] publicKey) {
-            JwtAlgorithm algorithm =
-                    JwtAlgorithm.fromJwsName(method)
-                            .orElseThrow(() -> new IllegalArgumentException(INVALID_OPTIONS));
-            OptionalModules.requireLibrary(
-                    "com.nimbusds.jose.JWSObject", "engine/jwt", "--auth-token=jwt");
-            return JwtKeys.of(algorithm, privateKey, publicKey);
-        }
 
         private static Jwt fromOptions(
                 Map<String, String> options, Function<String, Duration> durationParser) {
@@ -91,8 +68,8 @@ public sealed interface TokenConfig {
      * @param simpleTtl the TTL of simple tokens; zero for the default
      * @param durationParser parses a Go duration, throwing {@link IllegalArgumentException} if it
      *     is invalid
-     * @throws IllegalArgumentException with etcd's message if the value is invalid, or with a
-     *     description of an invalid key
+     * @throws IllegalArgumentException with etcd's message if the value is invalid or a key file is
+     *     unreadable
      */
     static TokenConfig parse(
             String text, Duration simpleTtl, Function<String, Duration> durationParser) {

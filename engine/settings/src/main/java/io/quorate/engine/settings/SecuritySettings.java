@@ -1,9 +1,8 @@
-package io.quorate.engine.node.settings;
+package io.quorate.engine.settings;
 
 import io.quorate.api.common.GoDurations;
 import io.quorate.api.common.InvalidValueException;
-import io.quorate.engine.auth.TokenConfig;
-import io.quorate.engine.node.settings.Setting.Support;
+import io.quorate.engine.settings.Setting.Support;
 
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,4 +1,4 @@
-package io.quorate.engine.node.settings;
+package io.quorate.engine.settings;
 
 import io.quorate.api.common.ConfigException;
 

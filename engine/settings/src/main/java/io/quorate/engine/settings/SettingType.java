@@ -1,6 +1,6 @@
-package io.quorate.engine.node.settings;
+package io.quorate.engine.settings;
 
-import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
+import static io.quorate.engine.settings.MemberSettings.FEATURE_GATES;
 
 import io.quorate.api.common.GoDurations;
 import io.quorate.api.common.GoFormat;

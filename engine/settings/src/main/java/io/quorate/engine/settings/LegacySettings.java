@@ -1,9 +1,9 @@
-package io.quorate.engine.node.settings;
+package io.quorate.engine.settings;
 
-import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
+import static io.quorate.engine.settings.MemberSettings.FEATURE_GATES;
 
-import io.quorate.engine.node.settings.Setting.Support;
-import io.quorate.engine.node.settings.Setting.Trait;
+import io.quorate.engine.settings.Setting.Support;
+import io.quorate.engine.settings.Setting.Trait;
 
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,9 +1,9 @@
-package io.quorate.engine.node.settings;
+package io.quorate.engine.settings;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
-import io.quorate.engine.node.settings.Setting.Support;
-import io.quorate.engine.node.settings.Setting.Trait;
+import io.quorate.engine.settings.Setting.Support;
+import io.quorate.engine.settings.Setting.Trait;
 
 import java.nio.file.Path;
 import java.time.Duration;
