@@ -192,7 +192,8 @@ final class BackupRunbookIT {
     private void deleteHistoryOfRestoredCluster() {
         awaitBackedUp();
         String list = "etcdutl backups list \"$BACKUP_URL\"";
-        String old = first.run(list + " | awk -F', ' '$3 > 1000000000 { print $1; exit }'").strip();
+        // A history can begin before its cluster has raised the revision, so look at the last one.
+        String old = first.run(list + " | awk -F', ' '$4 > 1000000000 { print $1; exit }'").strip();
         String output = follow(first.withEnv("OLD", old), BACKUP, "Delete a history");
         assertContains("No corruption found", output);
         assertEquals("", first.run("find mnt/backup/ -name \"*$OLD*\""));

@@ -358,10 +358,12 @@ final class ReplicaIT {
     /** The simulator covers the decisions. This adds the flag, the wire format and the shutdown. */
     @Test
     @Tag("nightly")
+    @Tag("timing")
     void leadershipFollowsPriorityAlsoOnShutdown() {
-        client.withMember("a")
-                .withMember("b", "--leader-priority=10")
-                .withMember("c", "--leader-priority=90")
+        // Each transfer takes 30 election timeouts.
+        client.withMember("a", Member.SHORT_TIMEOUT_FLAG)
+                .withMember("b", Member.SHORT_TIMEOUT_FLAG, "--leader-priority=10")
+                .withMember("c", Member.SHORT_TIMEOUT_FLAG, "--leader-priority=90")
                 .start();
         client.await(() -> client.member("c").metric("etcd_server_is_leader") == 1);
         assertEquals(10, client.member("b").metric("quorate_server_leader_priority"));

@@ -276,9 +276,10 @@ final class FuzzCluster implements AutoCloseable {
                         target,
                         AuthGrpc.getAuthDisableMethod(),
                         AuthDisableRequest.getDefaultInstance()));
+        // Under NOSPACE, a grant is rejected if the fuzzer has stored large users or roles.
+        disarmAlarms();
         var grant = AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build();
         retry(target -> adminCall(target, AuthGrpc.getUserGrantRoleMethod(), grant));
-        disarmAlarms();
         limitUnstartedMembers(0);
         membersById.forEach((id, member) -> {
             var update = MemberUpdateRequest.newBuilder().setID(id).addPeerURLs(member.peerUrl());
