@@ -101,7 +101,8 @@ class DependenciesIT {
         build(MINIMAL, "", "");
         long bytes = Long.parseLong(sh("cat server.d/dependency/* | wc -c").strip());
         System.out.println("bytes of the minimal server: " + bytes);
-        assertTrue(bytes <= 15_500_000, bytes + " bytes");
+        // The guide to custom distributions states 16 MB.
+        assertTrue(bytes < 16_500_000, bytes + " bytes");
         sh(
                 "unzip -q \"$1\" 'registry/*' -d plugins",
                 release.file("quorate-plugin-registry-VERSION.zip"));
