@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
@@ -62,7 +63,9 @@ final class Login {
                         .setName(credentials.user())
                         .setPassword(credentials.password())
                         .build();
-        var options = client.streamOptions().withDeadlineAfter(client.config().connectTimeout());
+        // gRPC 1.66 lacks the overload for a Duration.
+        long timeoutNanos = client.config().connectTimeout().toNanos();
+        var options = client.streamOptions().withDeadlineAfter(timeoutNanos, TimeUnit.NANOSECONDS);
         var headers = new Metadata();
         if (client.failsOver()) RpcClient.requireLeader(headers);
         RetryingUnaryCall.startAttempt(
