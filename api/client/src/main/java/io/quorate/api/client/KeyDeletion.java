@@ -77,8 +77,12 @@ final class KeyDeletion {
                 call.start()
                         .whenComplete((response, failure) -> {
                             hasLostAttempt |= call.hasLostAttempt();
-                            if (failure == null) onResponse(response);
-                            else onRefusal(failure);
+                            try {
+                                if (failure == null) onResponse(response);
+                                else onRefusal(failure);
+                            } catch (RuntimeException | Error e) {
+                                onRefusal(e);
+                            }
                         });
     }
 

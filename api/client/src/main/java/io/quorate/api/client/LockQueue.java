@@ -225,13 +225,31 @@ final class LockQueue {
     private void update(Runnable event) {
         List<Runnable> due;
         synchronized (this) {
-            event.run();
-            advance();
+            try {
+                event.run();
+                advance();
+            } catch (RuntimeException | Error e) {
+                abort(e);
+            }
             if (effects.isEmpty()) return;
             due = effects;
             effects = new ArrayList<>();
         }
         due.forEach(Runnable::run);
+    }
+
+    /**
+     * Gives up after a transition has thrown, for example for want of memory. The state may be half
+     * updated, so it must lead to no grant. The key is deleted, unless a holder may be using it.
+     */
+    private void abort(Throwable reason) {
+        if (failure == null) failure = reason;
+        if (state == State.HELD) reportLoss(reason);
+        if (state == State.JOINING && request == null) {
+            key().mayExist = true;
+            deleteKey();
+        }
+        advance();
     }
 
     /** Makes the transitions that follow from the state and the waiters. */

@@ -30,7 +30,8 @@ import java.util.function.Consumer;
 
 /**
  * Serves a {@link SimulatedStore} over a bad network. Requests are refused, lost, or applied long
- * after their failure. Responses are lost, and watches lag, break or are rejected.
+ * after their failure. Responses are lost or make their handler throw, and watches lag, break or
+ * are rejected.
  */
 final class SimulatedMember {
     /** Disables one of the client's rules, by changing the messages on which that rule relies. */
@@ -162,6 +163,10 @@ final class SimulatedMember {
         if (weakening == Weakening.FIRST_PAGE_ONLY) {
             response.getResponsesBuilderList()
                     .forEach(op -> op.getResponseRangeBuilder().clearMore());
+        }
+        // The queue's handler then throws halfway, as it would for want of memory.
+        if (request.getSuccessList().getLast().hasRequestRange() && isFaulty()) {
+            response.clearResponses();
         }
         return response.build();
     }
