@@ -54,20 +54,16 @@ final class UpgradeIT {
             Member first = cluster.members().getFirst();
             int previousFormat = format(first);
 
-            restartAll(cluster, Binaries.quorate());
+            restartAllButLast(cluster, Binaries.quorate());
+            if (format(first) == previousFormat) restartAllButLast(cluster, previous);
+            restart(cluster, cluster.members(), Binaries.quorate());
 
-            if (format(first) == previousFormat) {
-                restartAll(cluster, previous);
-                first.stop();
-                // What a release with a new format would leave.
-                String current = Files.readString(descriptor(first));
-                Files.writeString(
-                        descriptor(first),
-                        current.replace(
-                                "format=" + previousFormat, "format=" + (previousFormat + 1)));
-            } else {
-                first.stop();
-            }
+            first.stop();
+            // What a release with a new format would leave, unless this build has one.
+            String current = Files.readString(descriptor(first));
+            Files.writeString(
+                    descriptor(first),
+                    current.replace("format=" + previousFormat, "format=" + (previousFormat + 1)));
             assertRefusesLaterFormat(first.withExecutable(previous));
         }
     }
@@ -81,17 +77,19 @@ final class UpgradeIT {
                 ProductionCluster.issueCertificates(members.newDirectory("tls"));
         String witness = "--witness-url=" + members.newDirectory("witness").toUri();
         try (var cluster = new FaultTarget(members, previous, certificates, 2, witness)) {
-            for (Path server : List.of(Binaries.quorate(), previous, Binaries.quorate())) {
+            for (Path server : List.of(Binaries.quorate(), previous)) {
                 awaitProtected(cluster);
-                restartAll(cluster, server);
+                restartAllButLast(cluster, server);
             }
+            awaitProtected(cluster);
+            restart(cluster, cluster.members(), Binaries.quorate());
             awaitProtected(cluster);
         }
     }
 
     /**
-     * The releases take turns at one history. Each turn ends with a login, which only this build
-     * redacts, and the last turn is uploaded by both.
+     * The releases take turns at one history. Each turn ends with a login, and the last turn is
+     * uploaded by both.
      */
     @Test
     void historyOfBothReleasesRestoresWithoutValidTokens() {
@@ -101,6 +99,8 @@ final class UpgradeIT {
                 members.create(
                         "m1",
                         previous,
+                        // Stays at protocol version 0, which every release can start on.
+                        "--transport=rafthttp",
                         "--backup-url=" + store.toUri(),
                         "--backup-setting=file.min-free-bytes=0");
         member.start();
@@ -210,9 +210,15 @@ final class UpgradeIT {
         }
     }
 
-    private static void restartAll(FaultTarget cluster, Path server) throws Exception {
+    /** The last member keeps the protocol version from rising, which would end the way back. */
+    private static void restartAllButLast(FaultTarget cluster, Path server) throws Exception {
+        restart(cluster, cluster.members().subList(0, cluster.members().size() - 1), server);
+    }
+
+    private static void restart(FaultTarget cluster, List<Member> restarted, Path server)
+            throws Exception {
         cluster.startClients(0, SEED);
-        for (Member member : cluster.members()) cluster.restartWith(member, server);
+        for (Member member : restarted) cluster.restartWith(member, server);
         cluster.stopClients();
 
         FaultOutcome outcome = cluster.outcome();
