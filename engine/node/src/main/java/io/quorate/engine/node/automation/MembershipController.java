@@ -132,8 +132,9 @@ public final class MembershipController {
     public Optional<PeerStatus> respond(StatusRequest request) {
         Started running = started;
         if (running == null) return Optional.ofNullable(joiner).map(ClusterJoiner::status);
-        if (request.askerRestarted())
+        if (request.askerRestarted()) {
             running.member.participation().onPeerRestarted(request.askerId());
+        }
         return Optional.of(statusOf(running, request.askerId()));
     }
 
