@@ -52,6 +52,7 @@ import java.util.function.Supplier;
  *            the holder releases, and there is none               RELEASING
  * READING, WAITING          the last waiter leaves                RELEASING
  * READING, WAITING, HELD    the key is deleted                    RELEASING
+ * JOINING, READING, WAITING a transition throws                   RELEASING
  * RELEASING  the key is gone                                      IDLE
  * </pre>
  *
