@@ -144,19 +144,24 @@ public final class Program {
         }
         CommandPath.Match match = rootPath.resolve(args);
         Optional<String> unknownName = match.path().findUnknownCommand(match.args());
-        if (unknownName.isPresent()) {
-            terminal.printlnErr("Error: " + unknownCommandMessage(unknownName.get()));
-            terminal.printlnErr("Run '" + root.name() + " --help' for usage.");
-            repeatErrorIfRequired(unknownCommandMessage(unknownName.get()));
-            return ExitException.ERROR;
-        }
+        if (unknownName.isPresent()) return rejectUnknownCommand(rootPath, unknownName.get());
         return execute(match, args);
     }
 
-    private String unknownCommandMessage(String arg) {
+    private int rejectUnknownCommand(CommandPath parent, String arg) {
+        String message = unknownCommandMessage(parent, arg);
+        terminal.printlnErr("Error: " + message);
+        terminal.printlnErr("Run '" + parent.fullName() + " --help' for usage.");
+        repeatErrorIfRequired(message);
+        return ExitException.ERROR;
+    }
+
+    private static String unknownCommandMessage(CommandPath parent, String arg) {
         StringBuilder message = new StringBuilder("unknown command ");
-        message.append(GoFormat.quote(arg)).append(" for ").append(GoFormat.quote(root.name()));
-        List<String> suggestions = CommandSuggestions.suggest(arg, root.children());
+        message.append(GoFormat.quote(arg))
+                .append(" for ")
+                .append(GoFormat.quote(parent.fullName()));
+        List<String> suggestions = CommandSuggestions.suggest(arg, parent.last().children());
         if (!suggestions.isEmpty()) message.append("\n\nDid you mean this?\n");
         for (String name : suggestions) message.append('\t').append(name).append('\n');
         return message.toString();
@@ -167,7 +172,12 @@ public final class Program {
         try {
             FlagValues flags = new FlagSet(path.flags()).parse(match.args());
             Optional<Action> action = path.last().action();
-            if (flags.getBoolean(Command.HELP) || action.isEmpty()) {
+            boolean wantsHelp = flags.getBoolean(Command.HELP);
+            // Here cobra prints the help and succeeds, so a script would not notice its typo.
+            if (!wantsHelp && action.isEmpty() && !flags.arguments().isEmpty()) {
+                return rejectUnknownCommand(path, flags.arguments().getFirst());
+            }
+            if (wantsHelp || action.isEmpty()) {
                 printHelp(path);
                 return ExitException.SUCCESS;
             }

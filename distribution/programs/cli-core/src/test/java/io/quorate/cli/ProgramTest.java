@@ -164,6 +164,24 @@ final class ProgramTest {
     }
 
     @Test
+    void unknownSubcommandFails() {
+        assertEquals(1, run("member", "--timeout", "5s", "lst"));
+        assertEquals(
+                """
+                Error: unknown command "lst" for "tool member"
+
+                Did you mean this?
+                \tlist
+
+                Run 'tool member --help' for usage.
+                """,
+                err());
+        assertEquals("", out());
+        assertEquals(0, run("member"));
+        assertEquals(0, run("member", "lst", "--help"));
+    }
+
+    @Test
     @Tag("CT-18")
     @Tag("SD-55")
     void enDashDoesNotStartFlag() {

@@ -295,7 +295,6 @@ class SnapshotIT {
                         "snapshot status",
                         "snapshot status nofile",
                         "snapshot status --help",
-                        "snapshot bogus",
                         "bogus",
                         "--bogus",
                         "defrag",
