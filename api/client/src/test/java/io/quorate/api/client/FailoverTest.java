@@ -144,6 +144,18 @@ final class FailoverTest {
     }
 
     @Test
+    void writesLeaveAMemberThatIsCatchingUp() throws IOException {
+        var lagging = cluster.startMember();
+        lagging.reject(Status.UNKNOWN.withDescription("etcdserver: too many requests"));
+        Client writer = connect(lagging.endpoint(), cluster.startMember().endpoint());
+        for (int i = 0; i < 10; i++) writer.kv().put("a", "v");
+
+        var config = configFor(lagging.endpoint()).toBuilder().retryTimeout(Duration.ofMillis(200));
+        Client stuck = closeLater(Client.connect(config.build()));
+        assertThrows(RequestFailedException.class, () -> stuck.kv().put("a", "v"));
+    }
+
+    @Test
     void memberWithoutALeaderStillServesSerializableReads() throws IOException {
         var member = cluster.startMember();
         member.reject(FakeCluster.NO_LEADER);

@@ -441,6 +441,7 @@ public final class RpcClient implements AutoCloseable {
         if (text.equals(Statuses.PROPOSAL_DROPPED) || text.equals(Statuses.LEARNER)) {
             return failsOver();
         }
+        if (failsOver() && Statuses.isApplyBacklog(status)) return true;
         if (status.getCode() != Status.Code.UNAVAILABLE) {
             return policy == RetryPolicy.PERSISTENT
                     && (Statuses.isTemporary(status)

@@ -86,6 +86,7 @@ public final class Statuses {
                 || text.equals(REFUSED)
                 || text.equals("election: not leader")
                 || text.equals(PROPOSAL_DROPPED)
+                || isApplyBacklog(status)
                 || text.startsWith("trying to send message larger than max");
     }
 
@@ -95,6 +96,14 @@ public final class Statuses {
      */
     public static boolean isSettled(Status status) {
         return hadNoEffect(status) || isAlarm(status) || text(status).equals(TOO_MANY_REQUESTS);
+    }
+
+    /**
+     * Returns whether a member has refused to propose a write, because it has too many committed
+     * entries left to apply. Only that error has this text with the code UNKNOWN, also in etcd.
+     */
+    static boolean isApplyBacklog(Status status) {
+        return status.getCode() == Status.Code.UNKNOWN && text(status).equals(TOO_MANY_REQUESTS);
     }
 
     /** Returns whether the cluster refuses a write because of a NOSPACE or CORRUPT alarm. */
