@@ -29,7 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** A setting for security or for the place of the data takes effect, or stops the start. */
+/** A setting for security, the place of the data or the peers takes effect, or stops the start. */
 class DroppedSettingsTest {
     private final FormattedLog log = new FormattedLog();
     private final Map<String, String> environment = new HashMap<>();
@@ -138,6 +138,10 @@ class DroppedSettingsTest {
                     root-password-file:                                        | is empty
                     backup_url: file:///backup                                 | backup-url
                     wal_dir: /wal                                              | wal-dir
+                    inital-cluster: a=http://a:1,b=http://b:1                  | initial-cluster
+                    cluster: {initial-cluster: a=http://a:1}                   | initial-cluster
+                    discovery_srv: example.com                                 | discovery-srv
+                    discovery-plugn: dns                                       | discovery-plugin
                     """)
     void keyThatWouldBeIgnoredIsRefused(String yaml, String message) throws Exception {
         assertRefused(message, file(yaml));
@@ -156,7 +160,13 @@ class DroppedSettingsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"ETCD_CLIENT_CERT_AUHT, ETCD_CLIENT_CERT_AUTH", "ETCD_DATADIR, ETCD_DATA_DIR"})
+    @CsvSource({
+        "ETCD_CLIENT_CERT_AUHT, ETCD_CLIENT_CERT_AUTH",
+        "ETCD_DATADIR, ETCD_DATA_DIR",
+        "ETCD_INITAL_CLUSTER, ETCD_INITIAL_CLUSTER",
+        "ETCD_DISCOVERYSRV, ETCD_DISCOVERY_SRV",
+        "ETCD_DISCOVRY, ETCD_DISCOVERY"
+    })
     void misspeltVariableIsRefused(String name, String correct) throws Exception {
         environment.put(name, "true");
         assertRefused(correct);
@@ -164,8 +174,39 @@ class DroppedSettingsTest {
     }
 
     @Test
+    void misspeltVariableIsAcceptedOnlyIfAScriptPassesItToTheFlag() throws Exception {
+        environment.put("ETCD_CONFIGFILE", "etcd.yml");
+        assertRefused("ETCD_CONFIG_FILE");
+        load(file("name: a"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "--initial-cluster=a=http://a:1,b=http://b:1",
+                "--discovery-srv=example.com",
+                "--discovery-plugin=dns"
+            })
+    void peersBesideTheFileAreRefusedUnlessItNamesItsOwn(String flag) throws Exception {
+        assertRefused(flag.substring(2, flag.indexOf('=')), file("name: a"), flag);
+        load(file("name: a;initial-cluster: a=http://localhost:2380"), flag);
+    }
+
+    @Test
+    void singleMemberBesideTheFileIsAccepted() throws Exception {
+        load(file("name: a"), "--initial-cluster=default=http://localhost:2380");
+    }
+
+    @Test
     void variablesOfOtherProgramsAreAccepted() throws Exception {
-        for (String name : List.of("TLS_SERVICE_HOST", "PORT_2379_TCP", "CERT_DIR", "CONF_DIR")) {
+        for (String name :
+                List.of(
+                        "TLS_SERVICE_HOST",
+                        "PORT_2379_TCP",
+                        "DISCOVERY_PORT",
+                        "CERT_DIR",
+                        "CONF_DIR",
+                        "CONF_FILE")) {
             environment.put("ETCD_" + name, "a");
         }
         load();

@@ -340,7 +340,12 @@ public final class ConfigFile {
         if (value instanceof ScalarNode scalar && typeName(value).equals("string")) {
             return scalar.getValue();
         }
-        throw typeMismatch(key, value, "a string; enclose the value in quotes");
+        throw typeMismatch(
+                key,
+                value,
+                value instanceof SequenceNode
+                        ? "a string; join the values with commas, without brackets"
+                        : "a string; enclose the value in quotes");
     }
 
     private String readSize(String key, Node value) {

@@ -116,13 +116,15 @@ public record ConfigLoader(
      */
     public ServerConfig load(List<String> arguments, Arguments parsed) {
         if (parsed.positional().isPresent()) {
-            throw new ConfigException("\"" + parsed.positional().get() + "\" is not a valid flag");
+            throw new ConfigException(
+                    "\"%s\" is not a valid flag; join a value to its flag with =, as in --pre-vote=false"
+                            .formatted(parsed.positional().get()));
         }
         String file = parsed.values().get(CONFIG_FILE);
         if (file.isEmpty()) {
             file = EnvironmentVariables.read(environment, CONFIG_FILE::equals).get(CONFIG_FILE);
         }
-        EnvironmentVariables.rejectMisspelt(environment);
+        EnvironmentVariables.rejectMisspelt(environment, parsed.values());
         if (file.isEmpty()) {
             return build(
                     EnvironmentVariables.apply(environment, parsed.values(), log),

@@ -1,20 +1,37 @@
 package io.quorate.server.config;
 
+import static io.quorate.engine.settings.ClusteringSettings.DISCOVERY_ENDPOINTS;
+import static io.quorate.engine.settings.ClusteringSettings.DISCOVERY_SRV;
+import static io.quorate.engine.settings.ClusteringSettings.INITIAL_CLUSTER;
+import static io.quorate.engine.settings.LegacySettings.DISCOVERY;
+import static io.quorate.engine.settings.MemberSettings.CONFIG_FILE;
 import static io.quorate.engine.settings.MemberSettings.DATA_DIR;
 import static io.quorate.engine.settings.MemberSettings.WAL_DIR;
+import static io.quorate.engine.settings.PluginSettings.DISCOVERY_PLUGIN;
 
 import io.quorate.engine.settings.Setting;
 import io.quorate.engine.settings.SettingCatalog;
 
 import java.util.Locale;
+import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Identifies the settings that must never be ignored: those for security, and those for the place
- * of the data and of its backup. Without one, a member would seem to work, but be unprotected or
- * empty.
+ * Identifies the settings that must never be ignored: those for security, for the place of the data
+ * and of its backup, for finding the other members, and the file that holds them. Without one, a
+ * member would seem to work, but be unprotected, empty, or a cluster of its own.
  */
 final class CriticalSettings {
+    /** The alternative ways to find the other members. */
+    static final Set<Setting<?>> PEER_SOURCES =
+            Set.of(
+                    INITIAL_CLUSTER,
+                    DISCOVERY,
+                    DISCOVERY_ENDPOINTS,
+                    DISCOVERY_SRV,
+                    DISCOVERY_PLUGIN);
+
+    private static final Set<Setting<?>> PATHS = Set.of(CONFIG_FILE, DATA_DIR, WAL_DIR);
     private static final Pattern SECURITY_TERM =
             Pattern.compile(
                     "\\b(m?tls|ssl|(ca)?cert(ificate)?s?|ca|crl|san|auth|authenticat\\w*|ciphers?"
@@ -25,7 +42,7 @@ final class CriticalSettings {
     private CriticalSettings() {}
 
     static boolean contains(Setting<?> setting) {
-        return setting.equals(DATA_DIR) || setting.equals(WAL_DIR) || isSecurity(setting);
+        return PATHS.contains(setting) || PEER_SOURCES.contains(setting) || isSecurity(setting);
     }
 
     static boolean isSecurity(Setting<?> setting) {

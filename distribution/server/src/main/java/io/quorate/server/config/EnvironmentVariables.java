@@ -15,10 +15,16 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 
 /** Sets flags from {@code ETCD_*} environment variables. */
 public final class EnvironmentVariables {
     private static final String VERSION_VARIABLE = "ETCD_VERSION";
+
+    /**
+     * Near misses that Bitnami's scripts set, or Kubernetes for a Service such as etcd-discovery.
+     */
+    private static final Pattern FOREIGN_VARIABLE = Pattern.compile("ETCD_(CONF_FILE|.*_PORT)");
 
     private EnvironmentVariables() {}
 
@@ -104,17 +110,20 @@ public final class EnvironmentVariables {
     }
 
     /**
-     * Rejects a near miss of the variable of one of the {@link CriticalSettings}. Other unknown
-     * variables are common, because Kubernetes and start scripts use the same prefix.
+     * Rejects a near miss of the variable of one of the {@link CriticalSettings}, unless that
+     * setting is given too. Other unknown variables are common, because Kubernetes and start
+     * scripts use the same prefix.
      */
-    static void rejectMisspelt(Map<String, String> environment) {
+    static void rejectMisspelt(Map<String, String> environment, Configuration flags) {
         environment.forEach((variable, value) -> {
             if (!variable.startsWith("ETCD_") || value.isEmpty()) return;
+            if (FOREIGN_VARIABLE.matcher(variable).matches()) return;
             String name = variable.substring(5).toLowerCase(Locale.ROOT).replace('_', '-');
             if (SettingCatalog.find(name).isPresent()) return;
             ClosestMatch.find(name, SettingCatalog.ALL.stream().map(Setting::name).toList())
                     .map(SettingCatalog::get)
                     .filter(CriticalSettings::contains)
+                    .filter(correct -> !flags.isSet(correct))
                     .map(EnvironmentVariables::variableName)
                     .filter(correct -> !environment.containsKey(correct))
                     .ifPresent(correct -> {

@@ -1,5 +1,6 @@
 package io.quorate.server.config;
 
+import static io.quorate.engine.settings.ClusteringSettings.INITIAL_CLUSTER;
 import static io.quorate.engine.settings.MemberSettings.DATA_DIR;
 import static io.quorate.engine.settings.MemberSettings.NAME;
 import static io.quorate.engine.settings.MemberSettings.WAL_DIR;
@@ -42,11 +43,12 @@ record SettingsBesideFile(
     /**
      * Returns the values of the file, with the directories that only these settings name.
      *
-     * @throws ConfigException if a security setting would be dropped, or data left behind
+     * @throws ConfigException if a security setting or the peers would be dropped, or data left
+     *     behind
      */
     Configuration reconcile(Configuration file) {
         for (Setting<?> flag : beside.explicitSettings()) {
-            if (!dropsSecurity(flag, file)) continue;
+            if (!dropsSecurity(flag, file) && !dropsPeers(flag, file)) continue;
             throw new ConfigException(
                     "%s would be ignored, because the configuration file replaces flags and variables; move the setting into the file"
                             .formatted(label.apply(flag)));
@@ -56,6 +58,13 @@ record SettingsBesideFile(
         } catch (StorageException | InvalidPathException e) {
             throw new ConfigException(String.valueOf(e.getMessage()), e);
         }
+    }
+
+    private boolean dropsPeers(Setting<?> flag, Configuration file) {
+        return CriticalSettings.PEER_SOURCES.contains(flag)
+                && beside.hasValue(flag)
+                && (!flag.equals(INITIAL_CLUSTER) || beside.text(flag).contains(","))
+                && CriticalSettings.PEER_SOURCES.stream().noneMatch(file::hasValue);
     }
 
     private boolean dropsSecurity(Setting<?> flag, Configuration file) {

@@ -198,7 +198,10 @@ public enum SettingType {
 
     private static String requireOneOf(String text, String... choices) {
         List<String> allowed = Arrays.asList(choices);
-        if (!allowed.contains(text)) throw new InvalidValueException("invalid value");
+        if (!allowed.contains(text)) {
+            throw new InvalidValueException(
+                    "invalid value; use one of: " + String.join(", ", allowed));
+        }
         return text;
     }
 }

@@ -280,7 +280,7 @@ class ConfigFileTest {
                 "pre-vote: '\"yes\"' | string yes | pre-vote | true or false",
                 "grpc-keepalive-interval: 5s | string 5s | grpc-keepalive-interval | nanoseconds",
                 "log-outputs: stderr | string stderr | log-outputs | a list",
-                "listen-client-urls: [http://a:1] | array | listen-client-urls | a string",
+                "listen-client-urls: [http://a:1] | array | listen-client-urls | with commas",
                 "client-transport-security: x | string x | client-transport-security | a block",
             })
     void typeErrorNamesKeyLineAndExpectedType(

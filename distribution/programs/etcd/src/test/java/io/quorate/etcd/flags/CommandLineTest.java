@@ -61,9 +61,9 @@ class CommandLineTest {
                 "--max-concurrent-streams x | invalid value \"x\" for flag -max-concurrent-streams:"
                         + " strconv.ParseUint: parsing \"x\": invalid syntax",
                 "--initial-cluster-state=foo | invalid value \"foo\" for flag"
-                        + " -initial-cluster-state: invalid value",
+                        + " -initial-cluster-state: invalid value; use one of: new, existing",
                 "--discovery-fallback zzz | invalid value \"zzz\" for flag -discovery-fallback:"
-                        + " invalid value",
+                        + " invalid value; use one of: exit, proxy",
                 "--v2-deprecation zzz | invalid value \"zzz\" for flag -v2-deprecation: invalid"
                         + " value \"zzz\"",
                 "--feature-gates zzz | invalid value \"zzz\" for flag -feature-gates: missing bool"
