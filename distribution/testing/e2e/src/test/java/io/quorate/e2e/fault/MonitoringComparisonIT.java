@@ -199,8 +199,9 @@ final class MonitoringComparisonIT {
                         "--warning-apply-duration=1ms",
                         "--warning-unary-request-duration=1ms");
         try (var client = new EtcdClient(member)) {
-            var value = copyFromUtf8("secret".repeat(20_000));
-            for (int i = 0; i < 400; i++) client.kvBlocking.put(put(i).setValue(value).build());
+            // Few puts, because etcd drops most repetitions of a warning after 100 in a second.
+            var value = copyFromUtf8("secret".repeat(200_000));
+            for (int i = 0; i < 40; i++) client.kvBlocking.put(put(i).setValue(value).build());
             Map<String, Double> before = signals(List.of(member));
             int size = client.kvBlocking.range(LIST).getSerializedSize();
             client.kvBlocking.txn(listTxn());
@@ -214,9 +215,9 @@ final class MonitoringComparisonIT {
             for (String fields :
                     List.of(
                             "'prefix':'read-only range ','request':'" + range,
-                            "'response':'range_response_count:400 size:4801",
+                            "'response':'range_response_count:40 size:4800",
                             "'prefix':'read-only txn '",
-                            "'response count':400,'response size':"
+                            "'response count':40,'response size':"
                                     + size
                                     + ",'request content':'"
                                     + range)) {
