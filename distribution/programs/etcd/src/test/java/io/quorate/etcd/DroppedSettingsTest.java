@@ -188,8 +188,11 @@ class DroppedSettingsTest {
                 "--discovery-plugin=dns"
             })
     void peersBesideTheFileAreRefusedUnlessItNamesItsOwn(String flag) throws Exception {
-        assertRefused(flag.substring(2, flag.indexOf('=')), file("name: a"), flag);
-        load(file("name: a;initial-cluster: a=http://localhost:2380"), flag);
+        String name = flag.substring(2, flag.indexOf('='));
+        String alone = "name: a;initial-cluster: a=http://localhost:2380";
+        assertRefused(name, file("name: a"), flag);
+        assertRefused(name, file(alone), flag);
+        load(file(alone + ",b=http://b:1"), flag);
     }
 
     @Test

@@ -61,10 +61,15 @@ record SettingsBesideFile(
     }
 
     private boolean dropsPeers(Setting<?> flag, Configuration file) {
+        return findsPeers(flag, beside)
+                && CriticalSettings.PEER_SOURCES.stream().noneMatch(own -> findsPeers(own, file));
+    }
+
+    /** A list of one member, as in the sample file, finds no others. */
+    private static boolean findsPeers(Setting<?> flag, Configuration values) {
         return CriticalSettings.PEER_SOURCES.contains(flag)
-                && beside.hasValue(flag)
-                && (!flag.equals(INITIAL_CLUSTER) || beside.text(flag).contains(","))
-                && CriticalSettings.PEER_SOURCES.stream().noneMatch(file::hasValue);
+                && values.hasValue(flag)
+                && (!flag.equals(INITIAL_CLUSTER) || values.text(flag).contains(","));
     }
 
     private boolean dropsSecurity(Setting<?> flag, Configuration file) {
