@@ -199,9 +199,13 @@ final class MonitoringComparisonIT {
                         "--warning-apply-duration=1ms",
                         "--warning-unary-request-duration=1ms");
         try (var client = new EtcdClient(member)) {
-            // Few puts, because etcd drops most repetitions of a warning after 100 in a second.
-            var value = copyFromUtf8("secret".repeat(200_000));
-            for (int i = 0; i < 40; i++) client.kvBlocking.put(put(i).setValue(value).build());
+            var value = copyFromUtf8("secret".repeat(20_000));
+            for (int i = 0; i < 400; i++) client.kvBlocking.put(put(i).setValue(value).build());
+        }
+        // Both servers limit the rate of their warnings, and the puts can have used up that limit.
+        member.stop();
+        member.start();
+        try (var client = new EtcdClient(member)) {
             Map<String, Double> before = signals(List.of(member));
             int size = client.kvBlocking.range(LIST).getSerializedSize();
             client.kvBlocking.txn(listTxn());
@@ -215,9 +219,9 @@ final class MonitoringComparisonIT {
             for (String fields :
                     List.of(
                             "'prefix':'read-only range ','request':'" + range,
-                            "'response':'range_response_count:40 size:4800",
+                            "'response':'range_response_count:400 size:4801",
                             "'prefix':'read-only txn '",
-                            "'response count':40,'response size':"
+                            "'response count':400,'response size':"
                                     + size
                                     + ",'request content':'"
                                     + range)) {
