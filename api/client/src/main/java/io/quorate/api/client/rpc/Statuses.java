@@ -100,7 +100,8 @@ public final class Statuses {
 
     /**
      * Returns whether a member has refused to propose a write, because it has too many committed
-     * entries left to apply. Only that error has this text with the code UNKNOWN, also in etcd.
+     * entries left to apply. No other error of a write has this text and the code UNKNOWN, also in
+     * etcd.
      */
     static boolean isApplyBacklog(Status status) {
         return status.getCode() == Status.Code.UNKNOWN && text(status).equals(TOO_MANY_REQUESTS);
