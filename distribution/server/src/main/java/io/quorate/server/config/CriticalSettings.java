@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
 /**
  * Identifies the settings that must never be ignored: those for security, for the place of the data
  * and of its backup, for finding the other members, and the file that holds them. Without one, a
- * member would seem to work, but be unprotected, empty, or a cluster of its own.
+ * member would seem to work, but be unprotected, empty, or a single-member cluster.
  */
 final class CriticalSettings {
     /** The alternative ways to find the other members. */
