@@ -192,6 +192,7 @@ class DroppedSettingsTest {
         String alone = "name: a;initial-cluster: a=http://localhost:2380";
         assertRefused(name, file("name: a"), flag);
         assertRefused(name, file(alone), flag);
+        assertRefused(name, file(alone + ",a=http://a:1"), flag);
         load(file(alone + ",b=http://b:1"), flag);
     }
 

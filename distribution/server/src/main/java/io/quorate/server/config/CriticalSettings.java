@@ -1,17 +1,14 @@
 package io.quorate.server.config;
 
-import static io.quorate.engine.settings.ClusteringSettings.DISCOVERY_ENDPOINTS;
-import static io.quorate.engine.settings.ClusteringSettings.DISCOVERY_SRV;
-import static io.quorate.engine.settings.ClusteringSettings.INITIAL_CLUSTER;
-import static io.quorate.engine.settings.LegacySettings.DISCOVERY;
 import static io.quorate.engine.settings.MemberSettings.CONFIG_FILE;
 import static io.quorate.engine.settings.MemberSettings.DATA_DIR;
 import static io.quorate.engine.settings.MemberSettings.WAL_DIR;
-import static io.quorate.engine.settings.PluginSettings.DISCOVERY_PLUGIN;
 
+import io.quorate.engine.server.config.DiscoverySelection;
 import io.quorate.engine.settings.Setting;
 import io.quorate.engine.settings.SettingCatalog;
 
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -23,13 +20,7 @@ import java.util.regex.Pattern;
  */
 final class CriticalSettings {
     /** The alternative ways to find the other members. */
-    static final Set<Setting<?>> PEER_SOURCES =
-            Set.of(
-                    INITIAL_CLUSTER,
-                    DISCOVERY,
-                    DISCOVERY_ENDPOINTS,
-                    DISCOVERY_SRV,
-                    DISCOVERY_PLUGIN);
+    static final List<Setting<?>> PEER_SOURCES = DiscoverySelection.selectingFlags();
 
     private static final Set<Setting<?>> PATHS = Set.of(CONFIG_FILE, DATA_DIR, WAL_DIR);
     private static final Pattern SECURITY_TERM =

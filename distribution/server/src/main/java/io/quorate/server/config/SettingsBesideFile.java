@@ -69,7 +69,16 @@ record SettingsBesideFile(
     private static boolean findsPeers(Setting<?> flag, Configuration values) {
         return CriticalSettings.PEER_SOURCES.contains(flag)
                 && values.hasValue(flag)
-                && (!flag.equals(INITIAL_CLUSTER) || values.text(flag).contains(","));
+                && (!flag.equals(INITIAL_CLUSTER) || countNames(values.text(flag)) > 1);
+    }
+
+    /** A member with several peer URLs has several pairs in the list. */
+    private static long countNames(String initialCluster) {
+        return Arrays.stream(initialCluster.split(","))
+                .map(pair -> pair.split("=", 2)[0].strip())
+                .filter(name -> !name.isEmpty())
+                .distinct()
+                .count();
     }
 
     private boolean dropsSecurity(Setting<?> flag, Configuration file) {

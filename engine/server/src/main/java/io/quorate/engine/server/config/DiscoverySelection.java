@@ -117,6 +117,13 @@ public record DiscoverySelection(String plugin, Map<String, String> settings) {
         }
     }
 
+    /** Returns the flags that each select a way to find the initial members. */
+    public static List<Setting<?>> selectingFlags() {
+        List<Setting<?>> flags = new ArrayList<>(List.of(DISCOVERY_PLUGIN));
+        for (DiscoveryMethod method : DiscoveryMethod.values()) flags.add(method.selectingFlag);
+        return List.copyOf(flags);
+    }
+
     /**
      * Rejects conflicting discovery flags with etcd's error messages.
      *
