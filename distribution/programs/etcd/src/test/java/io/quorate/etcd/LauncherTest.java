@@ -231,7 +231,8 @@ class LauncherTest {
     @Tag("FL-85")
     void logFlagsSelectOutputLevelAndFormat(@TempDir Path directory) throws IOException {
         Path file = directory.resolve("log");
-        buildConfig("--log-level=warn --log-format=console --log-outputs=" + file).orElseThrow();
+        buildConfig("--force --log-level=warn --log-format=console --log-outputs=" + file)
+                .orElseThrow();
         assertEquals(
                 List.of("warn"),
                 Files.readAllLines(file).stream()
@@ -594,6 +595,12 @@ class LauncherTest {
                                         + " 0x0 --watch-progress-notify-interval=600s --cors=*"
                                         + " --feature-gates FastLeaseKeepAlive=true")
                         .isPresent());
+    }
+
+    @Test
+    void defaultPortsCauseNoWarning() {
+        assertTrue(buildConfig("--name=a --data-dir=a --log-level=warn").isPresent());
+        assertEquals("", log.text());
     }
 
     @Test

@@ -176,10 +176,6 @@ public final class ServerConfigFactory {
                 ADVERTISE_CLIENT_URLS);
         if (values.get(LISTEN_CLIENT_URLS).isEmpty() && !values.hasValue(ADVERTISE_CLIENT_URLS)) {
             values = values.with(ADVERTISE_CLIENT_URLS, SettingType.NO_URLS);
-        } else if (values.get(LISTEN_CLIENT_HTTP_URLS).isEmpty()) {
-            log.warn(
-                    "Running http and grpc server on single port. This is not recommended for"
-                            + " production.");
         }
     }
 

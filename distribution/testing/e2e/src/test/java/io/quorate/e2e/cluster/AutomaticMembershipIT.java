@@ -56,7 +56,7 @@ final class AutomaticMembershipIT {
      */
     private static final Pattern UNRELATED_WARNING =
             Pattern.compile(
-                    "single port|traffic insecurely|experimental feature.*automatic restore|request stats|took too long|waiting for read index|slow fdatasync|heartbeat on time|failed to publish local member|membership: waiting for \\[");
+                    "traffic insecurely|experimental feature.*automatic restore|request stats|took too long|waiting for read index|slow fdatasync|heartbeat on time|failed to publish local member|membership: waiting for \\[");
 
     private static final String ROOT = "--user=root:secret";
 
