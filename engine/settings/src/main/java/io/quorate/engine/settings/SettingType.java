@@ -24,13 +24,14 @@ public enum SettingType {
     BOOL("true or false") {
         @Override
         String canonicalize(String text) {
-            return parseWithShortError(() -> GoFormat.parseBool(text));
+            return parseWithShortError(() -> GoFormat.parseBool(text), "true or false");
         }
     },
     UNSIGNED("non-negative integer") {
         @Override
         String canonicalize(String text) {
-            return parseWithShortError(() -> GoFormat.parseUint(text, 0, 63));
+            return parseWithShortError(
+                    () -> GoFormat.parseUint(text, 0, 63), "a non-negative integer without a unit");
         }
     },
     UNSIGNED_32("integer from 0 to 4294967295") {
@@ -42,7 +43,8 @@ public enum SettingType {
     INTEGER("integer") {
         @Override
         String canonicalize(String text) {
-            return parseWithShortError(() -> GoFormat.parseInt(text, 0));
+            return parseWithShortError(
+                    () -> GoFormat.parseInt(text, 0), "an integer without a unit");
         }
     },
     SIZE("size such as 512MiB or 2GiB") {
@@ -183,17 +185,23 @@ public enum SettingType {
     }
 
     /** Runs a parser and shortens its error message, as Go's {@code flag} package does. */
-    private static String parseWithShortError(Supplier<Object> parser) {
+    private static String parseWithShortError(Supplier<Object> parser, String expected) {
         try {
             return parser.get().toString();
         } catch (InvalidValueException e) {
             throw new InvalidValueException(
-                    e.isOutOfRange() ? "value out of range" : "parse error");
+                    e.isOutOfRange() ? "value out of range" : "parse error; expected " + expected);
         }
     }
 
     private static String canonicalizeUrls(String text) {
-        return String.join(",", MemberUrl.toStrings(MemberUrl.parseList(text)));
+        try {
+            return String.join(",", MemberUrl.toStrings(MemberUrl.parseList(text)));
+        } catch (InvalidValueException e) {
+            if (text.contains("://")) throw e;
+            throw new InvalidValueException(
+                    e.getMessage() + "; write a URL such as http://127.0.0.1:2379");
+        }
     }
 
     private static String requireOneOf(String text, String... choices) {

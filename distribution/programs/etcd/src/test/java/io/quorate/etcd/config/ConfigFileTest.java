@@ -297,7 +297,7 @@ class ConfigFileTest {
             delimiter = '|',
             value = {
                 "listen-client-urls: foo | unexpected error setting up listen-client-urls: URL"
-                        + " scheme must be http, https, unix, or unixs: foo",
+                        + " scheme must be http, https, unix, or unixs: foo; write a URL such as http://127.0.0.1:2379",
                 "initial-cluster-state: zzz | unexpected clusterState \"zzz\"",
             })
     void invalidValueIsRejectedWithEtcdMessage(String yaml, String message) {

@@ -97,7 +97,8 @@ class EnvironmentVariablesTest {
                         ConfigException.class,
                         () -> parseWithEnvironment(Map.of("ETCD_PRE_VOTE", "maybe")));
         assertEquals(
-                "invalid value \"maybe\" for ETCD_PRE_VOTE: parse error", exception.getMessage());
+                "invalid value \"maybe\" for ETCD_PRE_VOTE: parse error; expected true or false",
+                exception.getMessage());
     }
 
     private Configuration parseWithEnvironment(Map<String, String> environment, String... arguments)

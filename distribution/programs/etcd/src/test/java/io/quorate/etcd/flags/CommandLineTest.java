@@ -24,7 +24,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/** The expected messages were recorded from etcd 3.7.3 with the same arguments. */
+/** The expected messages start with those of etcd 3.7.3 for the same arguments. */
 class CommandLineTest {
     @ParameterizedTest
     @Tag("FX-05")
@@ -43,14 +43,14 @@ class CommandLineTest {
                 "-=x | bad flag syntax: -=x",
                 "--name | flag needs an argument: -name",
                 "--heartbeat-interval abc | invalid value \"abc\" for flag -heartbeat-interval:"
-                        + " parse error",
+                        + " parse error; expected a non-negative integer without a unit",
                 "--heartbeat-interval=-1 | invalid value \"-1\" for flag -heartbeat-interval: parse"
-                        + " error",
+                        + " error; expected a non-negative integer without a unit",
                 "--heartbeat-interval 99999999999999999999 | invalid value \"99999999999999999999\""
                         + " for flag -heartbeat-interval: value out of range",
-                "--pre-vote=maybe | invalid boolean value \"maybe\" for -pre-vote: parse error",
+                "--pre-vote=maybe | invalid boolean value \"maybe\" for -pre-vote: parse error; expected true or false",
                 "--quota-backend-bytes x | invalid value \"x\" for flag -quota-backend-bytes: parse"
-                        + " error",
+                        + " error; expected an integer without a unit",
                 "--grpc-keepalive-timeout 5 | invalid value \"5\" for flag -grpc-keepalive-timeout:"
                         + " parse error; expected a duration with the units ns, us, ms, s, m or h, such as 30s or 1h30m",
                 "--backup-retention=7d | invalid value \"7d\" for flag -backup-retention: parse error; expected a duration with the units ns, us, ms, s, m or h, such as 168h for 7d",
@@ -71,9 +71,10 @@ class CommandLineTest {
                 "--feature-gates Foo=true | invalid value \"Foo=true\" for flag -feature-gates:"
                         + " unrecognized feature gate: Foo",
                 "--cors zzz | invalid value \"zzz\" for flag -cors: URL scheme must be http, https,"
-                        + " unix, or unixs: zzz",
+                        + " unix, or unixs: zzz; write a URL such as http://127.0.0.1:2379",
                 "--listen-client-urls foo | invalid value \"foo\" for flag -listen-client-urls: URL"
-                        + " scheme must be http, https, unix, or unixs: foo",
+                        + " scheme must be http, https, unix, or unixs: foo; write a URL such as http://127.0.0.1:2379",
+                "--listen-client-urls 10.0.0.1:2379 | invalid value \"10.0.0.1:2379\" for flag -listen-client-urls: parse \"10.0.0.1:2379\": first path segment in URL cannot contain colon; write a URL such as http://127.0.0.1:2379",
                 "--listen-client-urls http://127.0.0.1 | invalid value \"http://127.0.0.1\" for"
                         + " flag -listen-client-urls: URL address does not have the form \"host:port\":"
                         + " http://127.0.0.1",
