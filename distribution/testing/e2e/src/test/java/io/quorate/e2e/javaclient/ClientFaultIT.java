@@ -130,8 +130,12 @@ final class ClientFaultIT {
                     case JWT -> "--auth-token=jwt,sign-method=HS256,ttl=5s,priv-key=" + key;
                     case SIMPLE -> "--auth-token-ttl=5";
                 };
+        List<String> flags = new ArrayList<>(List.of(tokenFlag, "--bcrypt-cost=4"));
+        // etcd 3.7.5 panics if it authorizes a request while it installs a snapshot, because its
+        // auth store still reads the closed backend. With a long log, it needs no snapshot.
+        if (server.equals(Binaries.etcd37())) flags.add("--snapshot-catchup-entries=1000000");
         return FaultInjectingCluster.startMixed(
-                members, Collections.nCopies(3, server), tokenFlag, "--bcrypt-cost=4");
+                members, Collections.nCopies(3, server), flags.toArray(String[]::new));
     }
 
     private static void enableAuthentication(Member member) {
