@@ -63,6 +63,7 @@ func startAPIServer(options Options, n *network, endpoints []string) *apiServer 
 		"--tls-cert-file="+certFile, "--tls-private-key-file="+keyFile, "--client-ca-file="+certFile,
 		"--service-account-issuer=https://localhost", "--service-account-key-file="+certFile,
 		"--service-account-signing-key-file="+keyFile,
+		"--vmodule=cache_watcher=1", // logs when the API server ends the watch of a slow client
 		"--endpoint-reconciler-type=none", "--service-cluster-ip-range=10.0.0.0/24")
 	a := &apiServer{network: n, Options: options, url: "https://" + address.String()}
 	a.Process = process.Start(command, a.path("kube-apiserver.log"), nil)
