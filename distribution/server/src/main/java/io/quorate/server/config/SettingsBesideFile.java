@@ -12,6 +12,7 @@ import io.quorate.engine.settings.Configuration;
 import io.quorate.engine.settings.PluginOptions;
 import io.quorate.engine.settings.Setting;
 import io.quorate.engine.settings.SettingType;
+import io.quorate.spi.discovery.InitialCluster;
 import io.quorate.spi.storage.StorageException;
 
 import java.nio.file.InvalidPathException;
@@ -69,16 +70,8 @@ record SettingsBesideFile(
     private static boolean findsPeers(Setting<?> flag, Configuration values) {
         return CriticalSettings.PEER_SOURCES.contains(flag)
                 && values.hasValue(flag)
-                && (!flag.equals(INITIAL_CLUSTER) || countNames(values.text(flag)) > 1);
-    }
-
-    /** A member with several peer URLs has several pairs in the list. */
-    private static long countNames(String initialCluster) {
-        return Arrays.stream(initialCluster.split(","))
-                .map(pair -> pair.split("=", 2)[0].strip())
-                .filter(name -> !name.isEmpty())
-                .distinct()
-                .count();
+                && (!flag.equals(INITIAL_CLUSTER)
+                        || InitialCluster.parse(values.text(flag), "").peerUrls().size() > 1);
     }
 
     private boolean dropsSecurity(Setting<?> flag, Configuration file) {
