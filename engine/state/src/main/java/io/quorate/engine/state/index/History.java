@@ -79,11 +79,13 @@ final class History {
     }
 
     /** Returns a copy without the versions that precede the given main and sub revision. */
-    History withoutBefore(long mainRevision, int subRevision) {
-        int last = lastBlockNotBefore(mainRevision, subRevision);
+    History withoutBefore(long mainRevision, int subRevision, RevisionMap revisions) {
+        int last = lastBlockNotBefore(mainRevision, subRevision, revisions);
         if (last < 0) return EMPTY;
         byte[] block = block(last);
-        int end = VersionCodec.firstBefore(block, 0, block.length, mainRevision, subRevision);
+        int end =
+                VersionCodec.firstBefore(
+                        block, 0, block.length, mainRevision, subRevision, revisions);
         if (last == 0) return new History(Arrays.copyOf(block, end), EMPTY.fullBlocks, 0);
         byte[][] blocks = Arrays.copyOf(fullBlocks, last);
         blocks[last - 1] = Arrays.copyOf(block, end);
@@ -94,12 +96,12 @@ final class History {
      * Returns the index of the last block whose newest version does not precede the given main and
      * sub revision, or -1 if there is none.
      */
-    int lastBlockNotBefore(long mainRevision, int subRevision) {
+    int lastBlockNotBefore(long mainRevision, int subRevision, RevisionMap revisions) {
         int low = 0;
         int high = blockCount() - 1;
         while (low <= high) {
             int middle = (low + high) >>> 1;
-            if (new VersionCodec(block(middle), 0).isBefore(mainRevision, subRevision)) {
+            if (new VersionCodec(block(middle), 0, revisions).isBefore(mainRevision, subRevision)) {
                 high = middle - 1;
             } else low = middle + 1;
         }

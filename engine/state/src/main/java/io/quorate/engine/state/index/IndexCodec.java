@@ -18,7 +18,10 @@ import java.util.function.Supplier;
  */
 public final class IndexCodec {
     /** Increment this when the layout of a page, a version or this encoding changes. */
-    private static final int FORMAT = 1;
+    private static final int FORMAT = 2;
+
+    /** Has no gaps of the {@link RevisionMap} before each leaf. */
+    private static final int FORMAT_WITHOUT_GAPS = 1;
 
     /** Leaves room, so that the first splits of leaves do not split their parents too. */
     private static final int CHILDREN_PER_NODE = KeyIndex.NODE_CAPACITY * 3 / 4;
@@ -35,9 +38,10 @@ public final class IndexCodec {
     public static void write(Supplier<Node> currentRoot, DataOutput out) throws IOException {
         out.writeInt(FORMAT);
         byte[] lastKey = null;
+        int writtenGaps = 0;
         for (Leaf leaf; (leaf = nextLeaf(currentRoot.get(), lastKey)) != null; ) {
             out.writeBoolean(true);
-            leaf.writeTo(out);
+            writtenGaps = leaf.writeTo(out, writtenGaps);
             lastKey = leaf.key(leaf.size - 1);
         }
         out.writeBoolean(false);
@@ -68,14 +72,17 @@ public final class IndexCodec {
      */
     public static KeyIndex read(DataInput in, RecordCache cache) throws IOException {
         int format = in.readInt();
-        if (format != FORMAT) {
+        if (format != FORMAT && format != FORMAT_WITHOUT_GAPS) {
             throw new IOException("it has format %d instead of %d".formatted(format, FORMAT));
         }
         List<Subtree> level = new ArrayList<>();
         byte[] lastKey = {};
         long heapBytes = 0;
+        var context = new IndexContext(cache);
         while (in.readBoolean()) {
-            Leaf leaf = Leaf.read(in, cache);
+            if (format == FORMAT) context.revisions().readFrom(in);
+            Leaf leaf = Leaf.read(in, context);
+            context.revisions().include(leaf.revision);
             heapBytes += leaf.heapBytes();
             HeapGuard.checkBudget(heapBytes);
             level.add(new Subtree(Leaf.separator(lastKey, leaf.key(0)), leaf));
@@ -83,7 +90,7 @@ public final class IndexCodec {
         }
         if (level.isEmpty()) return new KeyIndex(cache);
         while (level.size() > 1) level = parents(level);
-        return new KeyIndex(cache, level.getFirst().root);
+        return new KeyIndex(context, level.getFirst().root);
     }
 
     /** A subtree, and what separates it from the one before it. */

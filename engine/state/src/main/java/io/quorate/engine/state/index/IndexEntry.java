@@ -27,8 +27,8 @@ public final class IndexEntry {
     /** The record of a new entry. */
     private final byte @Nullable [] record;
 
-    /** Where to look for the record of an entry that was read from the index. */
-    private final @Nullable RecordCache cache;
+    /** Null unless the entry was read from the index. */
+    private final @Nullable IndexContext context;
 
     /** The older versions, or null if there are none. */
     private final @Nullable Older older;
@@ -45,8 +45,7 @@ public final class IndexEntry {
         }
     }
 
-    IndexEntry(
-            byte[] key, VersionCodec fields, @Nullable Older older, @Nullable RecordCache cache) {
+    IndexEntry(byte[] key, VersionCodec fields, @Nullable Older older, IndexContext context) {
         this.key = key;
         this.mainRevision = fields.mainRevision;
         this.subRevision = fields.subRevision;
@@ -56,7 +55,7 @@ public final class IndexEntry {
         this.lease = fields.lease;
         this.recordBytes = fields.recordBytes;
         this.record = null;
-        this.cache = cache;
+        this.context = context;
         this.older = older;
     }
 
@@ -79,7 +78,7 @@ public final class IndexEntry {
         this.lease = lease;
         this.recordBytes = recordBytes;
         this.record = record;
-        this.cache = null;
+        this.context = null;
         this.older = null;
     }
 
@@ -148,7 +147,7 @@ public final class IndexEntry {
      * contains it, unless it has been compacted.
      */
     public byte @Nullable [] record() {
-        return cache == null ? record : cache.get(mainRevision, subRevision);
+        return context == null ? record : context.cache().get(mainRevision, subRevision);
     }
 
     /** Returns the length of the encoded record, whether or not it is cached. */
@@ -163,10 +162,11 @@ public final class IndexEntry {
     }
 
     private @Nullable IndexEntry decode(@Nullable Older position) {
-        if (position == null) return null;
-        VersionCodec fields = new VersionCodec(position.block, position.offset);
+        if (position == null || context == null) return null;
+        VersionCodec fields =
+                new VersionCodec(position.block, position.offset, context.revisions());
         Older next = Older.of(position.block, fields.end, position.history, position.nextBlock);
-        return new IndexEntry(key, fields, next, cache);
+        return new IndexEntry(key, fields, next, context);
     }
 
     /**
@@ -193,15 +193,17 @@ public final class IndexEntry {
 
     private @Nullable IndexEntry newestBefore(long main, int sub) {
         if (mainRevision < main || (mainRevision == main && subRevision < sub)) return this;
-        if (older == null) return null;
+        if (older == null || context == null) return null;
+        RevisionMap revisions = context.revisions();
         History history = older.history;
-        int index = history.lastBlockNotBefore(main, sub);
+        int index = history.lastBlockNotBefore(main, sub, revisions);
         Older start =
                 index < older.nextBlock
                         ? older
                         : new Older(history.block(index), 0, history, index + 1);
         int offset =
-                VersionCodec.firstBefore(start.block, start.offset, start.block.length, main, sub);
+                VersionCodec.firstBefore(
+                        start.block, start.offset, start.block.length, main, sub, revisions);
         return decode(Older.of(start.block, offset, history, start.nextBlock));
     }
 

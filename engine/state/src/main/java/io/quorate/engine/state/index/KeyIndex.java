@@ -38,7 +38,7 @@ public final class KeyIndex {
     /** A key of this length counts as one more {@linkplain #changes change}. */
     private static final int KEY_BYTES_PER_CHANGE = 256;
 
-    private final RecordCache cache;
+    private final IndexContext context;
     private Node root;
 
     /** Incremented by each {@link #freeze()}. */
@@ -59,12 +59,13 @@ public final class KeyIndex {
 
     /** Creates an empty index whose entries look for their records in the given cache. */
     public KeyIndex(RecordCache cache) {
-        this(cache, new Leaf(cache));
+        this.context = new IndexContext(cache);
+        this.root = new Leaf(context);
     }
 
     /** Creates an index from a tree whose inner nodes belong to epoch 0. */
-    KeyIndex(RecordCache cache, Node root) {
-        this.cache = cache;
+    KeyIndex(IndexContext context, Node root) {
+        this.context = context;
         this.root = root;
     }
 
@@ -102,6 +103,7 @@ public final class KeyIndex {
         IndexEntry newest = leaf.get(slot, key);
         IndexEntry entry = factory.create(newest);
         if (entry == null) return;
+        context.revisions().advanceTo(entry.mainRevision);
         changes += 1 + key.length / KEY_BYTES_PER_CHANGE;
         Leaf newLeaf =
                 newest == null
@@ -144,7 +146,12 @@ public final class KeyIndex {
                 IndexEntry version = oldestKept.get(next);
                 Leaf.Slot slot = leaf.find(version.key);
                 if (!slot.found()) break;
-                cuts.add(new Leaf.Cut(slot, version.mainRevision, version.subRevision()));
+                cuts.add(
+                        new Leaf.Cut(
+                                slot,
+                                version.mainRevision,
+                                version.subRevision(),
+                                context.revisions()));
             }
             if (cuts.isEmpty()) throw new IllegalArgumentException("a key is not in the index");
             Leaf newLeaf = leaf.trim(cuts);
@@ -207,7 +214,7 @@ public final class KeyIndex {
             root = new Inner(epoch, children, new byte[][] {split.separator()});
         }
         while (root instanceof Inner inner && inner.size == 1) root = inner.children[0];
-        if (root.size == 0) root = new Leaf(cache);
+        if (root.size == 0) root = new Leaf(context);
         Arrays.fill(path, 0, depth, null);
     }
 

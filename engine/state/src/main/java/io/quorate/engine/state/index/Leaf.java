@@ -52,11 +52,11 @@ final class Leaf extends Node {
 
     private final AtomicReference<byte[]> page;
     private final Overflow overflow;
-    private final RecordCache cache;
+    private final IndexContext context;
 
     /** Creates an empty leaf. */
-    Leaf(RecordCache cache) {
-        this(new AtomicReference<>(EMPTY), Overflow.NONE, 0, 0, 0, cache);
+    Leaf(IndexContext context) {
+        this(new AtomicReference<>(EMPTY), Overflow.NONE, 0, 0, 0, context);
     }
 
     private Leaf(
@@ -65,19 +65,19 @@ final class Leaf extends Node {
             int size,
             int liveKeys,
             long revision,
-            RecordCache cache) {
+            IndexContext context) {
         this.page = page;
         this.overflow = overflow;
         this.size = size;
         this.liveKeys = liveKeys;
         this.revision = revision;
-        this.cache = cache;
+        this.context = context;
         this.heapBytes = OVERHEAD_BYTES + HeapSize.ofArray(page().length) + overflow.heapBytes();
     }
 
     private Leaf copy(byte[] data, Overflow overflow, int size, int liveKeys, long newRevision) {
         long maxRevision = Math.max(revision, newRevision);
-        return new Leaf(new AtomicReference<>(data), overflow, size, liveKeys, maxRevision, cache)
+        return new Leaf(new AtomicReference<>(data), overflow, size, liveKeys, maxRevision, context)
                 .withGarbageAt(garbageRevision);
     }
 
@@ -111,7 +111,7 @@ final class Leaf extends Node {
             int start = i < 0 ? versions(data, offset) : 0;
             for (int at = start; at < end; at = VersionCodec.end(block, at)) {
                 successorRevision = oldestRevision;
-                oldestRevision = VersionCodec.mainRevision(block, at);
+                oldestRevision = mainRevision(block, at);
                 isTombstone = VersionCodec.isTombstone(block, at);
             }
         }
@@ -273,7 +273,7 @@ final class Leaf extends Node {
         for (int i = first.index, offset = first.offset;
                 i < end;
                 i++, offset = next(data, offset)) {
-            if (VersionCodec.mainRevision(data, versions(data, offset)) >= search.firstRevision) {
+            if (mainRevision(data, versions(data, offset)) >= search.firstRevision) {
                 findChanges(data, i, offset, search);
             }
         }
@@ -284,30 +284,40 @@ final class Leaf extends Node {
         History history = overflow.history(index);
         byte[] key = null;
         // Block -1 is the one in the page.
-        for (int i = history.lastBlockNotBefore(search.firstRevision, 0); i >= -1; i--) {
+        for (int i = history.lastBlockNotBefore(search.firstRevision, 0, context.revisions());
+                i >= -1;
+                i--) {
             byte[] block = i < 0 ? data : history.block(i);
             int start = i < 0 ? versions(data, offset) : 0;
             int end = i < 0 ? next(data, offset) : block.length;
             search.onRead(end - start);
             for (int at = start; at < end; at = VersionCodec.end(block, at)) {
-                long mainRevision = VersionCodec.mainRevision(block, at);
+                long mainRevision = mainRevision(block, at);
                 if (mainRevision < search.firstRevision) break;
                 if (mainRevision > search.lastRevision
                         || !search.wants(VersionCodec.isTombstone(block, at))) {
                     continue;
                 }
-                VersionCodec version = new VersionCodec(block, at);
+                VersionCodec version = decode(block, at);
                 if (version.isBefore(search.firstRevision, search.firstSubRevision)) break;
                 if (key == null) key = key(index);
-                search.add(new IndexEntry(key, version, null, cache));
+                search.add(new IndexEntry(key, version, null, context));
             }
-            if (VersionCodec.mainRevision(block, start) > search.lastRevision) return;
+            if (mainRevision(block, start) > search.lastRevision) return;
         }
     }
 
     private VersionCodec newest(byte[] data, int offset) {
-        VersionCodec newest = new VersionCodec(data, versions(data, offset));
-        return newest.mainRevision > revision ? new VersionCodec(data, newest.end) : newest;
+        VersionCodec newest = decode(data, versions(data, offset));
+        return newest.mainRevision > revision ? decode(data, newest.end) : newest;
+    }
+
+    private VersionCodec decode(byte[] block, int offset) {
+        return new VersionCodec(block, offset, context.revisions());
+    }
+
+    private long mainRevision(byte[] block, int offset) {
+        return VersionCodec.mainRevision(block, offset, context.revisions());
     }
 
     private IndexEntry entry(byte[] data, int index, int offset, byte[] key) {
@@ -316,7 +326,7 @@ final class Leaf extends Node {
         // Copy the older versions, so that the entry does not keep the page on the heap.
         byte[] older = newest.end == end ? EMPTY : Arrays.copyOfRange(data, newest.end, end);
         return new IndexEntry(
-                key, newest, IndexEntry.Older.of(older, 0, overflow.history(index), 0), cache);
+                key, newest, IndexEntry.Older.of(older, 0, overflow.history(index), 0), context);
     }
 
     /** Decompresses the key of a slot, given any key that starts with its shared prefix. */
@@ -355,28 +365,35 @@ final class Leaf extends Node {
     }
 
     /**
-     * Writes the page and the overflow. The page may include deletions that are newer than this
-     * leaf.
+     * Writes the new gaps of the {@link RevisionMap}, the page and the overflow. The page may
+     * include deletions that are newer than this leaf.
+     *
+     * @param writtenGaps the result of this method for the previous leaf, or 0
      */
-    void writeTo(DataOutput out) throws IOException {
-        IndexCodec.writeBytes(out, page());
+    int writeTo(DataOutput out, int writtenGaps) throws IOException {
+        // Read before the gaps, because a deletion can add one and replace the page.
+        byte[] data = page();
+        int gaps = context.revisions().writeTo(out, writtenGaps);
+        IndexCodec.writeBytes(out, data);
         overflow.writeTo(out);
+        return gaps;
     }
 
-    /** Reads what {@link #writeTo} wrote. */
-    static Leaf read(DataInput in, RecordCache cache) throws IOException {
+    /** Reads what {@link #writeTo} wrote after the gaps. */
+    static Leaf read(DataInput in, IndexContext context) throws IOException {
         byte[] data = IndexCodec.readBytes(in);
         int size = 0;
         int liveKeys = 0;
         long revision = 0;
         for (int offset = 0; offset < data.length; offset = next(data, offset)) {
-            VersionCodec newest = new VersionCodec(data, versions(data, offset));
+            VersionCodec newest =
+                    new VersionCodec(data, versions(data, offset), context.revisions());
             size++;
             if (!newest.tombstone) liveKeys++;
             revision = Math.max(revision, newest.mainRevision);
         }
         var page = new AtomicReference<>(data);
-        return new Leaf(page, Overflow.read(in), size, liveKeys, revision, cache)
+        return new Leaf(page, Overflow.read(in), size, liveKeys, revision, context)
                 .withGarbageAt(0)
                 .withRemainingGarbage();
     }
@@ -384,7 +401,7 @@ final class Leaf extends Node {
     /** Returns a copy with a new key, at a slot where it was not found. */
     Leaf insert(Slot slot, IndexEntry entry) {
         byte[] old = slot.data;
-        byte[] version = VersionCodec.encode(entry);
+        byte[] version = VersionCodec.encode(entry, context.revisions());
         int shared = slot.sharedWithPrevious;
         int suffixLength = Math.min(entry.key.length, LONG_KEY_BYTES) - shared;
         int slotBytes = HEADER_BYTES + suffixLength + version.length;
@@ -420,7 +437,7 @@ final class Leaf extends Node {
      * @param frozenRevision the newest main revision in any leaf that readers may use
      */
     Leaf update(Slot slot, IndexEntry newest, IndexEntry entry, long frozenRevision) {
-        byte[] version = VersionCodec.encode(entry);
+        byte[] version = VersionCodec.encode(entry, context.revisions());
         int start = versions(slot.data, slot.offset);
         int keptBytes = versionsLength(slot.data, slot.offset);
         int end = start + keptBytes;
@@ -440,7 +457,7 @@ final class Leaf extends Node {
         if (deletion && entry.mainRevision > frozenRevision) {
             page.set(data);
             long newRevision = Math.max(revision, entry.mainRevision);
-            return new Leaf(page, overflow, size, newLiveKeys, newRevision, cache)
+            return new Leaf(page, overflow, size, newLiveKeys, newRevision, context)
                     .withGarbageAt(Math.min(garbageRevision, entry.mainRevision));
         }
         return copy(data, newOverflow, size, newLiveKeys, entry.mainRevision)
@@ -452,7 +469,7 @@ final class Leaf extends Node {
      * and without the key if no version is left.
      */
     Leaf removeBefore(Slot slot, byte[] key, long mainRevision, int subRevision) {
-        var cut = new Cut(slot, mainRevision, subRevision);
+        var cut = new Cut(slot, mainRevision, subRevision, context.revisions());
         boolean removesAll = cut.keptEnd == versions(slot.data, slot.offset);
         return removesAll ? remove(slot, key) : trim(List.of(cut));
     }
@@ -468,13 +485,15 @@ final class Leaf extends Node {
 
         private final int end;
 
-        Cut(Slot slot, long mainRevision, int subRevision) {
+        Cut(Slot slot, long mainRevision, int subRevision, RevisionMap revisions) {
             this.slot = slot;
             this.mainRevision = mainRevision;
             this.subRevision = subRevision;
             int start = versions(slot.data, slot.offset);
             end = next(slot.data, slot.offset);
-            keptEnd = VersionCodec.firstBefore(slot.data, start, end, mainRevision, subRevision);
+            keptEnd =
+                    VersionCodec.firstBefore(
+                            slot.data, start, end, mainRevision, subRevision, revisions);
         }
     }
 
@@ -499,7 +518,8 @@ final class Leaf extends Node {
             copiedEnd = cut.end;
             shift += copiedEnd - keptEnd;
             History history =
-                    overflow.history(slot.index).withoutBefore(cut.mainRevision, cut.subRevision);
+                    overflow.history(slot.index)
+                            .withoutBefore(cut.mainRevision, cut.subRevision, context.revisions());
             newOverflow = newOverflow.withHistory(slot.index, history);
         }
         System.arraycopy(old, copiedEnd, data, copiedEnd - shift, old.length - copiedEnd);

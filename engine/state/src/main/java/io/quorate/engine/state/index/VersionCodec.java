@@ -8,11 +8,11 @@ import java.util.Arrays;
  * Encodes and decodes one version of a key. Fields with their usual value take no space:
  *
  * <pre>
- * byte     four flags, and the low four bits of the main revision
- * varint   the remaining bits of the main revision
+ * byte     four flags, and the low four bits of the main revision's {@linkplain RevisionMap code}
+ * varint   the remaining bits of that code
  * varint   the sub revision, unless it is 0
  * varint   the record length, unless this is a tombstone
- * varint   main revision minus create revision, unless this put created the key
+ * varint   the distance to the create revision, unless this put created the key
  * varint   the version, unless this put created the key
  * varint   the lease ID, unless it is 0
  * </pre>
@@ -27,7 +27,7 @@ final class VersionCodec {
     private static final int HAS_LEASE = 0x10;
     private static final int LOW_BITS = 4;
     private static final int LOW_MASK = (1 << LOW_BITS) - 1;
-    private static final int MAX_BYTES = 50;
+    private static final int MAX_BYTES = 52;
 
     private final byte[] bytes;
 
@@ -43,16 +43,21 @@ final class VersionCodec {
     final long lease;
 
     /** Decodes the version at an offset. */
-    VersionCodec(byte[] bytes, int offset) {
+    VersionCodec(byte[] bytes, int offset, RevisionMap revisions) {
         this.bytes = bytes;
         int flags = bytes[offset];
         end = offset + 1;
         tombstone = (flags & TOMBSTONE) != 0;
-        mainRevision = readVarint() << LOW_BITS | (flags & LOW_MASK);
+        long code = readVarint() << LOW_BITS | (flags & LOW_MASK);
+        mainRevision = revisions.revision(code);
         subRevision = (flags & HAS_SUB_REVISION) != 0 ? (int) readVarint() : 0;
         recordBytes = tombstone ? 0 : (int) readVarint();
         if ((flags & UPDATE) != 0) {
-            createRevision = mainRevision - readVarint();
+            long distance = readVarint();
+            createRevision =
+                    code >= 0 && distance <= code
+                            ? revisions.revision(code - distance)
+                            : mainRevision - (distance - code);
             version = readVarint();
         } else {
             createRevision = tombstone ? 0 : mainRevision;
@@ -67,11 +72,11 @@ final class VersionCodec {
         return (bytes[offset] & TOMBSTONE) != 0;
     }
 
-    static long mainRevision(byte[] bytes, int offset) {
-        long revision = bytes[offset] & LOW_MASK;
+    static long mainRevision(byte[] bytes, int offset, RevisionMap revisions) {
+        long code = bytes[offset] & LOW_MASK;
         for (int at = offset + 1, shift = LOW_BITS; ; at++, shift += 7) {
-            revision |= (bytes[at] & 0x7fL) << shift;
-            if (bytes[at] >= 0) return revision;
+            code |= (bytes[at] & 0x7fL) << shift;
+            if (bytes[at] >= 0) return revisions.revision(code);
         }
     }
 
@@ -85,10 +90,11 @@ final class VersionCodec {
         return at;
     }
 
-    static byte[] encode(IndexEntry entry) {
+    static byte[] encode(IndexEntry entry, RevisionMap revisions) {
         byte[] bytes = new byte[MAX_BYTES];
-        int flags = (int) entry.mainRevision & LOW_MASK;
-        int end = writeVarint(bytes, 1, entry.mainRevision >>> LOW_BITS);
+        long code = revisions.code(entry.mainRevision);
+        int flags = (int) code & LOW_MASK;
+        int end = writeVarint(bytes, 1, code >>> LOW_BITS);
         if (entry.subRevision() != 0) {
             flags |= HAS_SUB_REVISION;
             end = writeVarint(bytes, end, Integer.toUnsignedLong(entry.subRevision()));
@@ -98,7 +104,7 @@ final class VersionCodec {
             end = writeVarint(bytes, end, entry.recordBytes());
             if (entry.createRevision() != entry.mainRevision || entry.version() != 1) {
                 flags |= UPDATE;
-                end = writeVarint(bytes, end, entry.mainRevision - entry.createRevision());
+                end = writeVarint(bytes, end, distance(entry, code, revisions));
                 end = writeVarint(bytes, end, entry.version());
             }
             if (entry.lease() != 0) {
@@ -108,6 +114,17 @@ final class VersionCodec {
         }
         bytes[0] = (byte) flags;
         return Arrays.copyOf(bytes, end);
+    }
+
+    /**
+     * Returns the difference between the codes of the main and the create revision. If either is in
+     * a gap, returns the difference between the revisions, plus the code to tell the two apart.
+     */
+    private static long distance(IndexEntry entry, long code, RevisionMap revisions) {
+        long createCode = revisions.code(entry.createRevision());
+        return code >= 0 && createCode >= 0
+                ? code - createCode
+                : entry.mainRevision - entry.createRevision() + code;
     }
 
     /** Returns the most that a tombstone takes if its revisions do not exceed the given ones. */
@@ -121,10 +138,16 @@ final class VersionCodec {
      * Returns the offset of the first version in the block [from, to) that precedes the given main
      * and sub revision, or {@code to} if there is none.
      */
-    static int firstBefore(byte[] bytes, int from, int to, long mainRevision, int subRevision) {
+    static int firstBefore(
+            byte[] bytes,
+            int from,
+            int to,
+            long mainRevision,
+            int subRevision,
+            RevisionMap revisions) {
         int offset = from;
         while (offset < to) {
-            VersionCodec version = new VersionCodec(bytes, offset);
+            VersionCodec version = new VersionCodec(bytes, offset, revisions);
             if (version.isBefore(mainRevision, subRevision)) break;
             offset = version.end;
         }

@@ -28,7 +28,7 @@ class IndexMemoryTest {
     private static final int KEY_COUNT = 50_000;
 
     private final RecordCache cache = new RecordCache(0);
-    private final KeyIndex index = new KeyIndex(cache);
+    private KeyIndex index = new KeyIndex(cache);
     private final Random random = new Random(1);
 
     /** Starts where revisions take as many bytes as in a store with millions of keys. */
@@ -50,6 +50,22 @@ class IndexMemoryTest {
     void olderVersionTakesLessThanSixteenBytes() {
         for (int i = 0; i < KEY_COUNT; i++) put(Requests.bytes("key" + i % 100));
         assertRetainsLessThan(16L * KEY_COUNT);
+    }
+
+    @Test
+    void restoresDoNotMakeKeysOrVersionsLarger() {
+        long[] sizes = new long[2];
+        for (int restores = 0; restores < 2; restores++) {
+            index = new KeyIndex(cache);
+            revision = 3_000_000;
+            for (int i = 0; i < KEY_COUNT; i++) {
+                if (i % 10_000 == 1000) revision += restores * 3_000_000_000_000L;
+                put(Requests.bytes("/registry/pods/%08d".formatted(i)));
+                put(Requests.bytes("/registry/leases/%08d".formatted(i % 100)));
+            }
+            sizes[restores] = index.root().heapBytes();
+        }
+        assertEquals(sizes[0], sizes[1]);
     }
 
     @Test
@@ -117,15 +133,14 @@ class IndexMemoryTest {
         assertTrue(measured <= reported && reported <= measured * 1.1 && reported < limit, sizes);
     }
 
-    /** Returns the size of all objects reachable from {@code root}, excluding the record cache. */
+    /** Returns the size of all objects reachable from {@code root}, except the shared context. */
     private long retainedSize(Object root) {
         Set<Object> visitedObjects = Collections.newSetFromMap(new IdentityHashMap<>());
-        visitedObjects.add(cache);
         ArrayDeque<Object> pendingObjects = new ArrayDeque<>(List.of(root));
         long bytes = 0;
         while (!pendingObjects.isEmpty()) {
             Object object = pendingObjects.pop();
-            if (!visitedObjects.add(object)) continue;
+            if (object instanceof IndexContext || !visitedObjects.add(object)) continue;
             bytes += shallowSize(object);
             if (object instanceof Object[] array) {
                 for (Object element : array) if (element != null) pendingObjects.push(element);
