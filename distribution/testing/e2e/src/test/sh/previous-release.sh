@@ -7,7 +7,7 @@ set -euo pipefail
 cd "$(dirname "$0")/../../../../../.."
 
 # Change this after each release. Only a full hash or a tag can be fetched.
-release=${1:-8f25de6aff9802ab1b37d8dcad349e1ac5e73e71}
+release=${1:-eec4052915f930024009973d84e1c684503c7f64}
 if ! git cat-file -e "$release^{commit}" 2>/dev/null; then
     git fetch --quiet origin "$release" ||
         { echo "previous-release: cannot fetch $release; use a clone with the full history" >&2; exit 1; }

@@ -24,7 +24,7 @@ public final class LogoutRetrier {
     /**
      * Creates a retrier.
      *
-     * @param canPropose whether the cluster has a leader, and a protocol version with logouts
+     * @param canPropose whether the cluster has a leader, and has left protocol version 0
      * @param proposer must not block
      */
     public LogoutRetrier(

@@ -273,8 +273,25 @@ final class NodeComponents {
         this.submitter =
                 new ProposalSubmitter(
                         config, requestIds, pendingProposals, inbox, metrics, runtime);
+        Optional<TransportFactory> transport = cluster.transportFactory();
+        boolean requestsEtcdProtocol =
+                transport.filter(TransportFactory::supportsEtcdPeers).isPresent();
+        this.negotiator =
+                new ProtocolNegotiator(
+                        memberId,
+                        requestsEtcdProtocol ? ClusterProtocol.ETCD : ClusterProtocol.LATEST,
+                        config.electionTicks(),
+                        state);
         this.proposer =
-                new Proposer(state, raftState, quota, stateMemory, diskMonitor, inbox, submitter);
+                new Proposer(
+                        state,
+                        raftState,
+                        quota,
+                        stateMemory,
+                        diskMonitor,
+                        inbox,
+                        submitter,
+                        this::whenProtocolSupported);
         this.localSpace =
                 new LocalSpace(state, raftState, proposer.spaceAlarm(), stateMemory, diskMonitor);
 
@@ -282,7 +299,6 @@ final class NodeComponents {
         this.maintenance =
                 new MaintenanceOperations(
                         state, writer::defragment, registry, nanoTime, shutdown::fail);
-        Optional<TransportFactory> transport = cluster.transportFactory();
         this.peerClient = resources.add(createPeerClient(transport));
         var hashClient = new PeerHashClient(memberId, this::membersExceptReplicas, peerClient);
         boolean standalone = transport.isEmpty();
@@ -321,14 +337,6 @@ final class NodeComponents {
                         shutdown::isStopping);
         var versionClient =
                 new PeerVersionClient(memberId, state.membership()::members, peerClient);
-        boolean requestsEtcdProtocol =
-                transport.filter(TransportFactory::supportsEtcdPeers).isPresent();
-        this.negotiator =
-                new ProtocolNegotiator(
-                        memberId,
-                        requestsEtcdProtocol ? ClusterProtocol.ETCD : ClusterProtocol.LATEST,
-                        config.electionTicks(),
-                        state);
         this.versionMonitor =
                 new ClusterVersionMonitor(
                         state,
@@ -339,10 +347,7 @@ final class NodeComponents {
                         versionClient::fetchLowestVersion);
         this.logoutRetrier =
                 new LogoutRetrier(
-                        () ->
-                                raftState.leader() != 0
-                                        && state.protocol().version()
-                                                >= ClusterProtocol.SELF_SERVICE,
+                        () -> raftState.leader() != 0 && !state.protocol().isEtcdCompatible(),
                         proposer::propose);
         this.restoreCompleter =
                 new RestoreCompleter(
@@ -491,6 +496,13 @@ final class NodeComponents {
         return shutdown.isStopping()
                 ? Optional.empty()
                 : stallDetector.stallReason(nanoTime.getAsLong());
+    }
+
+    /** Leaves the ticker thread, because a proposal can block. */
+    private CompletableFuture<Void> whenProtocolSupported(int version) {
+        return negotiator
+                .whenSupported(version)
+                .thenRunAsync(() -> {}, task -> runtime.workers().execute("propose", task));
     }
 
     private boolean isCaughtUpLeader() {

@@ -54,12 +54,12 @@ final class UpgradeIT {
             Member first = cluster.members().getFirst();
             int previousFormat = format(first);
 
-            restartAllButLast(cluster, Binaries.quorate());
-            if (format(first) == previousFormat) restartAllButLast(cluster, previous);
-            restart(cluster, cluster.members(), Binaries.quorate());
+            for (Path server : List.of(Binaries.quorate(), previous, Binaries.quorate())) {
+                restart(cluster, server);
+            }
 
             first.stop();
-            // What a release with a new format would leave, unless this build has one.
+            // What a release with a new format would leave.
             String current = Files.readString(descriptor(first));
             Files.writeString(
                     descriptor(first),
@@ -79,10 +79,10 @@ final class UpgradeIT {
         try (var cluster = new FaultTarget(members, previous, certificates, 2, witness)) {
             for (Path server : List.of(Binaries.quorate(), previous)) {
                 awaitProtected(cluster);
-                restartAllButLast(cluster, server);
+                restart(cluster, server);
             }
             awaitProtected(cluster);
-            restart(cluster, cluster.members(), Binaries.quorate());
+            restart(cluster, Binaries.quorate());
             awaitProtected(cluster);
         }
     }
@@ -210,15 +210,9 @@ final class UpgradeIT {
         }
     }
 
-    /** The last member keeps the protocol version from rising, which would end the way back. */
-    private static void restartAllButLast(FaultTarget cluster, Path server) throws Exception {
-        restart(cluster, cluster.members().subList(0, cluster.members().size() - 1), server);
-    }
-
-    private static void restart(FaultTarget cluster, List<Member> restarted, Path server)
-            throws Exception {
+    private static void restart(FaultTarget cluster, Path server) throws Exception {
         cluster.startClients(0, SEED);
-        for (Member member : restarted) cluster.restartWith(member, server);
+        for (Member member : cluster.members()) cluster.restartWith(member, server);
         cluster.stopClients();
 
         FaultOutcome outcome = cluster.outcome();

@@ -14,6 +14,7 @@ import com.google.protobuf.ByteString;
  * connectedVoters   12   field 1003                   heartbeats (1)          ignores the field
  * role              47   field 1004                   appends, heartbeats (1) ignores the field
  * timelineId        50   field 1005                   every message           ignores the field
+ * neededVersion     24   field 1006                   appends, heartbeats (1) ignores the field
  * restricted        24   type + 64                    native entries or state drops the message
  * IdentityRefusal   41   MsgUnreachable, reject (2)                           drops the message
  * TimelineNotice    50   MsgUnreachable (2)                                   drops the message

@@ -56,6 +56,7 @@ public final class RaftMessageCodec {
     private static final int CONNECTED_VOTERS = 1003 << 3 | BYTES;
     private static final int ROLE = 1004 << 3 | VARINT;
     private static final int TIMELINE = 1005 << 3 | VARINT;
+    private static final int NEEDED_VERSION = 1006 << 3 | VARINT;
 
     /** Added to the type of a restricted message. */
     private static final int RESTRICTED_TYPE_OFFSET = 64;
@@ -106,7 +107,8 @@ public final class RaftMessageCodec {
                         + (timeline == 0 ? 0 : 2 + computeUInt64SizeNoTag(timeline))
                         + extensionSize(envelope.identity())
                         + extensionSize(wire.connectedVoters())
-                        + versionSize(wire.requestedVersion());
+                        + versionSize(wire.requestedVersion())
+                        + versionSize(wire.neededVersion());
         byte[] bytes = new byte[Math.toIntExact(size)];
         CodedOutputStream out = CodedOutputStream.newInstance(bytes);
         try {
@@ -138,6 +140,7 @@ public final class RaftMessageCodec {
             writeExtension(out, CONNECTED_VOTERS, wire.connectedVoters());
             if (role != 0) out.writeUInt64(WireFormat.getTagFieldNumber(ROLE), role);
             if (timeline != 0) out.writeUInt64(WireFormat.getTagFieldNumber(TIMELINE), timeline);
+            writeVersion(out, NEEDED_VERSION, wire.neededVersion());
         } catch (IOException e) {
             throw new AssertionError("computed message size is too small", e);
         }
@@ -259,6 +262,7 @@ public final class RaftMessageCodec {
         boolean restricted = false;
 
         int requestedVersion = RaftMessage.NO_VERSION;
+        int neededVersion = RaftMessage.NO_VERSION;
         ByteString identity = ByteString.EMPTY;
         ByteString connectedVoters = ByteString.EMPTY;
         MemberRole role = MemberRole.DEFAULT;
@@ -310,6 +314,7 @@ public final class RaftMessageCodec {
                 case CONNECTED_VOTERS -> connectedVoters = in.readBytes();
                 case ROLE -> role = MemberRole.decode(number);
                 case TIMELINE -> timeline = number;
+                case NEEDED_VERSION -> neededVersion = (int) number;
                 default -> {
                     if (!isNumber(tag)) in.skipField(tag);
                 }
@@ -332,7 +337,14 @@ public final class RaftMessageCodec {
                         rejectHint,
                         context,
                         List.of());
-        var wire = new RaftMessage(message, restricted, requestedVersion, connectedVoters, role);
+        var wire =
+                new RaftMessage(
+                        message,
+                        restricted,
+                        requestedVersion,
+                        neededVersion,
+                        connectedVoters,
+                        role);
         return new Envelope(fromWire(wire, identity, timeline), identity, timeline);
     }
 

@@ -28,6 +28,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntFunction;
 
 /**
  * Admits commands to the Raft loop. A command is rejected without being proposed if the member is
@@ -53,9 +54,16 @@ public final class Proposer {
     private final DiskSpaceMonitor diskMonitor;
     private final RaftInbox inbox;
     private final ProposalSubmitter submitter;
+    private final IntFunction<CompletableFuture<Void>> whenProtocolSupported;
     private final SpaceAlarm spaceAlarm;
     private final Set<String> loggedIncompatibilities = ConcurrentHashMap.newKeySet();
 
+    /**
+     * Creates a proposer.
+     *
+     * @param whenProtocolSupported raises the cluster to a protocol version that a command needs.
+     *     Stages that depend on its result may block
+     */
     public Proposer(
             StateReader state,
             LocalRaftState raftState,
@@ -63,7 +71,8 @@ public final class Proposer {
             StateMemoryLimit stateMemory,
             DiskSpaceMonitor diskMonitor,
             RaftInbox inbox,
-            ProposalSubmitter submitter) {
+            ProposalSubmitter submitter,
+            IntFunction<CompletableFuture<Void>> whenProtocolSupported) {
         this.state = state;
         this.raftState = raftState;
         this.quota = quota;
@@ -71,6 +80,7 @@ public final class Proposer {
         this.diskMonitor = diskMonitor;
         this.inbox = inbox;
         this.submitter = submitter;
+        this.whenProtocolSupported = whenProtocolSupported;
         this.spaceAlarm =
                 new SpaceAlarm(state, raftState, quota, stateMemory, this::proposeIdempotent);
     }
@@ -144,8 +154,11 @@ public final class Proposer {
                 && state.protocol().isEtcdCompatible()) {
             return CompletableFuture.failedFuture(EtcdError.EXTERNAL_USERS_UNSUPPORTED.exception());
         }
-        if (SelfServiceCodec.requiredProtocol(command) > state.protocol().version()) {
-            return CompletableFuture.failedFuture(EtcdError.NOT_CAPABLE.exception());
+        int requiredProtocol = SelfServiceCodec.requiredProtocol(command);
+        if (requiredProtocol > state.protocol().version()) {
+            return whenProtocolSupported
+                    .apply(requiredProtocol)
+                    .thenCompose(_ -> propose(proposal));
         }
         if (!proposal.idempotent() && raftState.isRefusingClients()) {
             return CompletableFuture.failedFuture(EtcdError.REFUSED.exception());

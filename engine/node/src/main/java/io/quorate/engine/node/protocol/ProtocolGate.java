@@ -46,6 +46,7 @@ public final class ProtocolGate {
         return Optional.of(
                 carriesVersion(message)
                         ? new RaftMessage(message, restricted, negotiator.requestedVersion())
+                                .withNeededVersion(negotiator.neededVersion())
                         : RaftMessage.of(message, restricted));
     }
 
@@ -70,7 +71,9 @@ public final class ProtocolGate {
     /** Records the version that the sender requests, and returns whether to process its message. */
     public boolean accept(long from, RaftMessage raft) {
         Message message = raft.message();
-        if (carriesVersion(message)) negotiator.onPeerRequest(from, raft.requestedVersion());
+        if (carriesVersion(message)) {
+            negotiator.onPeerRequest(from, raft.requestedVersion(), raft.neededVersion());
+        }
         // A quorum that includes etcd members could not commit a native entry.
         return message.type() != MessageType.PROP
                 || !state.protocol().isEtcdCompatible()

@@ -1,6 +1,7 @@
 package io.quorate.engine.node.protocol;
 
 import static java.lang.System.Logger.Level.INFO;
+import static java.util.Objects.requireNonNull;
 
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.node.codec.RaftMessage;
@@ -9,14 +10,21 @@ import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.Member;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * Tracks the protocol versions that the members request, and derives the version that the leader
  * should set. Thread-safe.
+ *
+ * <p>A member requests the highest version that it supports. A cluster that leaves version 0 takes
+ * the highest version that all members request. Any later raise ends the way back to an earlier
+ * release, so it also waits until a member {@linkplain #whenSupported needs} the version.
  *
  * <p>A request may be stale by the time the leader acts on it. That cannot make members diverge,
  * because {@link ProtocolGate} does not rely on it.
@@ -24,8 +32,11 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class ProtocolNegotiator {
     private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
-    /** The version in a peer's latest message, or {@link RaftMessage#NO_VERSION}. */
-    private record PeerRequest(int version, long tick) {}
+    /** The versions in a peer's latest message; each may be {@link RaftMessage#NO_VERSION}. */
+    private record PeerRequest(int version, int neededVersion, long tick) {}
+
+    /** A version for which requests on this member wait. */
+    private record Need(int version, long deadlineTick, CompletableFuture<Void> reached) {}
 
     private final long memberId;
     private final int requestedVersion;
@@ -33,6 +44,7 @@ public final class ProtocolNegotiator {
     private final StateReader state;
     private final Map<Long, PeerRequest> peerRequests = new ConcurrentHashMap<>();
     private final CompletableFuture<Void> settled = new CompletableFuture<>();
+    private final AtomicReference<@Nullable Need> need = new AtomicReference<>();
     private volatile long settleDeadlineTick = Long.MAX_VALUE;
 
     // Written only by the ticker.
@@ -58,8 +70,35 @@ public final class ProtocolNegotiator {
         return requestedVersion;
     }
 
-    void onPeerRequest(long peerId, int version) {
-        peerRequests.put(peerId, new PeerRequest(version, ticks));
+    /** Returns the version for which requests on this member wait, or {@code NO_VERSION}. */
+    int neededVersion() {
+        Need current = need.get();
+        return current == null ? RaftMessage.NO_VERSION : current.version;
+    }
+
+    void onPeerRequest(long peerId, int version, int neededVersion) {
+        peerRequests.put(peerId, new PeerRequest(version, neededVersion, ticks));
+    }
+
+    /**
+     * Asks the leader to raise the protocol version, for up to one election timeout.
+     *
+     * @return a future that completes on the ticker thread once the cluster has the version. It
+     *     fails with NOT_CAPABLE if the time runs out, and at once at version 0
+     */
+    public CompletableFuture<Void> whenSupported(int version) {
+        if (state.protocol().isEtcdCompatible()) {
+            return CompletableFuture.failedFuture(EtcdError.NOT_CAPABLE.exception());
+        }
+        var first = new Need(version, ticks + electionTicks, new CompletableFuture<>());
+        Need current = need.accumulateAndGet(first, ProtocolNegotiator::combine);
+        return requireNonNull(current).reached;
+    }
+
+    private static @Nullable Need combine(@Nullable Need current, @Nullable Need added) {
+        if (current == null || added == null) return added;
+        return new Need(
+                Math.max(current.version, added.version), current.deadlineTick, current.reached);
     }
 
     /** Returns whether a peer is known to run etcd, which requests no version. */
@@ -82,6 +121,7 @@ public final class ProtocolNegotiator {
     public OptionalInt nextVersion() {
         int currentVersion = state.protocol().version();
         int lowestVersion = requestedVersion;
+        int highestNeed = neededVersion();
         boolean unanimous = true;
         for (Member member : state.membership().members()) {
             if (member.id() == memberId) continue;
@@ -95,7 +135,11 @@ public final class ProtocolNegotiator {
                 unanimous = false;
             } else {
                 lowestVersion = Math.min(lowestVersion, request.version);
+                highestNeed = Math.max(highestNeed, request.neededVersion);
             }
+        }
+        if (currentVersion != ClusterProtocol.ETCD) {
+            lowestVersion = Math.min(lowestVersion, Math.max(currentVersion, highestNeed));
         }
         boolean change =
                 lowestVersion == ClusterProtocol.ETCD
@@ -140,10 +184,19 @@ public final class ProtocolNegotiator {
             loggedVersion = version;
         }
         completeIfSettled();
+        Need current = need.get();
+        if (current != null
+                && (version >= current.version || now > current.deadlineTick)
+                && need.compareAndSet(current, null)) {
+            if (version >= current.version) current.reached.complete(null);
+            else current.reached.completeExceptionally(EtcdError.NOT_CAPABLE.exception());
+        }
     }
 
-    /** Fails the future of {@link #whenSettled} with STOPPED. */
+    /** Fails the futures of {@link #whenSettled} and {@link #whenSupported} with STOPPED. */
     public void stop() {
+        Need current = need.get();
+        if (current != null) current.reached.completeExceptionally(EtcdError.STOPPED.exception());
         settled.completeExceptionally(EtcdError.STOPPED.exception());
     }
 }

@@ -32,9 +32,13 @@ final class PeerMessageTest {
                                 raft(MessageType.HEARTBEAT),
                                 false,
                                 3,
+                                RaftMessage.NO_VERSION,
                                 ByteString.fromHex("0000000000000002"),
                                 new MemberRole(true, 7, true, true, 64, 32)),
                         "0808100218012004280030004000500058006800c83e03d23e011dda3e080000000000000002e03e878784808004e83e05"),
+                new Sample(
+                        new RaftMessage(raft(MessageType.HEARTBEAT), false, 4).withNeededVersion(4),
+                        "0808100218012004280030004000500058006800c83e04d23e011de83e05f03e04"),
                 new Sample(
                         RaftMessage.of(raft(MessageType.APP), true),
                         "0843100218012004280030004000500058006800d23e011de83e05"),

@@ -22,6 +22,8 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.compat.EtcdApplySettings;
 import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.StateStore;
@@ -38,6 +40,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.concurrent.Future;
 
 /** Member 1 is the local member. */
 final class ProtocolGateTest {
@@ -80,11 +83,57 @@ final class ProtocolGateTest {
     void version4WaitsForAMemberThatIsOlderOrDown(Integer third, Integer next) {
         startCluster(3);
         var upgraded = new ProtocolNegotiator(1, 4, ELECTION_TICKS, state);
-        upgraded.onPeerRequest(2, 4);
-        if (third != null) upgraded.onPeerRequest(3, third);
+        upgraded.onPeerRequest(2, 4, 4);
+        if (third != null) upgraded.onPeerRequest(3, third, RaftMessage.NO_VERSION);
 
         assertEquals(
                 next == null ? OptionalInt.empty() : OptionalInt.of(next), upgraded.nextVersion());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0,-1,4", "3,-1,", "3,3,", "3,4,4", "3,5,4", "4,5,"})
+    void nativeVersionRisesOnlyIfAMemberNeedsIt(int version, int needed, Integer next) {
+        startCluster(version);
+        var upgraded = new ProtocolNegotiator(1, 4, ELECTION_TICKS, state);
+        upgraded.onPeerRequest(2, 4, needed);
+        upgraded.onPeerRequest(3, 4, RaftMessage.NO_VERSION);
+        assertEquals(
+                next == null ? OptionalInt.empty() : OptionalInt.of(next), upgraded.nextVersion());
+    }
+
+    @Test
+    void needOfAFollowerReachesTheLeaderAndEndsWithTheRaise() {
+        startCluster(3);
+        var leader = new ProtocolNegotiator(1, 4, ELECTION_TICKS, state);
+        var follower = new ProtocolNegotiator(2, 4, ELECTION_TICKS, state);
+        leader.onPeerRequest(3, 4, RaftMessage.NO_VERSION);
+        var supported = follower.whenSupported(4);
+
+        Message response = message(MessageType.HEARTBEAT_RESP, 1, 0, new byte[0]);
+        RaftMessage sent = new ProtocolGate(state, follower).wrap(response).orElseThrow();
+        var received = RaftMessageCodec.decodeEnvelope(RaftMessageCodec.encode(Envelope.of(sent)));
+        new ProtocolGate(state, leader).accept(2, (RaftMessage) received.message());
+        assertEquals(OptionalInt.of(4), leader.nextVersion());
+
+        follower.tick();
+        assertFalse(supported.isDone());
+        apply(setVersion(4));
+        follower.tick();
+        assertEquals(Future.State.SUCCESS, supported.state());
+        assertEquals(RaftMessage.NO_VERSION, follower.neededVersion());
+    }
+
+    @Test
+    void needThatHasFailedDoesNotRaiseTheVersionLater() {
+        startCluster(3);
+        var upgraded = new ProtocolNegotiator(1, 4, ELECTION_TICKS, state);
+        var supported = upgraded.whenSupported(4);
+        for (int i = 0; i <= ELECTION_TICKS; i++) upgraded.tick();
+        assertEquals(EtcdError.NOT_CAPABLE, ((EtcdException) supported.exceptionNow()).error());
+
+        upgraded.onPeerRequest(2, 4, RaftMessage.NO_VERSION);
+        upgraded.onPeerRequest(3, 4, RaftMessage.NO_VERSION);
+        assertEquals(OptionalInt.empty(), upgraded.nextVersion());
     }
 
     @ParameterizedTest
