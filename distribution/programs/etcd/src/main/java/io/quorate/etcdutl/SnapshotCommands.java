@@ -105,7 +105,7 @@ final class SnapshotCommands {
                         BUMP_REVISION,
                         FlagType.UINT,
                         "0",
-                        "How much to increase the latest revision after restore. 0 keeps the revision and the history. If unset, the revision rises above all that the cluster has had"),
+                        "How much to increase the latest revision after restore, at least. Unless this is 0, which keeps the revision and the history, the revision also rises above all that the cluster has had"),
                 Flag.bool(
                         MARK_COMPACTED,
                         "Mark the latest revision after restore as the point of scheduled"

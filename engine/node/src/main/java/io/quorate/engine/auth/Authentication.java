@@ -137,7 +137,8 @@ public final class Authentication {
             Supplier<CompletableFuture<Void>> readIndex) {
         this(
                 state,
-                TokenProvider.of(tokenConfig, maxTokenBytes, nanoTime, wallClock),
+                TokenProvider.of(
+                        tokenConfig, maxTokenBytes, nanoTime, wallClock, state::restoredAtMillis),
                 nanoTime,
                 wallClock,
                 maxWait.toNanos(),

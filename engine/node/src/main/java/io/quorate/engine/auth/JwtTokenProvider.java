@@ -24,12 +24,16 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 
 /**
  * JSON Web Tokens (RFC 7519), which any member with the key can verify without shared state. A
  * token carries the auth revision, which {@link Authentication} compares with that of the user's
  * credentials. The claim {@code jti}, which etcd neither writes nor reads, is the log index of the
  * login. It keeps apart the logins of one second, so that a logout revokes only one.
+ *
+ * <p>The claim {@code restored} is the time of the cluster's last restore, or 0. A token is valid
+ * only while that matches, so it works neither after a restore nor in a restored copy.
  *
  * <p>The token of an external user has its identity in the claim {@code external}. Its other claims
  * are those of an anonymous caller, so that etcd cannot mistake it for the token of a local user.
@@ -59,12 +63,19 @@ final class JwtTokenProvider implements TokenProvider {
     private final JwtKeys keys;
     private final Duration ttl;
     private final InstantSource wallClock;
+    private final LongSupplier restoredAtMillis;
 
-    JwtTokenProvider(JwtKeys keys, Duration ttl, long maxBytes, InstantSource wallClock) {
+    JwtTokenProvider(
+            JwtKeys keys,
+            Duration ttl,
+            long maxBytes,
+            InstantSource wallClock,
+            LongSupplier restoredAtMillis) {
         this.maxBytes = maxBytes;
         this.keys = keys;
         this.ttl = ttl;
         this.wallClock = wallClock;
+        this.restoredAtMillis = restoredAtMillis;
     }
 
     @Override
@@ -80,8 +91,7 @@ final class JwtTokenProvider implements TokenProvider {
     @Override
     public String issue(String user, String prefix, Result.Authenticated result) {
         long expiry = wallClock.instant().plus(ttl).getEpochSecond();
-        JsonWriter claims = JsonWriter.goCompatible().beginObject().name("exp").value(expiry);
-        claims.name("jti").value(Long.toString(result.index()));
+        JsonWriter claims = beginClaims(expiry, result);
         claims.name("revision").unsigned(result.authRevision()).name("username").value(user);
         return sign(claims.endObject());
     }
@@ -89,13 +99,18 @@ final class JwtTokenProvider implements TokenProvider {
     @Override
     public String issue(ExternalSession session, String prefix, Result.Authenticated result) {
         long expiry = Math.min(session.expiry(), wallClock.instant().plus(ttl).getEpochSecond());
-        JsonWriter claims = JsonWriter.goCompatible().beginObject().name("exp").value(expiry);
-        claims.name("jti").value(Long.toString(result.index()));
+        JsonWriter claims = beginClaims(expiry, result);
         claims.name("revision").unsigned(0).name("username").value("");
         claims.name("external").beginObject().name("user").value(session.user());
         claims.name("revision").unsigned(result.authRevision()).name("roles").beginArray();
         for (String role : session.roles()) claims.value(role);
         return sign(claims.endArray().endObject().endObject());
+    }
+
+    private JsonWriter beginClaims(long expiry, Result.Authenticated result) {
+        JsonWriter claims = JsonWriter.goCompatible().beginObject().name("exp").value(expiry);
+        claims.name("jti").value(Long.toString(result.index()));
+        return claims.name("restored").value(restoredAtMillis.getAsLong());
     }
 
     private String sign(JsonWriter claims) {
@@ -186,6 +201,10 @@ final class JwtTokenProvider implements TokenProvider {
         if (claims.get("nbf") instanceof Number notBefore && now < notBefore.doubleValue()) {
             throw new IllegalArgumentException("token has invalid claims: token is not valid yet");
         }
+        if (isFromOtherHistory(claims, now)) {
+            throw new IllegalArgumentException(
+                    "token has invalid claims: token is from before a restore, or from a restored copy of the cluster");
+        }
         if (!(claims.get("username") instanceof String user)) {
             throw new IllegalArgumentException("failed to obtain user claims from jwt token");
         }
@@ -195,6 +214,20 @@ final class JwtTokenProvider implements TokenProvider {
         return user.isEmpty() && claims.get("external") instanceof Map<?, ?> external
                 ? externalCaller(external)
                 : new Caller(user, revision.longValue());
+    }
+
+    /** Tokens of etcd and of other signers lack the claim, so their time of issue decides. */
+    private boolean isFromOtherHistory(Map<?, ?> claims, long now) {
+        long restoredAt = restoredAtMillis.getAsLong();
+        if (claims.get("restored") instanceof Number claimed) {
+            return claimed.longValue() != restoredAt;
+        }
+        long restoreSecond = Math.floorDiv(restoredAt, 1000);
+        // A restore with a fast clock must not lock these tokens out.
+        if (restoredAt == 0 || restoreSecond > now) return false;
+        if (claims.get("iat") instanceof Number issued) return issued.doubleValue() < restoreSecond;
+        return claims.get("exp") instanceof Number expiry
+                && expiry.doubleValue() - ttl.toSeconds() < restoreSecond;
     }
 
     private static Caller externalCaller(Map<?, ?> claim) {

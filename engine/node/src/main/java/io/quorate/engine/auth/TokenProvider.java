@@ -21,15 +21,24 @@ interface TokenProvider {
      */
     record TokenId(String value, long expiry) {}
 
-    /** Creates the provider for a configuration, which retains at most {@code maxBytes} of heap. */
+    /**
+     * Creates the provider for a configuration, which retains at most {@code maxBytes} of heap.
+     *
+     * @param restoredAtMillis supplies the time of the cluster's last restore, or 0
+     */
     static TokenProvider of(
-            TokenConfig config, long maxBytes, LongSupplier nanoTime, InstantSource wallClock) {
+            TokenConfig config,
+            long maxBytes,
+            LongSupplier nanoTime,
+            InstantSource wallClock,
+            LongSupplier restoredAtMillis) {
         return switch (config) {
             case TokenConfig.Simple(Duration ttl) ->
                     new SimpleTokenProvider(
                             ttl.toNanos(), maxBytes, nanoTime, wallClock, new SecureRandom());
             case TokenConfig.Jwt jwt ->
-                    new JwtTokenProvider(parseKeys(jwt), jwt.ttl(), maxBytes, wallClock);
+                    new JwtTokenProvider(
+                            parseKeys(jwt), jwt.ttl(), maxBytes, wallClock, restoredAtMillis);
             case TokenConfig.None none -> new NoopTokenProvider();
         };
     }

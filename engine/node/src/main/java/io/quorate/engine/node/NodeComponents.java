@@ -511,7 +511,7 @@ final class NodeComponents {
 
     /** Applies the removals before any component can contact a former peer or the witness. */
     private void forceNewCluster(EtcdApplySettings settings) {
-        ForceNewCluster.appendRemovals(log, state, runtime.wallClock().instant());
+        ForceNewCluster.appendRemovals(log, state);
         writer.setEtcdSettings(settings);
         LogReplayer.replay(log, writer, _ -> true);
         // This member may be a copy. Without the entries that it shares with its original, neither

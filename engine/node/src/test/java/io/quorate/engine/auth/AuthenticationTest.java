@@ -87,7 +87,11 @@ class AuthenticationTest {
         authentication =
                 newAuthentication(
                         TokenProvider.of(
-                                JWT, MAX_TOKEN_BYTES, () -> nowNanos, InstantSource.system()));
+                                JWT,
+                                MAX_TOKEN_BYTES,
+                                () -> nowNanos,
+                                InstantSource.system(),
+                                state::restoredAtMillis));
     }
 
     private Result apply(AuthCommand command) {
@@ -144,7 +148,8 @@ class AuthenticationTest {
                                     config,
                                     MAX_TOKEN_BYTES,
                                     () -> nowNanos,
-                                    InstantSource.system()));
+                                    InstantSource.system(),
+                                    state::restoredAtMillis));
         }
 
         AuthCommand.Logout logout = serving.revokeLocally("u", token).orElseThrow();

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -90,6 +91,7 @@ class JwtTokenProviderTest {
                     """);
 
     private Instant now = Instant.ofEpochSecond(1_000_000_000);
+    private long restoredAtMillis;
 
     private record EncodedKeyPair(byte[] privateKey, byte[] publicKey) {}
 
@@ -148,7 +150,11 @@ class JwtTokenProviderTest {
     private JwtTokenProvider newProvider(
             JwtAlgorithm algorithm, byte[] privateKey, byte[] publicKey) {
         return new JwtTokenProvider(
-                JwtKeys.of(algorithm, privateKey, publicKey), TTL, 1 << 20, () -> now);
+                JwtKeys.of(algorithm, privateKey, publicKey),
+                TTL,
+                1 << 20,
+                () -> now,
+                () -> restoredAtMillis);
     }
 
     private static String issue(JwtTokenProvider provider, String user) {
@@ -223,7 +229,7 @@ class JwtTokenProviderTest {
         JwtTokenProvider provider = newProvider(JwtAlgorithm.HS256, utf8("s"), NO_KEY);
         String token = issue(provider, "u");
         assertEquals(
-                "{\"exp\":1000000300,\"jti\":\"7\",\"revision\":42,\"username\":\"u\"}",
+                "{\"exp\":1000000300,\"jti\":\"7\",\"restored\":0,\"revision\":42,\"username\":\"u\"}",
                 new String(
                         Base64.getUrlDecoder().decode(token.split("\\.")[1]),
                         StandardCharsets.UTF_8));
@@ -231,6 +237,38 @@ class JwtTokenProviderTest {
         assertTrue(provider.resolveCaller(token, 42).isPresent());
         now = now.plusSeconds(1);
         assertFalse(provider.resolveCaller(token, 42).isPresent());
+    }
+
+    @Test
+    void tokenIsValidOnlyBetweenTheSameTwoRestores() {
+        JwtTokenProvider provider = newProvider(JwtAlgorithm.HS256, utf8("s"), NO_KEY);
+        long[] restores = {0, now.toEpochMilli() - 1, now.toEpochMilli()};
+        for (long issuer : restores) {
+            restoredAtMillis = issuer;
+            String token = issue(provider, "u");
+            for (long verifier : restores) {
+                restoredAtMillis = verifier;
+                assertEquals(issuer == verifier, provider.resolveCaller(token, 42).isPresent());
+            }
+        }
+    }
+
+    /** The time is 1,000,000,000, and the TTL is 300. */
+    @ParameterizedTest
+    @CsvSource({
+        "0,          exp, 1000000001, true",
+        "999999900,  exp, 1000000199, false",
+        "999999900,  exp, 1000000200, true",
+        "999999900,  iat, 999999899,  false",
+        "999999900,  iat, 999999900,  true",
+        "999999900,  nbf, 1,          true",
+        "1000000001, exp, 1000000001, true"
+    })
+    void tokenOfAnotherIssuerIsValidUnlessItPrecedesTheRestore(
+            long restoreSecond, String claim, long time, boolean isValid) {
+        restoredAtMillis = restoreSecond * 1000;
+        String claims = "{\"username\":\"u\",\"revision\":3,\"%s\":%d}".formatted(claim, time);
+        assertEquals(isValid, verifyClaims(claims).isPresent());
     }
 
     /** Covers tokens from other issuers, which may have additional claims. */
@@ -283,7 +321,8 @@ class JwtTokenProviderTest {
     @ValueSource(ints = {1, 32, 63, 64, 65, 128, 129})
     void hmacTokensMatchEtcdsEncodingForAnySecretLength(int length) {
         byte[] secret = utf8("s".repeat(length));
-        String claims = "{\"exp\":1000000300,\"jti\":\"7\",\"revision\":42,\"username\":\"u\"}";
+        String claims =
+                "{\"exp\":1000000300,\"jti\":\"7\",\"restored\":0,\"revision\":42,\"username\":\"u\"}";
         for (int bits : new int[] {256, 384, 512}) {
             String header = "{\"alg\":\"HS" + bits + "\",\"typ\":\"JWT\"}";
             assertEquals(

@@ -22,7 +22,7 @@ class TokenProviderFuzzTest {
 
     private final JwtKeys keys = JwtKeys.of(JwtAlgorithm.HS256, SECRET, new byte[0]);
     private final TokenProvider jwtProvider =
-            new JwtTokenProvider(keys, TTL, 1 << 20, InstantSource.fixed(Instant.EPOCH));
+            new JwtTokenProvider(keys, TTL, 1 << 20, InstantSource.fixed(Instant.EPOCH), () -> 0);
     private final TokenProvider simpleProvider =
             new SimpleTokenProvider(
                     TTL.toNanos(), 1 << 20, () -> 0, InstantSource.system(), new Random(0));

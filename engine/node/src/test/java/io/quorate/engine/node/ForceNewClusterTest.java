@@ -3,10 +3,12 @@ package io.quorate.engine.node;
 import static io.quorate.engine.node.testing.TestMember.await;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.backend.file.FileStorageProvider;
 import io.quorate.engine.node.TestCluster.Replica;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.StorageProvider;
@@ -20,6 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** Tests recovery from a permanent loss of quorum. */
 @Timeout(120)
@@ -77,6 +81,42 @@ final class ForceNewClusterTest {
                     cluster.join(addedMember, "z", storageProvider, directory.resolve("z"));
             await(joinedReplica.node.ready());
             assertEquals("other", joinedReplica.get("key"));
+        }
+    }
+
+    /** A restart neither skips the wait nor loses it, and a member that joins waits too. */
+    @Test
+    void noMemberServesUntilTheLocksOfTheLostMembersHaveEnded() {
+        var nanos = new AtomicLong();
+        try (TestCluster cluster = TestCluster.unstarted(3)) {
+            cluster.nanoTime = nanos::get;
+            List.of("a", "b", "c")
+                    .forEach(n -> cluster.start(n, storageProvider, directory.resolve(n)));
+            cluster.awaitReady();
+            List.copyOf(cluster.replicas.values()).forEach(Replica::close);
+            cluster.startForced("b", storageProvider, directory.resolve("b")).close();
+            Replica survivor = cluster.start("b", storageProvider, directory.resolve("b"));
+            Wait.until(() -> survivor.node.cluster().leader() != 0);
+            Member learner = survivor.addMember("http://member:300", true);
+            Replica joined = cluster.join(learner, "z", storageProvider, directory.resolve("z"));
+            var survivorReady = survivor.node.ready();
+            var joinedReady = joined.node.ready();
+            Wait.until(() -> joined.node.state().isRestorePending());
+
+            nanos.addAndGet(TimeUnit.SECONDS.toNanos(10) - 1);
+            cluster.awaitTicks(30);
+            assertFalse(survivorReady.isDone());
+            assertFalse(joinedReady.isDone());
+
+            nanos.incrementAndGet();
+            await(survivorReady);
+            await(joinedReady);
+            for (Replica member : List.of(survivor, joined)) {
+                StateReader state = member.node.state();
+                assertTrue(state.revision() > 1_000_000_000);
+                assertTrue(state.v2Store().index() > 1_000_000_000);
+                assertTrue(state.restoredAtMillis() > 0);
+            }
         }
     }
 

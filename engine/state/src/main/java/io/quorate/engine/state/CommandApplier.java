@@ -51,7 +51,13 @@ final class CommandApplier {
             case Command.DeleteRange delete -> writer.apply(delete, budget);
             case Command.Txn txn -> writer.apply(txn, budget);
             case Command.Compact compact -> compact(compact);
-            case Command.CompleteRestore(long revision) -> completeRestore(revision, position);
+            case Command.BeginRestore _ -> {
+                components
+                        .meta()
+                        .put(MetaStore.RESTORE_PENDING_KEY, MetaStore.pendingRestore(0), batch);
+                yield recordRestoreEntry(position);
+            }
+            case Command.CompleteRestore restore -> completeRestore(restore, position);
             case Command.LeaseGrant grant -> writer.apply(grant);
             case Command.LeaseRevoke revoke -> writer.apply(revoke);
             case Command.LeaseCheckpoint checkpoint -> writer.apply(checkpoint);
@@ -161,15 +167,25 @@ final class CommandApplier {
         return result;
     }
 
-    private Result completeRestore(long revision, LogPosition position) {
+    private Result completeRestore(Command.CompleteRestore restore, LogPosition position) {
         WriteTxn writer = state.components.writer();
         MetaStore meta = state.components.meta();
+        long revision = restore.revision();
         if (revision > writer.revision() || meta.get(MetaStore.RESTORE_PENDING_KEY) != null) {
             writer.endRenewals();
             writer.skipTo(Math.max(revision, writer.revision() + 1));
             compact(new Command.Compact(writer.revision(), /* physical= */ false));
+            v2Store.skipTo(restore.v2Index(), writer.batch());
+            if (restore.timeMillis() != 0) {
+                byte[] time = ByteBuffer.allocate(Long.BYTES).putLong(restore.timeMillis()).array();
+                meta.put(MetaStore.RESTORED_AT_KEY, time, writer.batch());
+            }
             meta.remove(MetaStore.RESTORE_PENDING_KEY, writer.batch());
         }
+        return recordRestoreEntry(position);
+    }
+
+    private Result recordRestoreEntry(LogPosition position) {
         // etcd cannot apply this entry, so a peer that lacks it must get a snapshot.
         if (state.protocol.isEtcdCompatible()) {
             state.setProtocol(state.protocol.withSinceIndex(position.index()));

@@ -61,6 +61,10 @@ final class PersistentV2Store {
         store.recordClusterChange(new BatchSink(batch));
     }
 
+    void skipTo(long index, WriteBatch batch) {
+        store.skipTo(index, new BatchSink(batch));
+    }
+
     void resetIfEmpty(WriteBatch batch) {
         store.resetIfEmpty(new BatchSink(batch));
     }

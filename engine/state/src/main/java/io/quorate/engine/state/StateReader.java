@@ -134,6 +134,21 @@ public class StateReader {
         return meta(MetaStore.RESTORE_PENDING_KEY) != null;
     }
 
+    /** Returns the least amount by which the pending restore must raise the revision, or 0. */
+    public long minRestoreBump() {
+        byte[] record = meta(MetaStore.RESTORE_PENDING_KEY);
+        return record == null ? 0 : MetaStore.minBump(record);
+    }
+
+    /**
+     * Returns the time of the last restore or forced start, in milliseconds since the epoch, or 0
+     * if there was none. Thread-safe.
+     */
+    public long restoredAtMillis() {
+        byte[] record = meta(MetaStore.RESTORED_AT_KEY);
+        return record == null ? 0 : ByteBuffer.wrap(record).getLong();
+    }
+
     /**
      * Returns the index that the v2 store had when auth was last enabled while v2 accounts existed,
      * or 0 if that never happened. While auth is enabled, v2 accounts that were written at or

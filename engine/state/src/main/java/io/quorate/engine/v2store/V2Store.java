@@ -8,6 +8,7 @@ import io.quorate.engine.v2store.V2StoreEvent.Action;
 
 import org.jspecify.annotations.Nullable;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -283,6 +284,21 @@ public final class V2Store implements V2StoreReader {
     public void recordClusterChange(V2RecordSink sink) {
         publish(new V2StoreEvent(Action.CLUSTER, "/0", null, null, true, 0, index() + 1), null);
         storeHistory(sink);
+    }
+
+    /**
+     * Raises the index, and clears the history. A watch from an earlier index then fails. Does
+     * nothing unless the new index is higher.
+     */
+    public void skipTo(long newIndex, V2RecordSink sink) {
+        if (newIndex <= index()) return;
+        synchronized (watchHub) {
+            watchHub.history().deleteStored(sink);
+            var history = new V2History(newIndex - 1, List.of(), new int[V2History.MAX_EVENTS]);
+            updateSnapshot(history);
+            watchHub.replace(history);
+            recordClusterChange(sink);
+        }
     }
 
     /**

@@ -94,6 +94,7 @@ final class ReferenceModel {
                     case Command.RaiseAlarm ignored -> throw new AssertionError();
                     case Command.ClearAlarm ignored -> throw new AssertionError();
                     case Command.Downgrade ignored -> throw new AssertionError();
+                    case Command.BeginRestore ignored -> throw new AssertionError();
                     case Command.CompleteRestore ignored -> throw new AssertionError();
                     case Command.V2Write ignored -> throw new AssertionError();
                     case AuthCommand ignored -> throw new AssertionError();

@@ -31,9 +31,10 @@ record NodeSource(Node node, RaftLog log) implements BackupSource {
         return node.cluster().memberId();
     }
 
+    /** Reports none while a restore is pending, so that the new history begins after it. */
     @Override
     public long leader() {
-        return node.cluster().leader();
+        return node.state().isRestorePending() ? 0 : node.cluster().leader();
     }
 
     @Override

@@ -5,13 +5,10 @@ public sealed interface RestoredRevision {
     /** The revision, the history and the leases stay as they are. */
     record Unchanged() implements RestoredRevision {}
 
-    /** The first leader raises the revision to its clock, and ends the history and the leases. */
-    record FromClock() implements RestoredRevision {}
-
     /**
-     * The import sets the revision, and marks the history compacted.
+     * The first leader raises the revision to its clock, and ends the history and the leases.
      *
-     * @param revision must exceed all imported revisions
+     * @param minBump the least amount by which the revision rises; not negative
      */
-    record Fixed(long revision) implements RestoredRevision {}
+    record Raised(long minBump) implements RestoredRevision {}
 }

@@ -3,7 +3,6 @@ package io.quorate.engine.formats.bbolt;
 import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.membership.MemberJson;
 import io.quorate.engine.state.model.Member;
-import io.quorate.engine.state.schema.KeyRecords;
 import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.engine.state.schema.MetaStore;
 import io.quorate.engine.v2store.V2RecordSink;
@@ -31,7 +30,6 @@ import java.util.regex.Pattern;
  * about the old cluster's log is dropped. The imported state is at cluster protocol version 0.
  */
 public final class SnapshotImporter {
-    static final byte[] SCHEDULED_COMPACTION_KEY = utf8("scheduledCompactRev");
     private static final Pattern VERSION = Pattern.compile("(\\d{1,9})\\.(\\d{1,9})");
     private static final int[] NEWEST_RELEASE = {3, 7};
 
@@ -107,8 +105,7 @@ public final class SnapshotImporter {
                 if (keyspace.equals(Keyspaces.V2_NODES)) {
                     v2Store.get().exportWithNewIndex(new InstallerSink(installer));
                 }
-            } else if (keyspace.equals(Keyspaces.KEY)) importKeys(installer);
-            else if (keyspace.equals(Keyspaces.META)) importMeta(installer);
+            } else if (keyspace.equals(Keyspaces.META)) importMeta(installer);
             else if (keyspace.equals(Keyspaces.MEMBERS)) importMembers(installer);
             else if (!keyspace.equals(Keyspaces.MEMBERS_REMOVED)) copyBucket(keyspace, installer);
         }
@@ -205,14 +202,6 @@ public final class SnapshotImporter {
         }
     }
 
-    private void importKeys(SnapshotInstaller installer) {
-        copyBucket(Keyspaces.KEY, installer);
-        // etcd bumps the revision in the same way, with an empty record.
-        if (revision instanceof RestoredRevision.Fixed(long bumped)) {
-            installer.put(Keyspaces.KEY, KeyRecords.revisionKey(bumped), new byte[0]);
-        }
-    }
-
     private void importMeta(SnapshotInstaller installer) {
         TreeMap<byte[], byte[]> meta = new TreeMap<>(Arrays::compareUnsigned);
         try (Cursor cursor = cursor(Keyspaces.META)) {
@@ -222,10 +211,8 @@ public final class SnapshotImporter {
             }
         }
         meta.put(utf8(ClusterProtocol.META_KEY), ClusterProtocol.ETCD_COMPATIBLE.encode());
-        if (revision instanceof RestoredRevision.Fixed(long bumped)) {
-            meta.put(SCHEDULED_COMPACTION_KEY, KeyRecords.revisionKey(bumped));
-        } else if (revision instanceof RestoredRevision.FromClock) {
-            meta.put(utf8(MetaStore.RESTORE_PENDING_KEY), new byte[] {1});
+        if (revision instanceof RestoredRevision.Raised(long minBump)) {
+            meta.put(utf8(MetaStore.RESTORE_PENDING_KEY), MetaStore.pendingRestore(minBump));
         }
         importInto(Keyspaces.META, meta, installer);
     }

@@ -102,7 +102,10 @@ public record SnapshotStatus(
 
     /** A restore raises the revision without a key record. */
     private static long compactRevision(BoltFile file) {
-        return readValue(file, Keyspaces.META.name(), SnapshotImporter.SCHEDULED_COMPACTION_KEY)
+        return readValue(
+                        file,
+                        Keyspaces.META.name(),
+                        "scheduledCompactRev".getBytes(StandardCharsets.UTF_8))
                 .map(KeyRecords::revision)
                 .orElse(0L);
     }

@@ -73,6 +73,7 @@ public final class ApplyObserver {
             case Command.DeleteRange delete -> metrics.mvcc.recordWrite(delete, result);
             case Command.Txn txn -> metrics.mvcc.recordWrite(txn, result);
             case Command.Compact compact -> {}
+            case Command.BeginRestore restore -> {}
             case Command.CompleteRestore restore -> {}
             case Command.LeaseGrant grant -> metrics.leases.recordGrant(grant.request().getTTL());
             case Command.LeaseRevoke revoke -> metrics.leases.recordRevocation();
@@ -311,6 +312,7 @@ public final class ApplyObserver {
             case Command.MemberPromote promote -> "MemberPromote";
             case Command.MemberAttributes attributes -> "ClusterMemberAttrSet";
             case Command.ClusterVersion version -> "ClusterVersionSet";
+            case Command.BeginRestore restore -> "BeginRestore";
             case Command.CompleteRestore restore -> "CompleteRestore";
             case Command.RaiseAlarm raise -> "Alarm";
             case Command.ClearAlarm clear -> "Alarm";

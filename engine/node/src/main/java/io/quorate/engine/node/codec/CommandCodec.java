@@ -92,9 +92,6 @@ public final class CommandCodec {
     /** The field of a {@code ClusterVersionSetRequest} that sets the protocol version. */
     private static final int PROTOCOL_VERSION_FIELD = 2000;
 
-    /** The varint field of an {@code InternalRaftRequest} that completes a restore. */
-    private static final int COMPLETE_RESTORE_FIELD = 2003;
-
     private CommandCodec() {}
 
     /** A decoded command and the caller that issued it. */
@@ -129,15 +126,9 @@ public final class CommandCodec {
             case Command.DeleteRange(var delete) -> request.setDeleteRange(discard(delete));
             case Command.Txn txn -> request.setTxn(encode(txn));
             case Command.Compact(var compact) -> request.setCompaction(discard(compact));
-            case Command.CompleteRestore(long revision) ->
-                    request.setUnknownFields(
-                            UnknownFieldSet.newBuilder()
-                                    .addField(
-                                            COMPLETE_RESTORE_FIELD,
-                                            UnknownFieldSet.Field.newBuilder()
-                                                    .addVarint(revision)
-                                                    .build())
-                                    .build());
+            case Command.BeginRestore _ -> request.setUnknownFields(RestoreCodec.BEGIN);
+            case Command.CompleteRestore restore ->
+                    request.setUnknownFields(RestoreCodec.encode(restore));
             case Command.LeaseGrant(var grant) -> request.setLeaseGrant(discard(grant));
             case Command.LeaseRevoke(var revoke) -> request.setLeaseRevoke(discard(revoke));
             case Command.LeaseCheckpoint(var checkpoint) -> request.setLeaseCheckpoint(checkpoint);
@@ -172,7 +163,7 @@ public final class CommandCodec {
             return withRequiredProtocol(
                     data, Math.max(ClusterProtocol.NATIVE, protocolVersion.getAsInt()));
         }
-        if (command instanceof Command.CompleteRestore) {
+        if (RestoreCodec.isRestore(command)) {
             return withRequiredProtocol(data, ClusterProtocol.NATIVE);
         }
         return withRequiredProtocol(
@@ -562,9 +553,8 @@ public final class CommandCodec {
         }
         AuthCommand auth = decodeAuth(request);
         if (auth != null) return auth;
-        List<Long> revisions =
-                request.getUnknownFields().getField(COMPLETE_RESTORE_FIELD).getVarintList();
-        if (!revisions.isEmpty()) return new Command.CompleteRestore(revisions.getLast());
+        Command restore = RestoreCodec.decode(request.getUnknownFields());
+        if (restore != null) return restore;
         if (request.toBuilder().clearID().clearHeader().build().getSerializedSize() == 0) {
             throw new InvalidProtocolBufferException("the request has no operation");
         }

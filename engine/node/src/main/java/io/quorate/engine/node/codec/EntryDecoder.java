@@ -76,8 +76,7 @@ public final class EntryDecoder {
      */
     public static boolean isIncompatible(Entry entry, Command command, StateReader state) {
         return CommandCodec.requiredProtocol(entry.data()) > state.protocol().version()
-                && !(command instanceof Command.ClusterVersion
-                        || command instanceof Command.CompleteRestore);
+                && !(command instanceof Command.ClusterVersion || RestoreCodec.isRestore(command));
     }
 
     private static CommandCodec.Request handleMalformed(

@@ -18,7 +18,6 @@ import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.LogIdentity;
 import io.quorate.spi.storage.RaftLog;
 
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -67,12 +66,12 @@ public final class ForceNewCluster {
      * Appends the removals and waits until they are durable. Appends no entries if this member is
      * already the only voter and member.
      *
-     * <p>Another voter may have acknowledged writes that this member lacks. The revision is then
-     * raised as after a restore, by an entry that precedes the removals.
+     * <p>Another voter may have acknowledged writes that this member lacks. The state is then
+     * marked as restored, by an entry that precedes the removals.
      *
      * @throws IllegalArgumentException if the log does not end with this member in the cluster
      */
-    public static void appendRemovals(RaftLog log, StateReader state, Instant now) {
+    public static void appendRemovals(RaftLog log, StateReader state) {
         LogIdentity identity = Bootstrap.recover(log, state);
         Map<Long, Member> members = membersAfterReplay(log, state);
         Member self = members.get(identity.memberId());
@@ -111,9 +110,7 @@ public final class ForceNewCluster {
         List<LogEntry> entries = new ArrayList<>();
         if (members.values().stream()
                 .anyMatch(member -> member.id() != self.id() && !member.learner())) {
-            var restore =
-                    new Command.CompleteRestore(
-                            RestoreCompleter.revisionAfter(state.revision(), now));
+            var restore = new Command.BeginRestore();
             byte[] data = CommandCodec.encode(lastIndex + 1, restore, Caller.ANONYMOUS);
             entries.add(new LogEntry(lastIndex + 1, term, EntryType.NORMAL.ordinal(), data));
         }

@@ -112,14 +112,15 @@ public final class ProposalValidator {
                 if (info.enabled()) RequestValidator.checkVersion(info.targetVersion());
             }
             case Command.V2Write(V2Command change) -> check(change);
-            case Command.CompleteRestore(long revision) -> {
-                if (revision > Command.CompleteRestore.MAX_REVISION) {
+            case Command.CompleteRestore(long revision, long v2Index, long _) -> {
+                if (Math.max(revision, v2Index) > Command.CompleteRestore.MAX_REVISION) {
                     throw EtcdError.FUTURE_REVISION.exception();
                 }
             }
             case AuthCommand auth -> check(auth);
             // Any field value is safe here: applying the command accepts or rejects it.
-            case Command.Compact _,
+            case Command.BeginRestore _,
+                    Command.Compact _,
                     Command.LeaseGrant _,
                     Command.LeaseRevoke _,
                     Command.LeaseCheckpoint _,

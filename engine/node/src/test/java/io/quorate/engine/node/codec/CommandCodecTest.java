@@ -173,7 +173,12 @@ class CommandCodecTest {
                     random.nextBoolean()
                             ? new Command.Downgrade(
                                     new DowngradeInfo(random.nextBoolean(), "3.6.0"))
-                            : new Command.CompleteRestore(random.nextLong());
+                            : random.nextBoolean()
+                                    ? new Command.BeginRestore()
+                                    : new Command.CompleteRestore(
+                                            random.nextLong(),
+                                            random.nextLong(),
+                                            random.nextLong());
             case 11 -> randomAuthCommand();
             case 12 -> new Command.V2Write(randomV2Command());
             default -> new Command.ClusterVersion("3.7.0");

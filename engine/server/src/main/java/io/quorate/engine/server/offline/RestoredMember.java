@@ -9,9 +9,8 @@ import java.util.OptionalLong;
 /**
  * The member of a new cluster that a restore creates.
  *
- * @param revisionBump the non-negative amount to add to the restored revision; if positive, all
- *     earlier revisions are marked compacted. If empty, the cluster raises its revision to the
- *     clock when it starts
+ * @param revisionBump 0 to keep the revision, the history and the leases. Otherwise the cluster
+ *     raises its revision to the clock when it starts, and at least by this positive amount
  * @param name the member name
  * @param peerUrls the member's peer URLs, comma-separated
  * @param initialCluster all members of the new cluster, as for {@code --initial-cluster}

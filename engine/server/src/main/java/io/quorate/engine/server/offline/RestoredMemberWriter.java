@@ -15,6 +15,7 @@ import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.plugin.PluginRegistry.StoragePlugin;
 import io.quorate.engine.server.storage.StagedDataDirectory;
 import io.quorate.engine.server.storage.Stores;
+import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.discovery.InitialCluster;
 import io.quorate.spi.storage.HardState;
@@ -83,24 +84,22 @@ final class RestoredMemberWriter {
 
     /** Returns the revision at which the new cluster starts. */
     RestoredRevision revision(long restoredRevision) {
-        if (request.revisionBump().isEmpty()) return new RestoredRevision.FromClock();
-        long bump = request.revisionBump().getAsLong();
-        if (bump == 0) return new RestoredRevision.Unchanged();
-        long revision = restoredRevision + bump;
-        if (revision < restoredRevision) {
-            throw new ConfigException("--bump-revision " + bump + " would overflow the revision");
+        if (request.revisionBump().equals(OptionalLong.of(0))) {
+            return new RestoredRevision.Unchanged();
         }
-        log.accept(
-                "bumping latest revision",
-                LogFields.of(
-                        "latest-revision",
-                        restoredRevision,
-                        "bump-amount",
-                        bump,
-                        "new-latest-revision",
-                        revision));
-        log.accept("marking revision compacted", LogFields.of("revision", revision));
-        return new RestoredRevision.Fixed(revision);
+        long bump = request.revisionBump().orElse(0);
+        long maxBump = Math.max(0, Command.CompleteRestore.MAX_REVISION - restoredRevision);
+        if (bump > maxBump) {
+            throw new ConfigException(
+                    "--bump-revision %d would overflow the revision; pass at most %d"
+                            .formatted(bump, maxBump));
+        }
+        if (bump > 0) {
+            log.accept(
+                    "bumping latest revision",
+                    LogFields.of("latest-revision", restoredRevision, "bump-amount", bump));
+        }
+        return new RestoredRevision.Raised(bump);
     }
 
     /** Throws {@link ConfigException} if the data directory or the WAL directory is in use. */

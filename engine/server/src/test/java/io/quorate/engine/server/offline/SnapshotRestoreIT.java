@@ -93,10 +93,10 @@ class SnapshotRestoreIT {
             for (int i = 0; i < 10; i++) source.put("k", "v" + i);
             source.saveSnapshot(snapshot);
         }
-        restore(restoreRequest(snapshot, "restored", 1000));
+        restore(restoreRequest(snapshot, "restored", 90_000_000_000_000L));
         try (LiveMember restoredMember = new LiveMember(directory.resolve("restored"), "file")) {
             assertEquals("v9", restoredMember.get("k"));
-            assertEquals(1012, restoredMember.put("x", "y"));
+            assertTrue(restoredMember.put("x", "y") >= 90_000_000_000_012L);
             StatusRuntimeException thrown =
                     assertThrows(
                             StatusRuntimeException.class,

@@ -100,6 +100,7 @@ public final class AlarmStore {
             case Command.MemberPromote promote -> false;
             case Command.MemberAttributes attributes -> false;
             case Command.ClusterVersion version -> false;
+            case Command.BeginRestore restore -> false;
             case Command.CompleteRestore restore -> false;
             case Command.RaiseAlarm raise -> false;
             case Command.ClearAlarm clear -> false;

@@ -51,6 +51,7 @@ public record CommandAuthorizer(
             case Command.MemberPromote promote -> {}
             case Command.MemberAttributes attributes -> {}
             case Command.ClusterVersion version -> {}
+            case Command.BeginRestore restore -> {}
             case Command.CompleteRestore restore -> {}
             case Command.RaiseAlarm raise -> {}
             case Command.ClearAlarm clear -> {}

@@ -30,6 +30,7 @@ public sealed interface Command
                 Command.DeleteRange,
                 Command.Txn,
                 Command.Compact,
+                Command.BeginRestore,
                 Command.CompleteRestore,
                 Command.LeaseGrant,
                 Command.LeaseRevoke,
@@ -133,14 +134,24 @@ public sealed interface Command
     }
 
     /**
-     * Makes clients notice that the state has gone back in time (ADR 57). Raises the revision,
-     * discards the history before it, and makes all leases non-renewable.
+     * Marks the state as restored, so that it awaits a {@link CompleteRestore}. A forced start
+     * appends this command to its own log; it is never proposed.
+     */
+    record BeginRestore() implements Command {}
+
+    /**
+     * Makes clients notice that the state has gone back in time (ADR 57). Raises the revision and
+     * the v2 index, discards the history before them, makes all leases non-renewable, and ends all
+     * JWTs.
      *
      * @param revision the new revision. Unless it is higher than the current one, the command has
      *     no effect, or raises the revision by 1 if a restore is pending
+     * @param v2Index the new index of the v2 store; ignored unless it is higher than the current
+     *     one
+     * @param timeMillis the proposer's time, in milliseconds since the epoch, or 0 to keep the JWTs
      */
-    record CompleteRestore(long revision) implements Command {
-        /** The highest revision that may be proposed. It leaves room for any number of writes. */
+    record CompleteRestore(long revision, long v2Index, long timeMillis) implements Command {
+        /** The highest revision or v2 index that may be proposed. It leaves room for any writes. */
         public static final long MAX_REVISION = 1L << 62;
     }
 

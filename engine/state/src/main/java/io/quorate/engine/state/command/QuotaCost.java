@@ -41,6 +41,7 @@ public final class QuotaCost {
             case Command.MemberPromote promote -> 0;
             case Command.MemberAttributes attributes -> 0;
             case Command.ClusterVersion version -> 0;
+            case Command.BeginRestore restore -> 0;
             case Command.CompleteRestore restore -> 0;
             case Command.RaiseAlarm raise -> 0;
             case Command.ClearAlarm clear -> 0;

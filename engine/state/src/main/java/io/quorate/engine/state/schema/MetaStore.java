@@ -6,6 +6,7 @@ import io.quorate.spi.storage.WriteBatch;
 
 import org.jspecify.annotations.Nullable;
 
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -21,8 +22,14 @@ public final class MetaStore {
      */
     public static final String AUTH_ENABLED_AT_KEY = "authEnabledAt";
 
-    /** Present from a restore until the restored cluster has raised its revision (ADR 57). */
+    /**
+     * Present from a restore until the restored cluster has raised its revision (ADR 57). The value
+     * is that of {@link #pendingRestore}.
+     */
     public static final String RESTORE_PENDING_KEY = "restorePending";
+
+    /** The time at which the last restore was completed, in milliseconds since the epoch. */
+    public static final String RESTORED_AT_KEY = "restoredAt";
 
     private final Map<String, byte[]> values = new ConcurrentHashMap<>();
 
@@ -37,6 +44,23 @@ public final class MetaStore {
 
     public static byte[] key(String name) {
         return name.getBytes(StandardCharsets.UTF_8);
+    }
+
+    /**
+     * Returns the value of {@link #RESTORE_PENDING_KEY}: a byte 1, followed by the minimum bump
+     * unless that is 0.
+     *
+     * @param minBump the least amount by which the revision must rise
+     */
+    public static byte[] pendingRestore(long minBump) {
+        return minBump == 0
+                ? new byte[] {1}
+                : ByteBuffer.allocate(1 + Long.BYTES).put((byte) 1).putLong(minBump).array();
+    }
+
+    /** Returns the minimum bump in a value of {@link #pendingRestore}. */
+    public static long minBump(byte[] pendingRestore) {
+        return pendingRestore.length > Long.BYTES ? ByteBuffer.wrap(pendingRestore).getLong(1) : 0;
     }
 
     /** Returns the revision stored under a name, or -1 if there is none. */
