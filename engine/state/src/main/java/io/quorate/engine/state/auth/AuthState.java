@@ -16,8 +16,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 
 /**
  * An immutable snapshot of the users and roles, with the permission checks based on them.
@@ -35,10 +34,8 @@ public final class AuthState {
     private static final List<Permission> FULL_ACCESS =
             List.of(new Permission(Permission.READWRITE, new byte[0], new byte[] {0}));
 
-    private static final KeyRangeSet ALL_KEYS = new KeyRangeSet(FULL_ACCESS);
-
-    /** Limits the cache, because each user of a role has its own copy of the role's ranges. */
-    private static final long MAX_CACHED_RANGES = 50_000;
+    private static final Role ROOT_ROLE = new Role(User.ROOT, FULL_ACCESS);
+    private static final Role UNKNOWN_ROLE = new Role("", List.of());
 
     /** Whether authentication is enabled. */
     private final boolean enabled;
@@ -47,15 +44,6 @@ public final class AuthState {
     private final Map<String, User> users;
     private final Map<String, Role> roles;
     private final long memoryBytes;
-
-    /** Merged permissions by user name, computed on demand. */
-    private final Map<String, RangePermissions> permissionCache = new ConcurrentHashMap<>();
-
-    /** The same for external users, by their role names. */
-    private final Map<List<String>, RangePermissions> externalPermissionCache =
-            new ConcurrentHashMap<>();
-
-    private final AtomicLong cachedRanges = new AtomicLong();
 
     AuthState(boolean enabled, long revision, Map<String, User> users, Map<String, Role> roles) {
         this.enabled = enabled;
@@ -157,17 +145,18 @@ public final class AuthState {
         }
     }
 
-    private KeyRangeSet allowedKeys(Caller caller, boolean write) {
+    private AllowedKeys allowedKeys(Caller caller, boolean write) {
         if (caller.authRevision() == 0) throw EtcdError.USER_EMPTY.exception();
         if (caller.authRevision() < revision) throw EtcdError.AUTH_OLD_REVISION.exception();
-        List<String> roleNames = rolesOf(caller);
-        if (roleNames.isEmpty()) throw EtcdError.PERMISSION_DENIED.exception();
-        if (roleNames.contains(User.ROOT)) return ALL_KEYS;
-        RangePermissions permissions =
-                caller.isExternal()
-                        ? cachedPermissions(externalPermissionCache, roleNames, roleNames)
-                        : cachedPermissions(permissionCache, caller.user(), roleNames);
-        return write ? permissions.writable : permissions.readable;
+        return allowedKeys(rolesOf(caller), write);
+    }
+
+    private AllowedKeys allowedKeys(List<String> roleNames, boolean write) {
+        return new AllowedKeys(roleNames, name -> effectiveRole(name).allowedKeys(write));
+    }
+
+    private Role effectiveRole(String name) {
+        return name.equals(User.ROOT) ? ROOT_ROLE : roles.getOrDefault(name, UNKNOWN_ROLE);
     }
 
     /** Requires the role root. Like etcd, this does not check the auth revision. */
@@ -221,7 +210,9 @@ public final class AuthState {
      */
     public List<KeySpan> readableSpans(Caller caller) {
         if (isUnrestricted(caller)) return List.of(KeySpan.ALL);
-        return mergePermissions(rolesOf(caller)).readable.spans();
+        Stream<Permission> permissions =
+                rolesOf(caller).stream().flatMap(role -> permissionsOf(role).stream());
+        return new KeyRangeSet(permissions.filter(Permission::allowsReads)).spans();
     }
 
     /** Returns the roles of a local or external caller, or an empty list if it has none. */
@@ -239,8 +230,7 @@ public final class AuthState {
      * Returns the permissions of a role. The role root has full access, even if it was never added.
      */
     public List<Permission> permissionsOf(String role) {
-        if (role.equals(User.ROOT)) return FULL_ACCESS;
-        return role(role).map(Role::permissions).orElse(List.of());
+        return effectiveRole(role).permissions();
     }
 
     /**
@@ -248,46 +238,9 @@ public final class AuthState {
      * write} is false.
      */
     public List<String> rolesAllowing(Caller caller, byte[] key, boolean write) {
-        return rolesOf(caller).stream().filter(role -> roleAllows(role, key, write)).toList();
-    }
-
-    private boolean roleAllows(String role, byte[] key, boolean write) {
-        List<Permission> matchingPermissions =
-                permissionsOf(role).stream()
-                        .filter(write ? Permission::allowsWrites : Permission::allowsReads)
-                        .toList();
-        return new KeyRangeSet(matchingPermissions).contains(key, NO_RANGE_END);
-    }
-
-    private <K> RangePermissions cachedPermissions(
-            Map<K, RangePermissions> cache, K key, List<String> roleNames) {
-        RangePermissions permissions = cache.get(key);
-        if (permissions != null) return permissions;
-        permissions = mergePermissions(roleNames);
-        long ranges = 1;
-        // A role name in the cache key takes about as much memory as a range.
-        for (String role : roleNames) ranges += 1 + permissionsOf(role).size();
-        if (cachedRanges.addAndGet(ranges) > MAX_CACHED_RANGES) {
-            permissionCache.clear();
-            externalPermissionCache.clear();
-            cachedRanges.set(ranges);
-        }
-        cache.put(key, permissions);
-        return permissions;
-    }
-
-    private RangePermissions mergePermissions(List<String> roleNames) {
-        List<Permission> grantedPermissions =
-                roleNames.stream()
-                        .map(roles::get)
-                        .filter(role -> role != null)
-                        .flatMap(role -> role.permissions().stream())
-                        .toList();
-        return new RangePermissions(
-                new KeyRangeSet(
-                        grantedPermissions.stream().filter(Permission::allowsReads).toList()),
-                new KeyRangeSet(
-                        grantedPermissions.stream().filter(Permission::allowsWrites).toList()));
+        return rolesOf(caller).stream()
+                .filter(role -> allowedKeys(List.of(role), write).contains(key, NO_RANGE_END))
+                .toList();
     }
 
     Optional<User> user(String name) {
@@ -329,6 +282,4 @@ public final class AuthState {
     static List<Permission> effectivePermissions(Role role) {
         return role.name().equals(User.ROOT) ? FULL_ACCESS : role.permissions();
     }
-
-    private record RangePermissions(KeyRangeSet readable, KeyRangeSet writable) {}
 }

@@ -1,5 +1,6 @@
 package io.quorate.engine.state.auth;
 
+import io.quorate.engine.state.index.HeapSize;
 import io.quorate.engine.state.index.KeyRange;
 import io.quorate.engine.state.model.KeySpan;
 import io.quorate.engine.state.model.Permission;
@@ -10,86 +11,67 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
-import java.util.TreeMap;
+import java.util.stream.Stream;
 
-/**
- * A set of keys, stored as ranges that neither overlap nor adjoin. Adjacent permissions are merged,
- * so a range is in the set exactly if it lies within one stored range.
- */
+/** An immutable set of keys, stored as sorted spans that neither overlap nor adjoin. */
 final class KeyRangeSet {
-    /** Maps each start key to its exclusive end, which is null if unbounded. */
-    private final TreeMap<byte[], byte[]> ranges = new TreeMap<>(Arrays::compareUnsigned);
+    /** Orders the exclusive ends of spans, of which null is the greatest. */
+    static final Comparator<byte @Nullable []> END_ORDER =
+            Comparator.nullsLast(Arrays::compareUnsigned);
+
+    private final List<KeySpan> spans;
 
     /** Creates the union of the permissions' ranges. */
-    KeyRangeSet(List<Permission> permissions) {
-        List<KeyRange> sortedRanges = new ArrayList<>();
-        for (Permission permission : permissions) {
-            KeyRange range = KeyRange.of(permission.key(), permission.rangeEnd());
-            sortedRanges.add(
-                    range.single()
-                            ? new KeyRange(permission.key(), successor(permission.key()), false)
-                            : range);
-        }
-        sortedRanges.sort(Comparator.comparing(KeyRange::from, Arrays::compareUnsigned));
-        KeyRange current = null;
-        for (KeyRange next : sortedRanges) {
-            // Old etcd versions accepted empty ranges, which grant nothing.
-            if (compareEnds(next.from(), next.to()) >= 0) continue;
-            if (current != null && compareEnds(next.from(), current.to()) <= 0) {
-                boolean extendsCurrent = compareEnds(next.to(), current.to()) > 0;
-                current =
-                        new KeyRange(
-                                current.from(), extendsCurrent ? next.to() : current.to(), false);
-            } else {
-                current = next;
+    KeyRangeSet(Stream<Permission> permissions) {
+        List<KeySpan> sorted =
+                permissions
+                        .map(permission -> spanOf(permission.key(), permission.rangeEnd()))
+                        // Old etcd versions accepted empty ranges, which grant nothing.
+                        .filter(span -> span.contains(span.from()))
+                        .sorted(Comparator.comparing(KeySpan::from, Arrays::compareUnsigned))
+                        .toList();
+        List<KeySpan> merged = new ArrayList<>();
+        for (KeySpan next : sorted) {
+            if (merged.isEmpty() || END_ORDER.compare(merged.getLast().to(), next.from()) < 0) {
+                merged.add(next);
+            } else if (END_ORDER.compare(merged.getLast().to(), next.to()) < 0) {
+                merged.add(new KeySpan(merged.removeLast().from(), next.to()));
             }
-            ranges.put(current.from(), current.to());
         }
+        this.spans = List.copyOf(merged);
     }
 
-    /**
-     * Returns whether the set contains all keys of a range. For an empty range, tests its start
-     * key.
-     */
-    boolean contains(byte[] key, byte[] rangeEnd) {
-        var candidate = ranges.floorEntry(key);
-        if (candidate == null || compareEnds(key, candidate.getValue()) >= 0) return false;
-        if (rangeEnd.length == 0) return true;
-        byte[] to = rangeEnd.length == 1 && rangeEnd[0] == 0 ? null : rangeEnd;
-        return compareEnds(to, candidate.getValue()) <= 0;
+    /** Converts etcd's {@code key} and {@code range_end} fields. */
+    static KeySpan spanOf(byte[] key, byte[] rangeEnd) {
+        KeyRange range = KeyRange.of(key, rangeEnd);
+        return range.single() ? KeySpan.single(key) : new KeySpan(key, range.to());
     }
 
-    /**
-     * Returns whether each of the keys is contained. It reads a logarithmic number of keys for each
-     * range, because every put with a lease checks all keys of that lease.
-     *
-     * @param keys ascending, and not empty
-     */
-    boolean containsAll(List<byte[]> keys) {
-        return containsAll(keys, 0, keys.size() - 1);
+    /** Returns the span that contains a key, or else the next one, or null if there is none. */
+    @Nullable KeySpan ceiling(byte[] key) {
+        int low = 0;
+        int high = spans.size();
+        while (low < high) {
+            int middle = (low + high) >>> 1;
+            if (END_ORDER.compare(spans.get(middle).to(), key) <= 0) low = middle + 1;
+            else high = middle;
+        }
+        return low < spans.size() ? spans.get(low) : null;
     }
 
-    private boolean containsAll(List<byte[]> keys, int first, int last) {
-        if (first == last) return contains(keys.get(first), new byte[0]);
-        if (contains(keys.get(first), successor(keys.get(last)))) return true;
-        int middle = (first + last) >>> 1;
-        return containsAll(keys, first, middle) && containsAll(keys, middle + 1, last);
-    }
-
-    /** Returns the ranges in ascending order. */
+    /** Returns the spans in ascending order. */
     List<KeySpan> spans() {
-        return ranges.entrySet().stream()
-                .map(range -> new KeySpan(range.getKey(), range.getValue()))
-                .toList();
+        return spans;
     }
 
-    /** Compares two keys, treating null as greater than every key. */
-    private static int compareEnds(byte @Nullable [] a, byte @Nullable [] b) {
-        if (a == null || b == null) return Boolean.compare(a == null, b == null);
-        return Arrays.compareUnsigned(a, b);
-    }
-
-    private static byte[] successor(byte[] key) {
-        return Arrays.copyOf(key, key.length + 1);
+    /** Returns an upper bound on the heap usage, without the arrays of the permissions. */
+    long memoryBytes() {
+        long bytes = 64 + 32L * spans.size();
+        for (KeySpan span : spans) {
+            // Only the end of a single key is a new array.
+            byte[] end = span.to();
+            if (end != null && end[end.length - 1] == 0) bytes += HeapSize.ofArray(end.length);
+        }
+        return bytes;
     }
 }
