@@ -337,6 +337,10 @@ final class SharedWatchStream {
                             events,
                             events.getLast().getKv().getModRevision(),
                             response.getHeader());
+                } else if (tracksProgress) {
+                    // A member reports the progress of each watch before it asks for a new login.
+                    target.deliver(
+                            events, response.getHeader().getRevision(), response.getHeader());
                 }
             }
         }
@@ -418,7 +422,7 @@ final class SharedWatchStream {
         }
 
         /**
-         * One watch can end the whole stream, for example when its permission is revoked. All
+         * One watch can end the whole stream, for example with a response that is too large. All
          * watches then get a temporary failure, and each owner finds its own error when it reads.
          */
         private void onFailure(Status status) {

@@ -208,8 +208,8 @@ public final class Watch implements AutoCloseable {
             nextRevision = Math.max(nextRevision, response.getHeader().getRevision() + 1);
             boolean isWanted =
                     response.getWatchId() != ALL_WATCHES
-                            || !client.rpc().failsOver()
-                            || progressRequested.getAndSet(false);
+                            ? request.getProgressNotify()
+                            : !client.rpc().failsOver() || progressRequested.getAndSet(false);
             return isWanted ? Optional.of(response) : Optional.empty();
         }
         WatchResponse completeResponse = response;

@@ -9,14 +9,20 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Client;
 import io.quorate.api.client.Keys;
+import io.quorate.api.client.PrefixCache;
+import io.quorate.api.client.Watch;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.proto.AuthEnableRequest;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.AuthRoleAddRequest;
+import io.quorate.api.proto.AuthRoleDeleteRequest;
 import io.quorate.api.proto.AuthRoleGrantPermissionRequest;
 import io.quorate.api.proto.AuthUserAddRequest;
+import io.quorate.api.proto.AuthUserChangePasswordRequest;
 import io.quorate.api.proto.AuthUserGrantRoleRequest;
 import io.quorate.api.proto.AuthUserRevokeRoleRequest;
+import io.quorate.api.proto.CompactionRequest;
+import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.WatchResponse;
 import io.quorate.api.proto.auth.Permission;
 import io.quorate.engine.auth.AuthenticationPlugins;
@@ -31,6 +37,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.time.Duration;
 import java.time.InstantSource;
@@ -132,10 +140,14 @@ final class ProxyAuthTest {
     }
 
     private static Client connect(String name, String password) {
+        return connect(proxy.address().text(), name, password);
+    }
+
+    private static Client connect(String endpoint, String name, String password) {
         // The connect timeout also limits authentication.
         ClientConfig config =
                 ClientConfig.builder()
-                        .endpoints(proxy.address().text())
+                        .endpoints(endpoint)
                         .connectTimeout(Duration.ofMinutes(1))
                         .build();
         return Client.connect(
@@ -222,6 +234,96 @@ final class ProxyAuthTest {
     }
 
     @Test
+    void lostPermissionCancelsOneWatchAndReopensNoStream() {
+        addUser(rootClient, "dora", "reader");
+        addRole(rootClient, "lost", "lost/", Permission.Type.READ);
+        call(
+                rootClient,
+                AuthGrpc.getUserGrantRoleMethod(),
+                AuthUserGrantRoleRequest.newBuilder().setUser("dora").setRole("lost").build());
+        long baseRevision = member.revision();
+        try (Client first = connect("dora", "pw");
+                Client second = connect("dora", "pw");
+                var lostOnly = new TestWatchStream(first, baseRevision);
+                TestWatchStream both = watchSecretPrefix(second, baseRevision)) {
+            both.expect("0 created @0");
+            // The upstream stream of the first client carries only the watch that will be lost.
+            lostOnly.create(TestWatchStream.prefixRequest("lost/")).expect("0 created @0");
+            both.create(TestWatchStream.prefixRequest("lost/")).expect("1 created @0");
+            double streams = member.startedRpcCount("Watch");
+            long start = System.nanoTime();
+
+            call(
+                    rootClient,
+                    AuthGrpc.getRoleDeleteMethod(),
+                    AuthRoleDeleteRequest.newBuilder().setRole("lost").build());
+            String denied =
+                    " canceled @0: rpc error: code = PermissionDenied desc = etcdserver:"
+                            + " permission denied";
+            lostOnly.expect("0" + denied);
+            both.expect("1" + denied);
+            assertEquals(streams, member.startedRpcCount("Watch"));
+
+            // etcd's Go client panics if this notification immediately follows the cancellation.
+            both.requestProgress();
+            both.expect("-1 @0");
+            assertTrue(System.nanoTime() - start >= Duration.ofSeconds(1).toNanos());
+            rootClient.kv().put("lost/a", "1");
+            rootClient.kv().put("secret/e", "1");
+            both.expect("0 @2: secret/e=1 (2)");
+        }
+    }
+
+    @Test
+    void clientLearnsWhereToResumeBeforeItMustLogInAgain() {
+        addUser(rootClient, "carl", "reader");
+        long baseRevision = member.revision();
+        try (Client carl = connect("carl", "pw");
+                TestWatchStream watch = watchSecretPrefix(carl, baseRevision)) {
+            watch.expect("0 created @0");
+            rootClient.kv().put("unwatched", "1");
+            setSamePassword("carl");
+            rootClient.kv().put("secret/f", "1");
+
+            watch.expect("0 @1");
+            Status status = assertThrows(StatusRuntimeException.class, watch::next).getStatus();
+            assertEquals(Status.Code.UNAVAILABLE, status.getCode(), status::toString);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void idleWatchOfTheJavaClientSurvivesCompactionAndANewLogin(boolean throughProxy) {
+        String user = "fay-" + throughProxy;
+        addUser(rootClient, user, "reader");
+        String endpoint = throughProxy ? proxy.address().text() : listener.endpoint();
+        try (Client client = connect(endpoint, user, "pw");
+                Watch watch = client.watch("secret/idle");
+                PrefixCache cache = client.cache("secret/idle")) {
+            Wait.until(cache::isCurrent);
+            double reads = member.startedRpcCount("Range");
+            for (int i = 0; i < 3; i++) rootClient.kv().put("unwatched", "1");
+            call(
+                    rootClient,
+                    KVGrpc.getCompactMethod(),
+                    CompactionRequest.newBuilder().setRevision(member.revision()).build());
+            setSamePassword(user);
+            rootClient.kv().put("secret/idle", "1");
+
+            assertEquals(1, watch.next().orElseThrow().getEventsCount());
+            cache.awaitRevision(member.revision(), Duration.ofMinutes(1));
+            assertEquals(reads, member.startedRpcCount("Range"), "the cache was loaded again");
+        }
+    }
+
+    private static void setSamePassword(String user) {
+        call(
+                rootClient,
+                AuthGrpc.getUserChangePasswordMethod(),
+                AuthUserChangePasswordRequest.newBuilder().setName(user).setPassword("pw").build());
+    }
+
+    @Test
     void externalUserDoesNotOutliveItsSessionOnASharedWatch() {
         long baseRevision = member.revision();
         decision = new Decision.Accept(new Identity("eve", Set.of("reader")));
@@ -244,6 +346,7 @@ final class ProxyAuthTest {
                 eveWatch.expect("0 @1: secret/c=1 (1)");
 
                 decision = new Decision.Reject("removed from the directory");
+                eveWatch.expect("0 @1");
                 Status status =
                         assertThrows(StatusRuntimeException.class, eveWatch::next).getStatus();
                 assertEquals(Status.Code.UNAVAILABLE, status.getCode(), status::toString);

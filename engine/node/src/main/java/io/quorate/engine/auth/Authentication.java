@@ -278,6 +278,11 @@ public final class Authentication {
                 || locallyRevoked.contains(user, id.value(), id.expiry());
     }
 
+    /** Returns whether the tokens that a state invalidates are already rejected. */
+    public boolean hasApplied(AuthState auth) {
+        return authRevision >= auth.revision();
+    }
+
     /** Returns whether {@link #resolveCaller} may wait for a plugin or for the log. */
     public boolean mayWaitFor(String token) {
         return (plugins != null && !tokenProvider.hasOwnFormat(token))

@@ -10,11 +10,18 @@ public final class WatchExtensions {
     public static final int SESSION_BOUND_FIELD = 2000;
 
     /**
-     * A string in the same response: the name of the stream's local user, if it has one. The stream
-     * is closed when that user loses access, so a proxy must share the watch only among the clients
-     * of that user.
+     * Opaque bytes in the same response, which identify the stream's local user and its current
+     * password, if it has such a user. The watch ends when that user loses access, so a proxy must
+     * share it only among the clients with the same value.
      */
     public static final int USER_FIELD = 2001;
+
+    /**
+     * A varint in a {@code WatchCreateRequest}. If it is present, the stream stays open when its
+     * last watch loses its permission. A proxy would otherwise have to create the watch again, with
+     * a token that may have expired, to learn that.
+     */
+    public static final int KEEP_STREAM_FIELD = 2000;
 
     private WatchExtensions() {}
 }

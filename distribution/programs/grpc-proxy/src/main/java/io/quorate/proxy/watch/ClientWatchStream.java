@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
+import io.quorate.api.common.ProgressPause;
 import io.quorate.api.http.grpc.server.CoalescingTask;
 import io.quorate.api.http.http2.SendBatch;
 import io.quorate.api.proto.ResponseHeader;
@@ -37,6 +38,11 @@ final class ClientWatchStream extends ServerCall.Listener<WatchRequest> {
     /** The watch whose creation is not acknowledged yet, or null. */
     @Nullable ClientWatch pendingCreate;
 
+    final ProgressPause progressPause = new ProgressPause();
+
+    /** Whether a progress request has to be repeated because of {@link #progressPause}. */
+    boolean progressPostponed;
+
     private long nextWatchId;
     private long lastProgressRevision;
 
@@ -50,6 +56,9 @@ final class ClientWatchStream extends ServerCall.Listener<WatchRequest> {
 
     /** The status with which to close the stream, or null while it is open. */
     private volatile @Nullable Status closeStatus;
+
+    /** The status with which to close the stream once the queue is empty, if any. */
+    private volatile @Nullable Status drainedStatus;
 
     // Accessed only by send().
     private boolean headersSent;
@@ -193,6 +202,12 @@ final class ClientWatchStream extends ServerCall.Listener<WatchRequest> {
         sendTask.schedule();
     }
 
+    /** Closes the stream after the queued responses have been sent. */
+    void closeWhenDrained(Status status) {
+        drainedStatus = status;
+        sendTask.schedule();
+    }
+
     /** Releases the queued responses after the call has ended. */
     void onEnded() {
         ended = true;
@@ -228,9 +243,13 @@ final class ClientWatchStream extends ServerCall.Listener<WatchRequest> {
 
     private void drainQueue() {
         while (closeStatus == null && call.isReady()) {
+            // Read first, so that the poll sees all responses that precede it.
+            Status finalStatus = drainedStatus;
             SerializedWatchResponse response = queue.poll();
             if (response == null) {
-                if (catchUpNeeded) {
+                if (finalStatus != null) {
+                    close(finalStatus);
+                } else if (catchUpNeeded) {
                     catchUpNeeded = false;
                     coalescer.catchUp(this);
                 }

@@ -2,6 +2,7 @@ package io.quorate.proxy.watch;
 
 import com.google.protobuf.UnknownFieldSet;
 
+import io.quorate.api.common.WatchExtensions;
 import io.quorate.api.proto.WatchCreateRequest;
 import io.quorate.proxy.upstream.CallerMetadata;
 
@@ -35,6 +36,10 @@ record CoalescingKey(WatchCreateRequest template, boolean leaderRequired) {
                 .setStartRevision(startRevision)
                 .setProgressNotify(true)
                 .clearFragment()
+                .setUnknownFields(
+                        UnknownFieldSet.newBuilder()
+                                .mergeVarintField(WatchExtensions.KEEP_STREAM_FIELD, 1)
+                                .build())
                 .build();
     }
 }

@@ -28,7 +28,7 @@ final class UpstreamWatch {
     /** Whether the member ends the watch with its caller's session, so that it cannot be shared. */
     boolean sessionBound;
 
-    /** The user whose permissions the member enforces on the watch; empty if there is none. */
+    /** Identifies the user whose access the member enforces on the watch; empty if none. */
     ByteString user = ByteString.EMPTY;
 
     /** Watches can be merged only if they are equal in this. */

@@ -264,8 +264,31 @@ public final class WatchCoalescer implements AutoCloseable {
     }
 
     synchronized void close(ClientWatchStream clientStream) {
-        clientStreams.remove(clientStream);
         clientStream.onEnded();
+        endWatches(clientStream);
+    }
+
+    /**
+     * Makes a client log in again and resume its watches. It first learns the progress of each, so
+     * that an idle watch does not resume at a compacted revision.
+     */
+    private void suspend(ClientWatchStream clientStream, String reason) {
+        for (ClientWatch watcher : clientStream.watchers.values()) {
+            long revision = watcher.resumeRevision() - 1;
+            if (revision > 0 && revision <= latestHeader.getRevision()) {
+                clientStream.send(
+                        WatchResponse.newBuilder()
+                                .setHeader(latestHeader.toBuilder().setRevision(revision))
+                                .setWatchId(watcher.id)
+                                .build());
+            }
+        }
+        endWatches(clientStream);
+        clientStream.closeWhenDrained(Status.UNAVAILABLE.withDescription(reason));
+    }
+
+    private void endWatches(ClientWatchStream clientStream) {
+        clientStreams.remove(clientStream);
         clientStream.watchers.values().forEach(this::detach);
         clientStream.watchers.clear();
         if (clientStream.pendingCreate != null) {
@@ -355,9 +378,7 @@ public final class WatchCoalescer implements AutoCloseable {
                 memory.release(watcher);
                 watcher.stream.onCreateRejected(response);
             } else if (isInvalidToken(response.getCancelReason())) {
-                // Fail the stream like a lost connection, so that the client authenticates again.
-                watcher.stream.close(
-                        Status.UNAVAILABLE.withDescription(response.getCancelReason()));
+                suspend(watcher.stream, response.getCancelReason());
             } else {
                 cancelWatcher(watcher, response.toBuilder().clearCreated());
             }
@@ -373,6 +394,7 @@ public final class WatchCoalescer implements AutoCloseable {
     private void cancelWatcher(ClientWatch watcher, WatchResponse.Builder response) {
         memory.release(watcher);
         watcher.stream.watchers.remove(watcher.id);
+        if (response.getCompactRevision() == 0) watcher.stream.progressPause.start();
         watcher.stream.send(response.setWatchId(watcher.id).build());
     }
 
@@ -447,6 +469,10 @@ public final class WatchCoalescer implements AutoCloseable {
         if (!request.pendingStreams().isEmpty() || clientStream.watchers.isEmpty()) {
             return;
         }
+        if (clientStream.progressPause.isActive()) {
+            clientStream.progressPostponed = true;
+            return;
+        }
         long revision = header.getRevision();
         for (ClientWatch watcher : clientStream.watchers.values()) {
             if (watcher.upstreamWatch == null) {
@@ -491,8 +517,8 @@ public final class WatchCoalescer implements AutoCloseable {
     }
 
     /**
-     * Called when the member has canceled an upstream watch, usually because of compaction. Client
-     * watches that need no compacted revision continue on a new upstream watch.
+     * Called when the member has canceled an upstream watch, because of compaction or a lost
+     * permission. Client watches that need no compacted revision continue on a new upstream watch.
      */
     void onCanceled(UpstreamWatch watch, WatchResponse response) {
         sharedWatches.remove(watch.sharingKey(), watch);
@@ -558,6 +584,10 @@ public final class WatchCoalescer implements AutoCloseable {
     private synchronized void tick() {
         for (ClientWatchStream clientStream : clientStreams) {
             if (!clientStream.laggingWatchers.isEmpty()) clientStream.scheduleCatchUp();
+            if (clientStream.progressPostponed) {
+                clientStream.progressPostponed = false;
+                requestProgress(clientStream);
+            }
         }
         for (UpstreamWatchStream stream : allUpstreamStreams()) {
             if (stream.upstreamWatches.isEmpty() && stream.markIdle()) {

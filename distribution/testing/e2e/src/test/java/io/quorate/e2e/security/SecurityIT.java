@@ -164,6 +164,10 @@ final class SecurityIT {
             assertEquals("OK", watches.getLast().send());
         }
 
+        // An unrelated change must not fail a client that is resuming its watches one by one.
+        postExpectingOk(member, "auth/role/add", "{\"name\":\"unrelated\"}", rootToken);
+        for (Rpc<?, ?> watch : watches) assertEquals("OK", watch.send());
+
         postExpectingOk(member, "auth/user/changepw", credentialsJson("changed", "new"), rootToken);
         postExpectingOk(member, "auth/user/delete", "{\"name\":\"recreated\"}", rootToken);
         addAdmin(member, "recreated", rootToken);
@@ -557,6 +561,8 @@ final class SecurityIT {
 
         @Override
         public void onMessage(RespT response) {
+            // A progress notification precedes the end of a stream, and answers no request.
+            if (response instanceof WatchResponse watch && !watch.getCreated()) return;
             results.add(
                     response instanceof WatchResponse watch && watch.getCanceled()
                             ? watch.getCancelReason()

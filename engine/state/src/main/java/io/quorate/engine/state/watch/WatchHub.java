@@ -17,12 +17,15 @@ import org.jspecify.annotations.Nullable;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -609,11 +612,12 @@ public final class WatchHub implements AutoCloseable {
         return node;
     }
 
-    boolean cancel(WatcherGroup group, long watchId) {
+    boolean cancel(WatcherGroup group, long watchId, Predicate<WatchQuery> condition) {
         lock.lock();
         try {
-            Watcher watcher = group.watchers.remove(watchId);
-            if (watcher == null) return false;
+            Watcher watcher = group.watchers.get(watchId);
+            if (watcher == null || !condition.test(watcher.query)) return false;
+            group.watchers.remove(watchId);
             end(watcher);
             group.queue.enqueueControl(new WatchMessage.Canceled(watchId, reader.revision()));
         } finally {
@@ -623,13 +627,48 @@ public final class WatchHub implements AutoCloseable {
         return true;
     }
 
-    List<WatchQuery> queries(WatcherGroup group) {
+    Map<Long, WatchQuery> queries(WatcherGroup group) {
+        Map<Long, WatchQuery> queries = new LinkedHashMap<>();
         lock.lock();
         try {
-            return group.watchers.values().stream().map(watcher -> watcher.query).toList();
+            group.watchers.forEach((id, watcher) -> queries.put(id, watcher.query));
         } finally {
             lock.unlock();
         }
+        return queries;
+    }
+
+    /**
+     * See {@link WatchStream#suspend}.
+     *
+     * @param limits by watch ID, the highest revision that may be reported
+     */
+    void suspend(WatcherGroup group, Map<Long, Long> limits) {
+        Set<WatcherGroup> groupsToWake = new LinkedHashSet<>(List.of(group));
+        lock.lock();
+        try {
+            if (group.queue.isClosed()) return;
+            dispatchPending(groupsToWake);
+            rewind(group, group.queue.evictQueuedEvents(/* allProgress= */ true));
+            for (Watcher watcher : group.watchers.values()) {
+                long delivered =
+                        Math.min(
+                                watcher.state == Watcher.State.SYNCED
+                                        ? requireNonNull(lastDispatched).revision
+                                        : watcher.nextRevision - 1,
+                                limits.getOrDefault(watcher.id, Long.MAX_VALUE));
+                // An earlier revision would move the start of the watch back.
+                if (delivered >= watcher.query.startRevision()) {
+                    group.queue.enqueueControl(new WatchMessage.Progress(watcher.id, delivered));
+                }
+                end(watcher);
+            }
+            group.watchers.clear();
+            group.queue.enqueueControl(new WatchMessage.Closed());
+        } finally {
+            lock.unlock();
+        }
+        wake(groupsToWake);
     }
 
     /** Ends a watcher and removes it from everything except its stream's map. */

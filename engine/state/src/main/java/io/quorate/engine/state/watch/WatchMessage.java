@@ -46,6 +46,6 @@ public sealed interface WatchMessage {
      */
     record Compacted(long watchId, long compactRevision) implements WatchMessage {}
 
-    /** The state machine was closed. This is the last message on the stream. */
+    /** The state machine was closed, or the stream was suspended. The consumer must stop here. */
     record Closed() implements WatchMessage {}
 }

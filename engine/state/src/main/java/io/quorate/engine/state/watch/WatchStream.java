@@ -1,12 +1,14 @@
 package io.quorate.engine.state.watch;
 
+import static java.util.Objects.requireNonNull;
+
 import io.quorate.api.common.FairYield;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.spi.storage.StorageException;
 
 import org.jspecify.annotations.Nullable;
 
-import java.util.List;
+import java.util.Map;
 
 /**
  * A set of watches that share one ordered sequence of messages for a single consumer.
@@ -62,12 +64,33 @@ public final class WatchStream implements AutoCloseable {
      * @return false if there is no watch with this ID, in which case nothing is queued
      */
     public boolean cancel(long watchId) {
-        return hub.cancel(group, watchId);
+        return hub.cancel(group, watchId, _ -> true);
     }
 
-    /** Returns the queries of the watches that have not ended. */
-    public List<WatchQuery> queries() {
+    /** Like {@link #cancel(long)}, unless the ID has been reused for another query. */
+    public void cancel(long watchId, WatchQuery query) {
+        hub.cancel(group, watchId, query::equals);
+    }
+
+    /** Returns the queries of the watches that have not ended, by watch ID. */
+    public Map<Long, WatchQuery> queries() {
         return hub.queries(group);
+    }
+
+    /**
+     * Ends all watches so that they can resume on another stream. Discards their queued events.
+     * Then queues a {@link WatchMessage.Progress} for each watch that has reached its start
+     * revision, and {@link WatchMessage.Closed}. Must be serialized with {@link #next}.
+     *
+     * @param undelivered the last message, if the consumer has read none of its events
+     */
+    public void suspend(WatchMessage.@Nullable Events undelivered) {
+        Map<Long, Long> limits = Map.of();
+        if (undelivered != null) {
+            long first = requireNonNull(undelivered.events().peek()).revision();
+            limits = Map.of(undelivered.watchId(), first - 1);
+        }
+        hub.suspend(group, limits);
     }
 
     /**

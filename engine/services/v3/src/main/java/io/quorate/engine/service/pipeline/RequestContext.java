@@ -193,6 +193,8 @@ public final class RequestContext implements AutoCloseable {
     public StreamCaller authenticateStream() {
         while (true) {
             AuthState before = authState();
+            // A new password is visible just before the tokens of the old one are invalidated.
+            if (before.enabled() && !pipeline.auth.tokens().hasApplied(before)) awaitReadIndex();
             Caller caller = authenticate();
             // Otherwise it is unknown which password the token belongs to.
             if (!before.equals(authState())) continue;

@@ -15,9 +15,9 @@ import java.util.function.BooleanSupplier;
  * The caller of an established stream, whose access is checked again before each message.
  * Thread-safe; no method blocks.
  *
- * <p>The checks use the current users and roles, but not the token's expiry, because etcd's clients
- * rely on a stream outliving its token. They fail once the user has been deleted, has another
- * password or has logged out with the token.
+ * <p>The checks use the current users and roles, but neither the token's expiry nor its auth
+ * revision, because a client cannot replace the token of a stream. They fail once the user has been
+ * deleted, has another password or has logged out with the token.
  */
 public final class StreamCaller {
     private final Auth auth;
@@ -42,6 +42,29 @@ public final class StreamCaller {
         return caller;
     }
 
+    /**
+     * Returns an opaque value that is equal for callers of the same local user with the same
+     * password.
+     */
+    public String account() {
+        return caller.user() + "/" + Integer.toHexString(Arrays.hashCode(credential));
+    }
+
+    /** Returns whether the credentials still identify the caller, or none are needed. */
+    public boolean isAuthenticated() {
+        return passes((_, _) -> {});
+    }
+
+    /**
+     * Requires that the caller's current roles allow reading all keys of a range.
+     *
+     * @throws EtcdException if they do not
+     */
+    public void requireRead(byte[] key, byte[] rangeEnd) {
+        AuthState state = auth.state();
+        state.requireRead(callerIn(state), key, rangeEnd);
+    }
+
     /** Returns whether the caller may still read all keys of a range. */
     public boolean mayRead(byte[] key, byte[] rangeEnd) {
         return passes((state, current) -> state.requireRead(current, key, rangeEnd));
@@ -62,11 +85,16 @@ public final class StreamCaller {
             return false;
         }
         try {
-            check.accept(
-                    state, new Caller(caller.user(), state.revision(), caller.externalRoles()));
+            check.accept(state, callerIn(state));
             return true;
         } catch (EtcdException denied) {
             return false;
         }
+    }
+
+    private Caller callerIn(AuthState state) {
+        return caller.authRevision() == 0
+                ? caller
+                : new Caller(caller.user(), state.revision(), caller.externalRoles());
     }
 }

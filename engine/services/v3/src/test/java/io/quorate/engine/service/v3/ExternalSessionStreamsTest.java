@@ -89,6 +89,7 @@ class ExternalSessionStreamsTest {
 
             try (WatchClient expiring = watch("short-watch")) {
                 assertSessionEnded(expiring.awaitCloseStatus());
+                expiring.expect("0 created @1", "0 @1");
             }
 
             server.kv

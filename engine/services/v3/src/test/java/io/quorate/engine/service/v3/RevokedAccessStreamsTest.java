@@ -1,6 +1,7 @@
 package io.quorate.engine.service.v3;
 
 import static io.quorate.engine.node.testing.TestMember.bytes;
+import static io.quorate.engine.settings.SecuritySettings.BCRYPT_COST;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -15,12 +16,17 @@ import io.grpc.stub.MetadataUtils;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.AuthUserAddRequest;
 import io.quorate.api.proto.AuthenticateRequest;
+import io.quorate.api.proto.CompactionRequest;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.SnapshotRequest;
+import io.quorate.api.proto.WatchResponse;
 import io.quorate.api.proto.election.ElectionGrpc;
 import io.quorate.api.proto.election.LeaderRequest;
 import io.quorate.api.proto.election.LeaderResponse;
+import io.quorate.api.proto.mvcc.Event;
+import io.quorate.engine.auth.Passwords;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
+import io.quorate.engine.settings.Configuration;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Permission;
@@ -36,12 +42,19 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Tests that a stream ends when its user loses access, and only then. */
+/** Tests that a watch or stream ends when its user loses access, and that the others go on. */
 class RevokedAccessStreamsTest {
     private static final Permission READ =
             new Permission(Permission.READ, bytes("e/"), bytes("e0"));
 
-    @AutoClose private final V3Server server = new V3Server();
+    private static final Permission OTHER =
+            new Permission(Permission.READ, bytes("o/"), bytes("o0"));
+    private static final String DENIED =
+            ": rpc error: code = PermissionDenied desc = etcdserver: permission denied";
+
+    @AutoClose
+    private final V3Server server =
+            new V3Server(Configuration.DEFAULT.with(BCRYPT_COST, Passwords.MIN_COST));
 
     private enum Revocation {
         USER_DELETED(new AuthCommand.UserDelete("eve")),
@@ -79,6 +92,9 @@ class RevokedAccessStreamsTest {
         apply(new AuthCommand.RoleAdd("reader"));
         apply(new AuthCommand.RoleGrantPermission("reader", READ));
         apply(new AuthCommand.UserGrantRole("eve", "reader"));
+        apply(new AuthCommand.RoleAdd("neighbor"));
+        apply(new AuthCommand.RoleGrantPermission("neighbor", OTHER));
+        apply(new AuthCommand.UserGrantRole("eve", "neighbor"));
     }
 
     @ParameterizedTest
@@ -94,8 +110,109 @@ class RevokedAccessStreamsTest {
             put("after");
 
             assertRevoked(watch.awaitCloseStatus());
+            watch.expect("0 @2");
             assertFalse(watch.hasMessage());
             assertRevoked(assertThrows(StatusRuntimeException.class, leaders::next).getStatus());
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"ROLE_REVOKED", "ROLE_DELETED", "PERMISSION_REVOKED", "WRITE_ONLY"})
+    void onlyTheWatchThatLostItsPermissionIsCanceled(Revocation revocation) {
+        apply(new AuthCommand.Enable());
+        try (WatchClient watch = watch(login("eve"))) {
+            watch.createWatch("o/k");
+            watch.expect("1 created @1");
+
+            revocation.commands.forEach(this::apply);
+            put("after");
+            WatchResponse canceled = watch.next();
+            assertEquals(
+                    "0 canceled @" + canceled.getHeader().getRevision() + DENIED,
+                    WatchClient.format(canceled));
+
+            // The watch does not come back with a gap.
+            apply(new AuthCommand.UserGrantRole("eve", "root"));
+            put("later");
+            put("o/k", "v");
+            watch.expect("1 @4: PUT o/k=v 4");
+        }
+    }
+
+    /** etcd's Go client panics if such a notification immediately follows a cancellation. */
+    @Test
+    void progressOfTheStreamIsPostponedAfterACancellation() {
+        apply(new AuthCommand.Enable());
+        try (WatchClient watch = watch(login("eve"))) {
+            watch.createWatch("o/k");
+            watch.expect("1 created @1");
+            long start = System.nanoTime();
+            apply(new AuthCommand.UserRevokeRole("eve", "reader"));
+            watch.expect("0 canceled @1" + DENIED);
+
+            watch.requestProgress();
+            watch.expect("-1 @1");
+            assertTrue(System.nanoTime() - start >= Duration.ofSeconds(1).toNanos());
+        }
+    }
+
+    @Test
+    void watchesResumeAfterACompactionWhenTheirStreamCloses() {
+        apply(new AuthCommand.Enable());
+        try (WatchClient watch = watch(login("eve"))) {
+            watch.createWatch("o/k");
+            watch.createWatch(WatchClient.keyRequest("o/future").setStartRevision(100));
+            watch.expect("1 created @1", "2 created @1");
+            for (int i = 0; i < 3; i++) put("unwatched", "v");
+            server.kv
+                    .withInterceptors(attach(login("root")))
+                    .compact(CompactionRequest.newBuilder().setRevision(4).build());
+
+            apply(new AuthCommand.UserChangePassword("eve", "aGFzaA=="));
+            put("after");
+
+            assertRevoked(watch.awaitCloseStatus());
+            watch.expect("0 @4");
+            assertTrue(watch.nextFormatted().matches("1 @[45]"));
+            assertFalse(watch.hasMessage());
+        }
+    }
+
+    @Test
+    void slowClientResumesAtItsFirstUndeliveredEvent() {
+        apply(new AuthCommand.Enable());
+        try (var watch = new WatchClient(server.channel, login("eve"), 1)) {
+            watch.createWatch("e/k");
+            watch.expect("0 created @1");
+            for (int i = 0; i < 40; i++) put("v".repeat(500_000));
+            apply(new AuthCommand.UserChangePassword("eve", "aGFzaA=="));
+            put("after");
+            watch.request(Integer.MAX_VALUE);
+            assertRevoked(watch.awaitCloseStatus());
+
+            long revision = 1;
+            WatchResponse response = watch.next();
+            for (; response.getEventsCount() > 0; response = watch.next()) {
+                for (Event event : response.getEventsList()) {
+                    assertEquals(++revision, event.getKv().getModRevision());
+                }
+            }
+            assertTrue(revision < 41, "flow control has held back events");
+            assertEquals("0 @" + revision, WatchClient.format(response));
+        }
+    }
+
+    /** A client never retries a rejected watch, whereas it logs in again for a new stream. */
+    @Test
+    void newWatchIsNotRejectedForATokenThatItsStreamHasOutlived() {
+        apply(new AuthCommand.Enable());
+        try (WatchClient watch = watch(login("eve"))) {
+            apply(new AuthCommand.UserChangePassword("eve", "aGFzaA=="));
+            watch.createWatch("o/k");
+
+            assertRevoked(watch.awaitCloseStatus());
+            watch.expect("0 @1");
+            assertFalse(watch.hasMessage());
         }
     }
 
@@ -138,6 +255,7 @@ class RevokedAccessStreamsTest {
             put("after");
 
             assertRevoked(watch.awaitCloseStatus());
+            watch.expect("0 @1");
             assertFalse(watch.hasMessage());
         }
     }
@@ -188,7 +306,11 @@ class RevokedAccessStreamsTest {
     }
 
     private void put(String value) {
-        apply(new Command.Put(bytes("e/k"), bytes(value), 0));
+        put("e/k", value);
+    }
+
+    private void put(String key, String value) {
+        apply(new Command.Put(bytes(key), bytes(value), 0));
     }
 
     private static void assertRevoked(Status status) {

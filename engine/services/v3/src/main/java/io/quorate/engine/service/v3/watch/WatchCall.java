@@ -1,14 +1,12 @@
 package io.quorate.engine.service.v3.watch;
 
-import static java.util.Objects.requireNonNull;
-
-import com.google.protobuf.ByteString;
-import com.google.protobuf.UnknownFieldSet;
+import static java.util.Objects.requireNonNullElse;
 
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.quorate.api.common.FairYield;
+import io.quorate.api.common.ProgressPause;
 import io.quorate.api.common.WatchExtensions;
 import io.quorate.api.http.grpc.server.CoalescingTask;
 import io.quorate.api.http.http2.SendBatch;
@@ -18,7 +16,6 @@ import io.quorate.api.proto.WatchRequest;
 import io.quorate.api.proto.WatchResponse;
 import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.engine.service.pipeline.ShutdownPhase;
-import io.quorate.engine.service.pipeline.StreamCaller;
 import io.quorate.engine.service.policy.AuditTargets;
 import io.quorate.engine.service.tracing.RequestTrace;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
@@ -26,7 +23,6 @@ import io.quorate.engine.service.v3.response.Encoding;
 import io.quorate.engine.service.v3.response.StreamedResponse;
 import io.quorate.engine.service.v3.rpc.OperationSpans;
 import io.quorate.engine.service.v3.rpc.RpcAudit;
-import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.engine.state.watch.EventCursor;
@@ -37,7 +33,6 @@ import io.quorate.engine.state.watch.Watches;
 
 import org.jspecify.annotations.Nullable;
 
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -53,36 +48,39 @@ import java.util.concurrent.ScheduledFuture;
  * ({@link SendBatch}).
  *
  * <p>As in etcd, a client that half-closes still receives events. The call ends when the client
- * cancels it, the connection closes, the server stops, the caller loses access to a watched range,
- * or the session of an external user ends.
+ * cancels it, the connection closes, the server stops, or {@link WatchAccess} suspends it.
+ *
+ * <p>A <em>suspended</em> call sends no more events. It reports the progress of each watch and then
+ * closes with {@code UNAVAILABLE}, so that even an idle watch resumes at a recent revision.
  */
 final class WatchCall extends ServerCall.Listener<WatchRequest> {
-    private static final byte[] MIN_KEY = {0};
-
     private final WatchService service;
     private final ServerCall<WatchRequest, StreamedResponse> call;
     private final WatchStream stream;
     private final CoalescingTask sendTask;
     private final RequestContext context;
+    private final WatchAccess access;
 
     /** The status with which to close the call; null while it is open. */
     private volatile @Nullable Status closeStatus;
 
-    /** Closes the call; null until an external user has created a watch. */
-    private volatile @Nullable ScheduledFuture<?> sessionTimer;
-
-    /** Null until a watch has passed the permission check. */
-    private volatile @Nullable StreamCaller streamCaller;
+    /** The status with which to close the call after suspending it; null if there is no need. */
+    private volatile @Nullable Status suspendStatus;
 
     private final Runnable removeAuthListener;
     private volatile boolean authChanged;
     private volatile boolean readsPaused;
     private volatile boolean progressDue;
 
+    /** Whether a request for the progress of the stream is scheduled to be repeated. */
+    private volatile boolean progressPostponed;
+
     // Confined to send().
     private boolean headersSent;
+    private boolean suspended;
     private boolean finished;
     private @Nullable ScheduledFuture<?> progressTimer;
+    private final ProgressPause progressPause = new ProgressPause();
 
     /**
      * Watches that requested progress notifications. The value is true if nothing was sent since
@@ -104,6 +102,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
                         this::send,
                         failure -> requestClose(GrpcStatuses.status(failure)));
         this.stream = watches.open(sendTask::schedule);
+        this.access = new WatchAccess(service, context, stream, this::requestSuspend);
         this.removeAuthListener =
                 context.onAuthChange(() -> {
                     authChanged = true;
@@ -138,47 +137,32 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
 
     /**
      * Creates a watch. If the caller may not read the range, the watch is rejected in a response
-     * and the stream stays open. Clients never retry such a watch, so a temporary failure to
-     * authenticate closes the stream instead.
+     * and the stream stays open. Clients never retry such a watch, so the call is suspended instead
+     * if a new stream could succeed.
      */
     private void createWatch(WatchCreateRequest request) {
+        // Responses match requests by their order, so none may follow an unanswered request.
+        if (suspendStatus != null) return;
         WatchQuery query = toQuery(request);
         // A negative revision is rejected for every caller, so it needs no permission check.
         if (query.startRevision() >= 0) {
             try {
-                StreamCaller authenticated = context.authenticateStream();
-                Caller caller = authenticated.caller();
-                context.authState().requireRead(caller, keyOf(query), query.rangeEnd());
-                if (streamCaller == null) streamCaller = authenticated;
-                if (sessionTimer == null) {
-                    context.remainingSession(caller).ifPresent(this::closeAfter);
-                }
+                access.authorize(query);
             } catch (RuntimeException rejection) {
                 Status status = GrpcStatuses.status(rejection);
                 audit(request, status);
-                switch (status.getCode()) {
-                    case UNAVAILABLE, RESOURCE_EXHAUSTED ->
-                            requestClose(
-                                    Status.UNAVAILABLE.withDescription(status.getDescription()));
-                    default -> stream.reject(cancelReason(status));
-                }
+                Status retryable = access.suspensionFor(status);
+                if (retryable != null) requestSuspend(retryable);
+                else stream.reject(cancelReason(status));
                 return;
             }
         }
+        if (suspendStatus != null) return;
+        if (request.getUnknownFields().hasField(WatchExtensions.KEEP_STREAM_FIELD)) {
+            access.keepStream();
+        }
         audit(request, Status.OK);
         stream.create(request.getWatchId(), query);
-    }
-
-    private static byte[] keyOf(WatchQuery query) {
-        return query.key().length == 0 ? MIN_KEY : query.key();
-    }
-
-    /** Closes the call, and returns false, unless the caller may still read a watch's range. */
-    private boolean checkAccess(WatchQuery query) {
-        StreamCaller current = streamCaller;
-        if (current != null && current.mayRead(keyOf(query), query.rangeEnd())) return true;
-        requestClose(GrpcStatuses.ACCESS_REVOKED);
-        return false;
     }
 
     private void audit(WatchCreateRequest request, Status status) {
@@ -189,14 +173,6 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
                 status,
                 null,
                 () -> new AuditTargets().addKeyRange(request.getKey(), request.getRangeEnd()));
-    }
-
-    private void closeAfter(Duration remainingSession) {
-        ScheduledFuture<?> timer =
-                service.schedule(() -> requestClose(GrpcStatuses.SESSION_ENDED), remainingSession);
-        sessionTimer = timer;
-        // finish() may have run before the timer was assigned.
-        if (closeStatus != null) timer.cancel(false);
     }
 
     /** Formats a status as Go does, because clients match on the text. */
@@ -256,6 +232,23 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
         sendTask.schedule();
     }
 
+    /** Like {@link #requestClose}, but suspends the call first. Thread-safe. */
+    private void requestSuspend(Status reason) {
+        if (suspendStatus == null) {
+            suspendStatus = reason;
+        }
+        sendTask.schedule();
+    }
+
+    /** Returns whether the call is suspended; see {@link WatchStream#suspend}. */
+    private boolean suspendIfRequested(WatchMessage.@Nullable Events undelivered) {
+        if (suspendStatus != null && !suspended) {
+            suspended = true;
+            stream.suspend(undelivered);
+        }
+        return suspended;
+    }
+
     private void send() {
         if (finished) {
             return;
@@ -273,8 +266,9 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
         try {
             if (authChanged) {
                 authChanged = false;
-                if (!stream.queries().stream().allMatch(this::checkAccess)) return;
+                access.checkAll();
             }
+            suspendIfRequested(null);
             if (progressDue && call.isReady() && !stream.isBacklogged()) {
                 progressDue = false;
                 requestProgressForIdleWatches();
@@ -302,8 +296,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
         if (progressTimer != null) {
             progressTimer.cancel(false);
         }
-        ScheduledFuture<?> timer = sessionTimer;
-        if (timer != null) timer.cancel(false);
+        access.close();
         // If the client has already cancelled the call, this only updates the metrics.
         call.close(closeStatus, new Metadata());
     }
@@ -314,14 +307,15 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
         long startNanos = System.nanoTime();
         switch (message) {
             case WatchMessage.Created created -> {
-                if (!checkAccess(created.query())) return;
+                // The permission may have been lost just after the watch was authorized.
+                access.check(created.watchId(), created.query());
                 if (created.query().progressNotify()) {
                     startProgressTimer();
                     idleByWatchId.put(created.watchId(), true);
                 }
                 WatchResponse.Builder fields =
                         WatchResponse.newBuilder().setWatchId(created.watchId()).setCreated(true);
-                fields.setUnknownFields(callerFields());
+                fields.setUnknownFields(access.callerFields());
                 sendControl(created.revision(), fields, startNanos);
             }
             case WatchMessage.Rejected(var revision, var reason) ->
@@ -335,13 +329,16 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
                             startNanos);
             case WatchMessage.Canceled(var id, var revision) -> {
                 idleByWatchId.remove(id);
-                sendControl(
-                        revision,
-                        WatchResponse.newBuilder().setWatchId(id).setCanceled(true),
-                        startNanos);
+                var fields = WatchResponse.newBuilder().setWatchId(id).setCanceled(true);
+                if (access.onWatchEnded(id)) {
+                    fields.setCancelReason(cancelReason(Status.PERMISSION_DENIED));
+                    progressPause.start();
+                }
+                sendControl(revision, fields, startNanos);
             }
             case WatchMessage.Compacted(var id, var compactRevision) -> {
                 idleByWatchId.remove(id);
+                access.onWatchEnded(id);
                 // As in etcd, the header has no revision.
                 sendControl(
                         0,
@@ -352,23 +349,37 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
                         startNanos);
             }
             case WatchMessage.Progress(var id, var revision) ->
-                    sendControl(revision, WatchResponse.newBuilder().setWatchId(id), startNanos);
+                    sendProgress(id, revision, startNanos);
             case WatchMessage.Events events -> sendEvents(events, fairYield, startNanos);
-            case WatchMessage.Closed closed -> requestClose(GrpcStatuses.status(EtcdError.STOPPED));
+            case WatchMessage.Closed closed ->
+                    requestClose(
+                            requireNonNullElse(
+                                    suspendStatus, GrpcStatuses.status(EtcdError.STOPPED)));
         }
     }
 
-    /** Tells a proxy which clients may share a watch of this stream. */
-    private UnknownFieldSet callerFields() {
-        var fields = UnknownFieldSet.newBuilder();
-        String user = requireNonNull(streamCaller).caller().user();
-        if (sessionTimer != null) {
-            fields.mergeVarintField(WatchExtensions.SESSION_BOUND_FIELD, 1);
-        } else if (!user.isEmpty()) {
-            fields.mergeLengthDelimitedField(
-                    WatchExtensions.USER_FIELD, ByteString.copyFromUtf8(user));
+    /** Sends a notification, unless it may cover events that were withheld from a revoked watch. */
+    private void sendProgress(long watchId, long revision, long startNanos) {
+        if (watchId == WatchStream.ALL_WATCHES
+                && (access.hasRevokedWatches() || progressPause.isActive())) {
+            postponeProgress();
+        } else if (!access.isRevoked(watchId)) {
+            sendControl(revision, WatchResponse.newBuilder().setWatchId(watchId), startNanos);
         }
-        return fields.build();
+    }
+
+    private void postponeProgress() {
+        if (progressPostponed) return;
+        progressPostponed = true;
+        // The hub's lock can be held for long, so the timer's thread must not wait for it.
+        Runnable repeat =
+                () -> {
+                    progressPostponed = false;
+                    stream.requestProgress();
+                };
+        var _ =
+                service.schedule(
+                        () -> service.sendExecutor().execute(repeat), ProgressPause.DURATION);
     }
 
     private void sendControl(long revision, WatchResponse.Builder fields, long startNanos) {
@@ -386,7 +397,8 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
         long maxBytes = message.query().fragment() ? service.maxFragmentBytes : Long.MAX_VALUE;
         try (EventCursor events = message.events()) {
             // A change of permissions is applied before any later write, so no such write is sent.
-            if (!checkAccess(message.query())) return;
+            boolean permitted = access.check(message.watchId(), message.query());
+            if (suspendIfRequested(message) || !permitted) return;
             EventsField field;
             do {
                 field = new EventsField(events, head.getSerializedSize(), maxBytes, fairYield);
