@@ -34,7 +34,10 @@ import java.util.function.LongSupplier;
  * one minute.
  *
  * <p>Requests with an auth token bypass the cache, because users have different read permissions.
- * So do large requests and those with unknown fields, to bound its memory. Thread-safe.
+ * So do large requests and those with unknown fields, to bound its memory.
+ *
+ * <p>Authentication can be enabled at a member, unnoticed by the proxy. The cache therefore answers
+ * only shortly after a member has served an anonymous read. Thread-safe.
  */
 public final class RangeCache {
     private static final int MAX_ENTRIES = 2048;
@@ -42,6 +45,9 @@ public final class RangeCache {
             Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 16);
     private static final int MAX_RESPONSE_BYTES = 1 << 20;
     private static final long MAX_AGE_NANOS = Duration.ofMinutes(1).toNanos();
+
+    /** How long a member's response to an anonymous read permits reads from the cache. */
+    private static final long PERMISSION_NANOS = Duration.ofMillis(100).toNanos();
 
     /** Requests are the keys of the cache, and do not count toward its total size. */
     private static final int MAX_REQUEST_BYTES = 1 << 10;
@@ -59,6 +65,9 @@ public final class RangeCache {
     private final Set<RangeRequest> multiKeyRequests = new HashSet<>();
     private final Set<PendingRead> pendingReads = new HashSet<>();
     private long totalBytes;
+
+    /** When a member last served an anonymous read. It is set before the first entry is added. */
+    private long permittedAtNanos;
 
     private record Entry(byte[] response, long cachedAtNanos) {}
 
@@ -133,10 +142,10 @@ public final class RangeCache {
         }
     }
 
-    /** Returns the cached response, or null if it is absent or expired. */
+    /** Returns the cached response, or null if a member has to be asked. */
     private synchronized byte @Nullable [] getCachedResponse(RangeRequest cacheKey) {
         Entry entry = entries.get(cacheKey);
-        if (entry == null) {
+        if (entry == null || nanoClock.getAsLong() - permittedAtNanos > PERMISSION_NANOS) {
             return null;
         }
         if (nanoClock.getAsLong() - entry.cachedAtNanos > MAX_AGE_NANOS) {
@@ -149,7 +158,9 @@ public final class RangeCache {
     private synchronized void completeRead(
             PendingRead pendingRead, RangeRequest cacheKey, byte @Nullable [] response) {
         pendingReads.remove(pendingRead);
-        if (response == null || pendingRead.stale || response.length > MAX_RESPONSE_BYTES) {
+        if (response == null) return;
+        permittedAtNanos = nanoClock.getAsLong();
+        if (pendingRead.stale || response.length > MAX_RESPONSE_BYTES) {
             return;
         }
         evict(cacheKey);

@@ -1,7 +1,10 @@
 package io.quorate.proxy.kv;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Keys;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.proto.DeleteRangeRequest;
@@ -141,9 +144,32 @@ final class RangeCacheTest {
     void entryExpiresAfterOneMinute() {
         readSerializable(keyRequest("a"));
         nowNanos += Duration.ofSeconds(59).toNanos();
+        assertEquals("response 2", readSerializable(keyRequest("other")));
         assertEquals("response 1", readSerializable(keyRequest("a")));
         nowNanos += Duration.ofSeconds(2).toNanos();
-        assertEquals("response 2", readSerializable(keyRequest("a")));
+        assertEquals("response 3", readSerializable(keyRequest("other")));
+        assertEquals("response 4", readSerializable(keyRequest("a")));
+    }
+
+    @Test
+    void cacheStopsAnsweringWhenMembersRefuseAnonymousReads() {
+        readSerializable(keyRequest("a"));
+        UnaryCall afterAuthEnable =
+                cache.cacheReads((request, caller) -> {
+                    if (!caller.token().isEmpty()) return bytes("for a user");
+                    throw Status.INVALID_ARGUMENT.asRuntimeException();
+                });
+        byte[] request = keyRequest("a").setSerializable(true).build().toByteArray();
+
+        // Neither a hit nor the read of a user extends the time.
+        nowNanos += Duration.ofMillis(60).toNanos();
+        assertEquals("response 1", readSerializable(keyRequest("a")));
+        afterAuthEnable.invoke(request, ALICE);
+        nowNanos += Duration.ofMillis(60).toNanos();
+        for (int i = 0; i < 2; i++) {
+            assertThrows(
+                    StatusRuntimeException.class, () -> afterAuthEnable.invoke(request, ANONYMOUS));
+        }
     }
 
     @Test
