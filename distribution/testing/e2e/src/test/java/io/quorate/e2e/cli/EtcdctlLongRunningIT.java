@@ -192,6 +192,38 @@ final class EtcdctlLongRunningIT {
         }
     }
 
+    @Test
+    void restartedMirrorDeletesOnlyItsOwnLeftovers() {
+        Path etcdctl = Binaries.etcdctl37();
+        Member source = members.start("source", Binaries.quorate());
+        Member target = members.start("target", Binaries.quorate());
+        etcdctl(etcdctl, source, "put", "a/copied", "1");
+        etcdctl(etcdctl, target, "put", "a/foreign", "1");
+        String[] args = {"make-mirror", "--prefix=a/", target.endpoint()};
+        try (var _ = start(Binaries.quorateEtcdctl(), source, args)) {
+            awaitContents(etcdctl, target, "a/copied\n1\na/foreign\n1\n");
+            for (String key : List.of("a/taken", "a/watched", "a/x", "a/y")) {
+                etcdctl(etcdctl, source, "put", key, "1");
+            }
+            Exec.run(
+                    command(etcdctl, source, "txn"),
+                    Map.of(),
+                    "\ndel a/x --from-key\nput a/x 2\n\n\n");
+            awaitContents(
+                    etcdctl,
+                    target,
+                    "a/copied\n1\na/foreign\n1\na/taken\n1\na/watched\n1\na/x\n2\n");
+        }
+
+        etcdctl(etcdctl, source, "del", "--range", "a/", "a/x");
+        etcdctl(etcdctl, source, "put", "other", "1");
+        assertEquals(0, etcdctl(etcdctl, source, "compaction", "9").exitCode());
+        etcdctl(etcdctl, target, "put", "a/taken", "own");
+        try (var _ = start(Binaries.quorateEtcdctl(), source, args)) {
+            awaitContents(etcdctl, target, "a/foreign\n1\na/taken\nown\na/x\n2\n");
+        }
+    }
+
     private static void handOver(Member member, EtcdctlProcess holder, EtcdctlProcess waiter)
             throws IOException {
         // A contender watches the key of its predecessor.
@@ -438,6 +470,7 @@ final class EtcdctlLongRunningIT {
         commandLine.addAll(command(etcdctlBinary, member, args));
         ProcessBuilder builder = new ProcessBuilder(commandLine);
         builder.environment().keySet().removeIf(key -> key.startsWith("ETCD"));
+        builder.environment().put("XDG_STATE_HOME", member.directory().toString());
         builder.redirectError(ProcessBuilder.Redirect.DISCARD);
         try {
             return new EtcdctlProcess(builder.start());

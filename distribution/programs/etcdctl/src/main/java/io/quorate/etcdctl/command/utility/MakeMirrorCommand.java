@@ -8,12 +8,15 @@ import io.quorate.api.client.Keys;
 import io.quorate.api.client.Watch;
 import io.quorate.api.client.WatchCanceledException;
 import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.common.Latin1Strings;
+import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.DeleteRangeRequest;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RangeResponse;
 import io.quorate.api.proto.RequestOp;
+import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.WatchCreateRequest;
 import io.quorate.api.proto.WatchResponse;
@@ -32,18 +35,29 @@ import io.quorate.etcdctl.connection.EtcdctlClient;
 import io.quorate.etcdctl.connection.RpcException;
 import io.quorate.etcdctl.util.KeyRanges;
 
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 
 /**
  * The {@code make-mirror} command, which copies keys to another cluster and then replicates their
- * changes with one transaction per revision.
+ * changes with one transaction per revision. After the copy, it deletes the keys that an earlier
+ * run has written and the source no longer has; see {@link MirrorJournal}.
  */
 public final class MakeMirrorCommand {
     private static final int KEYS_PER_BATCH = 1000;
     private static final Duration REPORT_INTERVAL = Duration.ofSeconds(30);
 
+    private final Invocation invocation;
+    private final MirrorJournal journal;
     private final EtcdctlClient source;
     private final EtcdctlClient destination;
     private final ByteString prefix;
@@ -51,7 +65,14 @@ public final class MakeMirrorCommand {
     private final long maxTxnOps;
     private final AtomicLong mirroredCount = new AtomicLong();
 
-    private MakeMirrorCommand(EtcdctlClient source, EtcdctlClient destination, FlagValues flags) {
+    private MakeMirrorCommand(
+            EtcdctlClient source,
+            EtcdctlClient destination,
+            MirrorJournal journal,
+            Invocation invocation) {
+        FlagValues flags = invocation.flags();
+        this.invocation = invocation;
+        this.journal = journal;
         this.source = source;
         this.destination = destination;
         this.prefix = KeyRanges.fromLatin1(flags.getString("prefix"));
@@ -131,13 +152,30 @@ public final class MakeMirrorCommand {
                             + " one");
         }
         try (EtcdctlClient sourceClient = context.connectWithoutTimeout();
-                EtcdctlClient destinationClient = context.connectWithoutTimeout(destination)) {
+                EtcdctlClient destinationClient = context.connectWithoutTimeout(destination);
+                var journal =
+                        new MirrorJournal(failure ->
+                                warn(
+                                        invocation,
+                                        "cannot record the mirrored keys ("
+                                                + Latin1Strings.encodeUtf8(failure.toString())
+                                                + "); set XDG_STATE_HOME to a writable directory"))) {
             long afterRevision = Math.max(0, flags.getLong("rev") - 1);
             MakeMirrorCommand mirror =
-                    new MakeMirrorCommand(sourceClient, destinationClient, flags);
+                    new MakeMirrorCommand(sourceClient, destinationClient, journal, invocation);
             mirror.startProgressReports(invocation.terminal());
             mirror.run(afterRevision);
         }
+    }
+
+    private static void warn(Invocation invocation, String problem) {
+        invocation
+                .terminal()
+                .printlnErr(
+                        "Warning: "
+                                + problem
+                                + ", or keys that are deleted while the mirror is stopped remain in"
+                                + " the destination");
     }
 
     /** Periodically prints the number of mirrored changes until the process exits. */
@@ -162,11 +200,11 @@ public final class MakeMirrorCommand {
      * @param afterRevision the revision after which to start, or 0 to copy all keys first
      */
     private void run(long afterRevision) {
-        long revision = afterRevision == 0 ? copyAllKeys() : afterRevision;
+        long revision = prepare(afterRevision);
         WatchCreateRequest watchRequest =
                 WatchCreateRequest.newBuilder()
-                        .setKey(rangeStart())
-                        .setRangeEnd(rangeEnd())
+                        .setKey(Keys.prefixStart(prefix))
+                        .setRangeEnd(Keys.prefixEnd(prefix))
                         .setStartRevision(revision + 1)
                         .build();
         try (Watch watch = source.delegate().watch(watchRequest)) {
@@ -183,41 +221,104 @@ public final class MakeMirrorCommand {
         }
     }
 
-    private ByteString rangeStart() {
-        return prefix.isEmpty() ? KeyRanges.ZERO : prefix;
+    /** Opens the journal, copies the keys if necessary, and returns the mirrored revision. */
+    private long prepare(long afterRevision) {
+        var request = RangeRequest.newBuilder().setKey(Keys.prefixStart(prefix)).setLimit(1);
+        ResponseHeader header = source.read(KVGrpc.getRangeMethod(), request.build()).getHeader();
+        long revision = header.getRevision();
+        Map<Long, MirrorJournal.Values> leftovers =
+                journal.open(stateDirectory(), journalName(header.getClusterId()), revision);
+        if (afterRevision != 0) return afterRevision;
+        forEachKey(
+                source,
+                prefix,
+                revision,
+                kv -> {
+                    ByteString key = destinationKey(kv.getKey());
+                    leftovers.remove(journal.hash(key));
+                    journal.recordPut(key, kv.getValue(), revision);
+                    destination.write(
+                            KVGrpc.getPutMethod(),
+                            PutRequest.newBuilder().setKey(key).setValue(kv.getValue()).build());
+                    mirroredCount.incrementAndGet();
+                });
+        if (!leftovers.isEmpty()) deleteLeftovers(leftovers);
+        return revision;
     }
 
-    private ByteString rangeEnd() {
-        return prefix.isEmpty() ? KeyRanges.ZERO : Keys.prefixEnd(prefix);
+    private Path stateDirectory() {
+        Map<String, String> environment = invocation.environment();
+        String base = environment.getOrDefault("XDG_STATE_HOME", "");
+        if (base.isEmpty()) base = environment.getOrDefault("HOME", "") + "/.local/state";
+        return Path.of(Latin1Strings.decodeUtf8(base), "etcdctl");
     }
 
-    /** Copies all keys as of one revision and returns that revision. */
-    private long copyAllKeys() {
-        RangeRequest revisionRequest =
-                RangeRequest.newBuilder().setKey(rangeStart()).setLimit(1).build();
-        long revision =
-                source.read(KVGrpc.getRangeMethod(), revisionRequest).getHeader().getRevision();
+    /** Includes the endpoints, because all clusters with the default settings have the same ID. */
+    private String journalName(long sourceClusterId) {
+        String identity =
+                String.join(
+                        " ",
+                        Long.toHexString(sourceClusterId),
+                        new TreeSet<>(source.delegate().config().endpoints()).toString(),
+                        invocation.arguments().getFirst(),
+                        HexFormat.of().formatHex(prefix.toByteArray()),
+                        HexFormat.of().formatHex(destinationPrefix.toByteArray()));
+        return "mirror-" + Long.toHexString(journal.hash(ByteString.copyFromUtf8(identity)));
+    }
+
+    /** Deletes mirrored keys that the source no longer has, unless others have changed them. */
+    private void deleteLeftovers(Map<Long, MirrorJournal.Values> leftovers) {
+        try {
+            forEachKey(
+                    destination,
+                    destinationPrefix,
+                    0,
+                    kv -> {
+                        MirrorJournal.Values mirrored = leftovers.get(journal.hash(kv.getKey()));
+                        if (mirrored != null && mirrored.contains(journal.hash(kv.getValue()))) {
+                            deleteIfUnchanged(kv);
+                        }
+                    });
+            leftovers.keySet().forEach(journal::recordDeletion);
+        } catch (RpcException e) {
+            if (!e.hasDescription("etcdserver: permission denied")) throw e;
+            warn(invocation, "cannot read the destination; let --dest-user read the prefix");
+        }
+    }
+
+    private void deleteIfUnchanged(KeyValue kv) {
+        var isUnchanged =
+                Compare.newBuilder()
+                        .setKey(kv.getKey())
+                        .setTarget(Compare.CompareTarget.MOD)
+                        .setResult(Compare.CompareResult.EQUAL)
+                        .setModRevision(kv.getModRevision());
+        var txn = TxnRequest.newBuilder().addCompare(isUnchanged).addSuccess(deletion(kv.getKey()));
+        destination.write(KVGrpc.getTxnMethod(), txn.build());
+        mirroredCount.incrementAndGet();
+    }
+
+    /**
+     * Reads the keys with a prefix in batches.
+     *
+     * @param revision 0 to read each batch at the current revision
+     */
+    private static void forEachKey(
+            EtcdctlClient client, ByteString keyPrefix, long revision, Consumer<KeyValue> action) {
         RangeRequest.Builder batchRequest =
                 RangeRequest.newBuilder()
-                        .setKey(rangeStart())
-                        .setRangeEnd(rangeEnd())
+                        .setKey(Keys.prefixStart(keyPrefix))
+                        .setRangeEnd(Keys.prefixEnd(keyPrefix))
                         .setLimit(KEYS_PER_BATCH)
                         .setRevision(revision);
         RangeResponse response;
         do {
-            response = source.read(KVGrpc.getRangeMethod(), batchRequest.build());
+            response = client.read(KVGrpc.getRangeMethod(), batchRequest.build());
             for (KeyValue kv : response.getKvsList()) {
-                destination.write(
-                        KVGrpc.getPutMethod(),
-                        PutRequest.newBuilder()
-                                .setKey(destinationKey(kv.getKey()))
-                                .setValue(kv.getValue())
-                                .build());
-                mirroredCount.incrementAndGet();
+                action.accept(kv);
                 batchRequest.setKey(kv.getKey().concat(KeyRanges.ZERO));
             }
         } while (response.getMore());
-        return revision;
     }
 
     private ByteString destinationKey(ByteString key) {
@@ -229,42 +330,49 @@ public final class MakeMirrorCommand {
      * more than {@code --max-txn-ops} events is split across several transactions.
      */
     private void applyEvents(WatchResponse response) {
-        TxnRequest.Builder txn = TxnRequest.newBuilder();
+        // A revision can delete and put the same key, but a request may name it only once.
+        Map<ByteString, Event> txn = new LinkedHashMap<>();
         long revision = 0;
         for (Event event : response.getEventsList()) {
             long eventRevision = event.getKv().getModRevision();
-            boolean isTxnFull = txn.getSuccessCount() == maxTxnOps;
-            if (revision != 0 && eventRevision > revision || isTxnFull) commitAndClear(txn);
+            ByteString key = destinationKey(event.getKv().getKey());
+            boolean isTxnFull = txn.size() == maxTxnOps && !txn.containsKey(key);
+            if (eventRevision > revision || isTxnFull) commitAndClear(txn);
             revision = eventRevision;
-            txn.addSuccess(toRequestOp(event));
+            txn.put(key, event);
             mirroredCount.incrementAndGet();
         }
         commitAndClear(txn);
     }
 
-    private RequestOp toRequestOp(Event event) {
-        ByteString key = destinationKey(event.getKv().getKey());
-        return switch (event.getType()) {
-            case PUT ->
-                    RequestOp.newBuilder()
-                            .setRequestPut(
-                                    PutRequest.newBuilder()
-                                            .setKey(key)
-                                            .setValue(event.getKv().getValue()))
-                            .build();
-            case DELETE ->
-                    RequestOp.newBuilder()
-                            .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key))
-                            .build();
-            case UNRECOGNIZED ->
-                    throw new ExitException(
-                            ExitException.ERROR, "unexpected event type in " + event);
-        };
+    private void commitAndClear(Map<ByteString, Event> lastEvents) {
+        if (lastEvents.isEmpty()) return;
+        TxnRequest.Builder txn = TxnRequest.newBuilder();
+        List<ByteString> deletedKeys = new ArrayList<>();
+        lastEvents.forEach((key, event) -> {
+            KeyValue kv = event.getKv();
+            switch (event.getType()) {
+                case PUT -> {
+                    journal.recordPut(key, kv.getValue(), kv.getModRevision());
+                    var put = PutRequest.newBuilder().setKey(key).setValue(kv.getValue());
+                    txn.addSuccess(RequestOp.newBuilder().setRequestPut(put));
+                }
+                case DELETE -> {
+                    deletedKeys.add(key);
+                    txn.addSuccess(deletion(key));
+                }
+                case UNRECOGNIZED ->
+                        throw new ExitException(
+                                ExitException.ERROR, "unexpected event type in " + event);
+            }
+        });
+        destination.write(KVGrpc.getTxnMethod(), txn.build());
+        deletedKeys.forEach(key -> journal.recordDeletion(journal.hash(key)));
+        lastEvents.clear();
     }
 
-    private void commitAndClear(TxnRequest.Builder txn) {
-        if (txn.getSuccessCount() == 0) return;
-        destination.write(KVGrpc.getTxnMethod(), txn.build());
-        txn.clearSuccess();
+    private static RequestOp deletion(ByteString key) {
+        var delete = DeleteRangeRequest.newBuilder().setKey(key);
+        return RequestOp.newBuilder().setRequestDeleteRange(delete).build();
     }
 }
