@@ -16,6 +16,7 @@ import io.quorate.cli.flag.Flag;
 import io.quorate.cli.terminal.ExitException;
 import io.quorate.etcdctl.connection.CommandContext;
 import io.quorate.etcdctl.connection.EtcdctlClient;
+import io.quorate.etcdctl.v2.V2KeyProbe;
 
 import java.util.Optional;
 
@@ -94,9 +95,30 @@ public final class KvCommands {
         if (request.getCountOnly() && !context.printer().isFields()) {
             throw ExitException.badArguments("--count-only is only for `--write-out=fields`");
         }
+        if (response.getCount() == 0) rejectV2Key(invocation, context, request);
         if (invocation.flags().getBoolean("print-value-only")) {
             context.printer().getValuesOnly(response);
         } else context.printer().get(response);
+    }
+
+    /** Fails if the user has chosen no API, and the missing key was written with {@code set}. */
+    private static void rejectV2Key(
+            Invocation invocation, CommandContext context, RangeRequest request) {
+        String key = invocation.arguments().getFirst();
+        boolean isAmbiguous =
+                invocation.environment().getOrDefault("ETCDCTL_API", "").isEmpty()
+                        && request.getRangeEnd().isEmpty()
+                        && request.getRevision() == 0
+                        && !request.getCountOnly();
+        if (isAmbiguous && V2KeyProbe.hasValue(context.config(), key)) {
+            throw new ExitException(
+                    ExitException.ERROR,
+                    "the key "
+                            + GoFormat.quote(key)
+                            + " exists only in the v2 API, which \"etcdctl set\" uses; set"
+                            + " ETCDCTL_API=2 to read it, or set ETCDCTL_API=3 and write it with"
+                            + " \"etcdctl put\"");
+        }
     }
 
     /** Reads a range with the RangeStream RPC and merges the chunks. */
