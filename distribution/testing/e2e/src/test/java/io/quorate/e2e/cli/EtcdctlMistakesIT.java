@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -40,6 +41,27 @@ final class EtcdctlMistakesIT {
         }
     }
 
+    @Test
+    void rangeDeletionAsksOnATerminal() {
+        Member member = members.start("m", Binaries.quorate());
+        for (String key : List.of("app/old site", "b", "c", "z")) member.etcdctl("put", key, "v");
+
+        Exec.Result declined = runOnTerminal(member, "del app/old site", "\n");
+        assertEquals(1, declined.exitCode(), declined::toString);
+        assertTrue(declined.stdout().contains("Delete 3 keys in the range"), declined::toString);
+        assertEquals("1", runOnTerminal(member, "del --range b c", "").stdout().strip());
+        Exec.Result accepted = runOnTerminal(member, "del app/old site", "y\n");
+        assertTrue(accepted.stdout().contains("Delete 2 keys in the range"), accepted::toString);
+        assertEquals("z\nv\n", member.etcdctl("get", "", "--prefix").stdout());
+    }
+
+    private static Exec.Result runOnTerminal(Member member, String arguments, String input) {
+        return Exec.run(
+                List.of("script", "-qec", etcdctl(arguments), "/dev/null"),
+                environment(member, ""),
+                input);
+    }
+
     private static Exec.Result run(Member member, String api, String arguments) {
         return Exec.run(List.of("sh", "-c", etcdctl(arguments)), environment(member, api), "");
     }
@@ -49,11 +71,12 @@ final class EtcdctlMistakesIT {
     }
 
     private static Map<String, String> environment(Member member, String api) {
-        return Map.of(
-                "PROGRAM", Binaries.quorateEtcdctl().toString(),
-                "ETCDCTL_API", api,
-                "ETCDCTL_ENDPOINTS", member.endpoint(),
-                "ETCDCTL_DIAL_TIMEOUT", "60s",
-                "ETCDCTL_COMMAND_TIMEOUT", "60s");
+        Map<String, String> variables = new HashMap<>();
+        variables.put("PROGRAM", Binaries.quorateEtcdctl().toString());
+        variables.put("ETCDCTL_ENDPOINTS", member.endpoint());
+        variables.put("ETCDCTL_DIAL_TIMEOUT", "60s");
+        variables.put("ETCDCTL_COMMAND_TIMEOUT", "60s");
+        if (!api.isEmpty()) variables.put("ETCDCTL_API", api);
+        return variables;
     }
 }

@@ -13,11 +13,16 @@ import io.quorate.api.proto.RangeStreamResponse;
 import io.quorate.cli.Command;
 import io.quorate.cli.Invocation;
 import io.quorate.cli.flag.Flag;
+import io.quorate.cli.flag.FlagValues;
 import io.quorate.cli.terminal.ExitException;
 import io.quorate.etcdctl.connection.CommandContext;
 import io.quorate.etcdctl.connection.EtcdctlClient;
+import io.quorate.etcdctl.connection.RpcException;
 import io.quorate.etcdctl.v2.V2KeyProbe;
 
+import java.io.Console;
+import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 
 /** The {@code get}, {@code put}, {@code del} and {@code compaction} commands. */
@@ -145,11 +150,58 @@ public final class KvCommands {
     }
 
     private static void delete(Invocation invocation) {
+        List<String> arguments = invocation.arguments();
+        FlagValues flags = invocation.flags();
+        boolean asks = KvRequests.isImplicitRange(arguments, flags) && isInteractive();
         DeleteRangeRequest request =
-                KvRequests.buildDeleteRequest(
-                        invocation.arguments(), invocation.flags(), invocation.terminal());
+                asks
+                        ? KvRequests.buildDeleteRequest(arguments, flags)
+                        : KvRequests.buildDeleteRequest(arguments, flags, invocation.terminal());
         CommandContext context = CommandContext.create(invocation);
+        if (asks) confirmRange(context, request, arguments);
         context.printer().delete(context.write(KVGrpc.getDeleteRangeMethod(), request));
+    }
+
+    private static boolean isInteractive() {
+        Console console = System.console();
+        return console != null && console.isTerminal();
+    }
+
+    /** Asks before deleting a range, which may be one key with a space and without quotes. */
+    private static void confirmRange(
+            CommandContext context, DeleteRangeRequest request, List<String> arguments) {
+        var count =
+                RangeRequest.newBuilder()
+                        .setKey(request.getKey())
+                        .setRangeEnd(request.getRangeEnd())
+                        .setCountOnly(true);
+        String keys;
+        try {
+            long number = context.read(KVGrpc.getRangeMethod(), count.build()).getCount();
+            keys = number == 1 ? "1 key" : number + " keys";
+        } catch (RpcException e) {
+            // A user may be allowed to write keys, but not to count them.
+            if (!e.hasDescription("etcdserver: permission denied")) throw e;
+            keys = "all keys";
+        }
+        context.terminal()
+                .printErr(
+                        "Delete %s in the range from %s to %s? [y/N] "
+                                .formatted(
+                                        keys,
+                                        GoFormat.quote(arguments.get(0)),
+                                        GoFormat.quote(arguments.get(1))));
+        String answer;
+        try {
+            answer = context.terminal().readWord();
+        } catch (IOException treatedAsNo) {
+            answer = "";
+        }
+        if (answer.equalsIgnoreCase("y") || answer.equalsIgnoreCase("yes")) return;
+        throw new ExitException(
+                ExitException.ERROR,
+                "nothing was deleted; quote a key that contains spaces, or add --range to delete a"
+                        + " range without a question");
     }
 
     private static void compact(Invocation invocation) {

@@ -222,6 +222,18 @@ public final class KvRequests {
 
     static DeleteRangeRequest buildDeleteRequest(
             List<String> arguments, FlagValues flags, Terminal terminal) {
+        DeleteRangeRequest request = buildDeleteRequest(arguments, flags);
+        if (isImplicitRange(arguments, flags)) warnAboutRangeDelete(arguments, terminal);
+        return request;
+    }
+
+    /** Returns whether the second argument of {@code del} may not be meant as a range end. */
+    static boolean isImplicitRange(List<String> arguments, FlagValues flags) {
+        return arguments.size() > 1 && !flags.getBoolean("range");
+    }
+
+    /** Builds the request without a warning. */
+    static DeleteRangeRequest buildDeleteRequest(List<String> arguments, FlagValues flags) {
         if (arguments.isEmpty() || arguments.size() > 2) {
             throw ExitException.badArguments(
                     "del command needs one argument as key and an optional argument as range_end");
@@ -234,7 +246,6 @@ public final class KvRequests {
         if (arguments.size() > 1) {
             if (prefix || fromKey) throw ExitException.badArguments(TOO_MANY_ARGUMENTS_MESSAGE);
             request.setRangeEnd(KeyRanges.fromLatin1(arguments.get(1)));
-            if (!flags.getBoolean("range")) warnAboutRangeDelete(arguments, terminal);
         } else if (prefix || fromKey) {
             request.setRangeEnd(prefix && !key.isEmpty() ? Keys.prefixEnd(key) : KeyRanges.ZERO);
         }
