@@ -134,6 +134,7 @@ public final class Node implements AutoCloseable {
         components.peerClient.tick();
         components.leases.tick();
         components.v2Expirer.tick();
+        components.orphanedAlarms.tick();
         components.authentication.tick();
         components.logoutRetrier.tick();
         components.publisher.tick();

@@ -33,6 +33,7 @@ import io.quorate.engine.node.maintenance.CorruptCheck;
 import io.quorate.engine.node.maintenance.CorruptionChecker;
 import io.quorate.engine.node.maintenance.LocalSpace;
 import io.quorate.engine.node.maintenance.MaintenanceOperations;
+import io.quorate.engine.node.maintenance.OrphanedAlarms;
 import io.quorate.engine.node.maintenance.PeerHashClient;
 import io.quorate.engine.node.maintenance.PeerHashes;
 import io.quorate.engine.node.maintenance.PeriodicTasks;
@@ -163,6 +164,7 @@ final class NodeComponents {
     final RestoreCompleter restoreCompleter;
     final LogoutRetrier logoutRetrier;
     final V2KeyExpirer v2Expirer;
+    final OrphanedAlarms orphanedAlarms;
     final Lessor lessor;
     final LeaseManager leases;
     final Authentication authentication;
@@ -361,6 +363,11 @@ final class NodeComponents {
                         state.v2Store(),
                         raftState::isLeader,
                         runtime.wallClock(),
+                        command -> proposer.propose(command, raftState.term()));
+        this.orphanedAlarms =
+                new OrphanedAlarms(
+                        state,
+                        this::isCaughtUpLeader,
                         command -> proposer.propose(command, raftState.term()));
         this.lessor = createLessor();
 
