@@ -225,6 +225,9 @@ final class TakeoverIT {
                 members.create("mistyped", Binaries.quorate(), walDirFlag), "check --data-dir");
         assertStartFails(
                 replace(etcd, walDirFlag, "--storage-state=memory"), "does not persist data");
+        Path marker = Files.writeString(etcd.dataDir().resolveSibling("safe_guard"), "namespace");
+        assertStartFails(replace(etcd, walDirFlag), "etcd-backup-restore manages");
+        Files.delete(marker);
         Path segment = walDir.resolve("0000000000000000-0000000000000000.wal");
         byte[] original = corrupt(segment, 0);
         assertStartFails(replace(etcd, walDirFlag), "does not match its checksum");

@@ -81,6 +81,7 @@ public final class Takeover {
     }
 
     private void run() throws IOException {
+        requireNoSidecar();
         requireDurable(config.storage().log(), Part.LOG);
         requireDurable(config.storage().state(), Part.STATE);
         long startNanos = System.nanoTime();
@@ -108,6 +109,17 @@ public final class Takeover {
                             + " corrupt and delete it",
                     LogFields.of("data-dir", layout.dataDir()));
         }
+    }
+
+    private void requireNoSidecar() {
+        Path dataDir = layout.dataDir().toAbsolutePath().normalize();
+        Path marker = dataDir.resolveSibling("safe_guard");
+        if (!Files.exists(marker)) return;
+        throw new ConfigException(
+                ("%1$s shows that Gardener's etcd-backup-restore manages %2$s, which it would delete"
+                                + " once it is no longer in etcd's format; remove that sidecar, and"
+                                + " then delete %1$s")
+                        .formatted(marker, dataDir));
     }
 
     private void requireDurable(String plugin, Part part) {
