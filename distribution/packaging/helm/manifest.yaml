@@ -138,6 +138,8 @@ spec:
             - --discovery-setting=auto.replica-peer-url=https://etcd-replica-{ordinal}.etcd-headless.etcd.svc.cluster.local:2380
             - --discovery-setting=auto.file=/etc/etcd/config/membership.properties
             - --membership-secret-file=/etc/etcd/membership/secret
+            - --auto-compaction-mode=bounded
+            - --auto-compaction-retention=1h
             - --storage-log=file
             - --storage-state=file
           env:

@@ -149,7 +149,7 @@ podSecurityContext:
   seccompProfile:
     type: RuntimeDefault
 
-# More server flags, such as --auto-compaction-retention=1h.
+# More server flags. A new release has --auto-compaction-mode=bounded and --auto-compaction-retention=1h, unless you set either.
 extraArgs: []
 extraEnv: []
 extraVolumes: []

@@ -17,6 +17,17 @@
 {{- range .Values.extraEnv }}
 {{- $ownMemoryLimit = or $ownMemoryLimit (eq .name "ETCD_MEMORY_LIMIT") }}
 {{- end }}
+{{- /* Compaction cannot be undone, so a running release that does not compact keeps its history. */}}
+{{- $compacts := true }}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- $compacts = has "--auto-compaction-mode=bounded" (first .spec.template.spec.containers).args }}
+{{- end }}
+{{- range .Values.extraArgs }}
+{{- $compacts = and $compacts (not (regexMatch "^--?auto-compaction-" .)) }}
+{{- end }}
+{{- range .Values.extraEnv }}
+{{- $compacts = and $compacts (not (hasPrefix "ETCD_AUTO_COMPACTION_" .name)) }}
+{{- end }}
 {{- $plugins := .Values.plugins.required }}
 {{- if hasPrefix "s3://" $backup.url }}
 {{- $plugins = append $plugins "s3" | uniq }}
@@ -117,6 +128,10 @@ spec:
             {{- end }}
             {{- if .Values.auth.existingSecret }}
             - --root-password-file=/etc/etcd/auth/{{ .Values.auth.passwordKey }}
+            {{- end }}
+            {{- if $compacts }}
+            - --auto-compaction-mode=bounded
+            - --auto-compaction-retention=1h
             {{- end }}
             - --storage-log={{ .Values.storage.backend }}
             - --storage-state={{ .Values.storage.backend }}

@@ -23,6 +23,8 @@ x-member: &member
     - --data-dir=/etcd-data
     - --listen-client-urls=http://0.0.0.0:2379
     - --listen-peer-urls=https://0.0.0.0:2380
+    - --auto-compaction-mode=bounded
+    - --auto-compaction-retention=1h
     - --discovery-plugin=auto
     - --discovery-setting=auto.peer-url=https://etcd-{ordinal}:2380
     - --discovery-setting=auto.size=3

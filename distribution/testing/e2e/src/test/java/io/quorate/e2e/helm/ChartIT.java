@@ -208,6 +208,24 @@ final class ChartIT {
     }
 
     @Test
+    void onlyANewReleaseWithoutItsOwnSettingGetsCompaction() {
+        String bounded = "--auto-compaction-mode=bounded";
+        assertTrue(succeeded(template("replicaCount=3")).contains(bounded));
+        String variable = "extraEnv[0].name=ETCD_AUTO_COMPACTION_MODE,extraEnv[0].value=revision";
+        assertFalse(succeeded(template(variable)).contains("--auto-compaction"));
+
+        Namespace old = controlPlane.createNamespace("uncompacted");
+        succeeded(old.install("extraArgs: [--auto-compaction-retention=0]"));
+        succeeded(old.upgrade("extraArgs={--log-level=info}"));
+        List<String> args =
+                old.get("statefulsets/etcd")
+                        .list("spec.template.spec.containers")
+                        .getFirst()
+                        .texts("args");
+        assertFalse(args.toString().contains("--auto-compaction"), args::toString);
+    }
+
+    @Test
     void twoMembersGetTheirWitness() {
         Namespace pair = controlPlane.createNamespace("pair");
         String notes =

@@ -231,6 +231,9 @@ class ImageIT {
                 imageName,
                 "localhost/" + ReleaseArtifacts.valueAt(composeFile, "x-member", "image"));
         assertEquals(NON_ROOT, ReleaseArtifacts.valueAt(composeFile, "x-member", "user"));
+        assertTrue(
+                ReleaseArtifacts.stringsAt(composeFile, "x-member", "command")
+                        .contains("--auto-compaction-mode=bounded"));
         String[] names = {"etcd-0", "etcd-1", "etcd-2"};
         try (Containers containers = createContainers(names)) {
             containers.addSecret(
