@@ -94,6 +94,11 @@ public final class Terminal {
         return Latin1Strings.of(in.readAllBytes());
     }
 
+    /** Reads the input that has already arrived, up to a limit. Does not wait for more. */
+    public String readAvailable(int maxBytes) throws IOException {
+        return Latin1Strings.of(in.readNBytes(Math.min(in.available(), maxBytes)));
+    }
+
     /**
      * Reads one line and returns its first word, like Go's {@code Scanf}, or an empty string if it
      * has none. Does not wait for input beyond that line.

@@ -56,6 +56,8 @@ public final class TxnCommand {
     /** Matches the byte order mark of UTF-8 in a line that was read as Latin-1. */
     private static final String BYTE_ORDER_MARK = "^\u00ef\u00bb\u00bf";
 
+    private static final int MAX_TRAILING_BYTES = 1 << 20;
+
     private final Terminal terminal;
     private final boolean interactive;
 
@@ -114,7 +116,23 @@ public final class TxnCommand {
         for (String line = readLine(); !line.isEmpty(); line = readLine()) {
             request.addFailure(parseRequest(parser, line));
         }
+        rejectFurtherInput();
         return request.build();
+    }
+
+    /** Does not wait for more input, because a terminal or a parent process may keep it open. */
+    private void rejectFurtherInput() {
+        String rest;
+        try {
+            rest = terminal.readAvailable(MAX_TRAILING_BYTES).strip();
+        } catch (IOException e) {
+            throw new ExitException(ExitException.INVALID_INPUT, String.valueOf(e.getMessage()));
+        }
+        if (rest.isEmpty()) return;
+        throw new ExitException(
+                ExitException.INVALID_INPUT,
+                "input after the end of the transaction: %s (each empty line ends one of the three sections, so remove the extra one; nothing was applied)"
+                        .formatted(rest.lines().findFirst().orElse("")));
     }
 
     private void prompt(String text) {

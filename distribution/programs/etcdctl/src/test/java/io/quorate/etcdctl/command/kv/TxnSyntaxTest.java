@@ -76,6 +76,8 @@ final class TxnSyntaxTest {
                     ;put k 'open;;;              | quote
                     ;del "a"z;;;                 | quote
                     ;get a b c;;;                | range_end
+                    ;;;put k v;;;                | put k v
+                    ;put a b;;put c d;;;put e f  | put e f
                     ~val("k") = "a" "b";;;;~     | one comparison
                     """)
     void textThatWouldBeDroppedIsRejected(String lines, String message) {
@@ -89,6 +91,11 @@ final class TxnSyntaxTest {
     void byteOrderMarkAndCrlfDoNotChangeTheTransaction() {
         String text = "mod(\"k\") > \"0\"\n\nput k '{\"a\": \"b\"}'\n\n\n";
         assertEquals(read(text), read("\ufeff" + text.replace("\n", "\r\n")));
+    }
+
+    @Test
+    void blankLinesMayFollowTheTransaction() {
+        assertEquals(read("\nput k v\n\n\n"), read("\nput k v\n\n\n\r\n \n\t"));
     }
 
     private static TxnRequest read(String text) {
