@@ -3,6 +3,7 @@ package io.quorate.packager;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.api.common.EtcdRelease;
+import io.quorate.api.common.TextFiles;
 import io.quorate.cli.system.DistributionConfig;
 
 import org.jspecify.annotations.Nullable;
@@ -65,6 +66,7 @@ record Recipe(
                     "defaults");
 
     private static final int MAX_DEPTH = 100;
+    private static final int MAX_BYTES = 1 << 20;
 
     /** Accepts only names and versions that are valid for dpkg, rpm and image registries. */
     Recipe {
@@ -135,7 +137,7 @@ record Recipe(
     }
 
     /** Loads all scalars as strings, so that version 1.10 does not become 1.1. */
-    private static @Nullable Object loadYaml(Path file) throws IOException {
+    private static @Nullable Object loadYaml(Path file) {
         if (!Files.isRegularFile(file)) throw new PackagingException(file + " is not a file");
         LoadSettings settings =
                 LoadSettings.builder()
@@ -145,14 +147,14 @@ record Recipe(
                         .setTagConstructors(Map.of(Tag.NULL, _ -> null))
                         .build();
         try {
-            String text = Files.readString(file);
+            String text = TextFiles.read(file, MAX_BYTES);
             checkStructure(file, new ParserImpl(settings, new StreamReader(settings, text)));
             List<Object> documents = new ArrayList<>();
             new Load(settings).loadAllFromString(text).forEach(documents::add);
             if (documents.size() == 1) return documents.getFirst();
             throw new PackagingException(
                     file + " must contain exactly one YAML document, with at least a name");
-        } catch (YamlEngineException e) {
+        } catch (IOException | YamlEngineException e) {
             throw new PackagingException(String.valueOf(e.getMessage()));
         } catch (NumberFormatException e) {
             throw new PackagingException(file + " has an invalid hexadecimal escape sequence");

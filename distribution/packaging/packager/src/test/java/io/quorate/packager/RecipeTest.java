@@ -12,6 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -69,6 +70,16 @@ class RecipeTest {
         String message =
                 assertThrows(PackagingException.class, () -> readRecipe(yaml)).getMessage();
         assertTrue(message.contains(expectedMessage), message);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"ISO-8859-1", "UTF-16", "UTF-16LE"})
+    void recipeThatIsNotUtf8IsRejectedByName(Charset charset) throws IOException {
+        Path file = directory.resolve("acme.yml");
+        Files.writeString(file, "name: acme\nproduct: Café\n", charset);
+        assertEquals(
+                file + " is not UTF-8 text; save it as UTF-8",
+                assertThrows(PackagingException.class, () -> Recipe.read(file, "1")).getMessage());
     }
 
     private Recipe readRecipe(String yaml) throws IOException {
