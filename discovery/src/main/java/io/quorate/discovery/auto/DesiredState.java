@@ -6,6 +6,8 @@ import io.quorate.spi.discovery.DesiredMembership.Restore;
 import io.quorate.spi.discovery.DiscoveryException;
 import io.quorate.spi.plugin.Settings;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.Path;
@@ -95,10 +97,7 @@ record DesiredState(int size, Optional<Restore> restore, int replicas) {
      */
     static DesiredState load(Path file) {
         try {
-            var properties = new Properties();
-            properties.load(new StringReader(TextFiles.read(file, MAX_FILE_BYTES)));
-            Map<String, String> values = new HashMap<>();
-            properties.forEach((key, value) -> values.put((String) key, ((String) value).strip()));
+            Map<String, String> values = parse(TextFiles.read(file, MAX_FILE_BYTES));
             var settings = new Settings("discovery auto", values);
             Optional<DesiredState> state = read(settings);
             settings.rejectUnknown();
@@ -109,6 +108,22 @@ record DesiredState(int size, Optional<Restore> restore, int replicas) {
         } catch (IllegalArgumentException e) {
             throw new DiscoveryException("%s is invalid: %s".formatted(file, e.getMessage()), e);
         }
+    }
+
+    private static Map<String, String> parse(String text) throws IOException {
+        Map<String, String> values = new HashMap<>();
+        // Properties.load passes each line to put, and would keep only the last value of a key.
+        new Properties() {
+            @Override
+            public synchronized @Nullable Object put(Object key, Object value) {
+                String stripped = ((String) value).strip();
+                String previous = values.put((String) key, stripped);
+                if (previous == null || previous.equals(stripped)) return previous;
+                throw new IllegalArgumentException(
+                        key + " is set twice, to different values; remove one of the lines");
+            }
+        }.load(new StringReader(text));
+        return values;
     }
 
     /** Throws {@link DiscoveryException} if the URLs do not suit the number of replicas. */

@@ -145,7 +145,8 @@ class PatternSourceTest extends MembershipSourceContract {
     @Test
     void restoreIsReadWhenTheFileChanges() throws IOException {
         MembershipSource source = open("a-0", settings());
-        Files.writeString(file(), "\ufeff# comment\r\nsize = 3 \r\nrestore-id=0\nrestore-time=\n");
+        Files.writeString(
+                file(), "\ufeff# comment\r\nsize = 3 \r\nsize=3\nrestore-id=0\nrestore-time=\n");
         assertEquals(Optional.empty(), source.desired().restore());
 
         Files.writeString(file(), "size=3\nrestore-id=1\nrestore-revision=42\nrestore-history=ab");
@@ -171,6 +172,8 @@ class PatternSourceTest extends MembershipSourceContract {
             delimiter = '|',
             value = {
                 "'' | add a line such as \"size=3\"",
+                "size=3;size=1 | size is set twice",
+                "size=3;restore-id=2;restore-id : 1 | restore-id is set twice",
                 "size=0 | it must be a whole number from 1 to 9",
                 "size=10 | it must be a whole number from 1 to 9",
                 "size=three | it must be a whole number from 1 to 9",
