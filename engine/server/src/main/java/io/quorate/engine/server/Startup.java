@@ -37,6 +37,7 @@ import io.quorate.engine.node.membership.IdentityStore;
 import io.quorate.engine.node.metrics.StorageMetrics;
 import io.quorate.engine.node.witness.CheckedWitnessClient;
 import io.quorate.engine.server.bootstrap.InitialMembership;
+import io.quorate.engine.server.bootstrap.SeparateClusterCheck;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.lifecycle.ServerLifecycle;
 import io.quorate.engine.server.network.ClientListeners;
@@ -203,6 +204,9 @@ final class Startup {
         // 3. Convert the data directory if needed, and open it.
         runWrappingConfigErrors(this::convertDataDirectory);
         Stores stores = wrapConfigErrors(this::openStores);
+        var separateCluster = SeparateClusterCheck.of(config, stores.log(), stores.state());
+        runWrappingConfigErrors(
+                () -> separateCluster.ifPresent(check -> check.requireOwnPeerUrl(config)));
         if (isDurable()) DataDirectory.warnIfForDevelopmentOnly();
         long defragThreshold = config.get(BOOTSTRAP_DEFRAG_THRESHOLD_MEGABYTES);
         if (defragThreshold != 0) StartupDefragmenter.run(stores.state(), defragThreshold);
@@ -253,6 +257,8 @@ final class Startup {
         // Only plugins that have accepted their settings are remembered.
         if (isDurable()) MemberDescriptor.of(config).update(MemberLayout.of(config));
         peerHttp.start(routes, mode.peerEndpoint());
+        runWrappingConfigErrors(
+                () -> separateCluster.ifPresent(check -> check.requireNoOtherCluster(tls)));
         logServing(node, network);
         mode.metricsUrlsRelease().ifPresent(Runnable::run);
         listeners.start(sockets);
