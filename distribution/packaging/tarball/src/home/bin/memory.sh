@@ -20,8 +20,8 @@ lower_limit() {
   [ -n "$limit" ] && [ "$limit" -le $((digits << bits)) ] || limit=$((digits << bits))
 }
 
-# Applies --memory-limit. The arguments are the server's. As in the server, a configuration file replaces all flags and
-# variables. If the file may contain the limit, a separate JVM parses it, which requires start.sh.
+# Applies --memory-limit. The arguments are the server's. As in the server, a limit in the configuration file replaces the
+# flag and the variable. If the file may contain one, a separate JVM parses it, which requires start.sh.
 read_configured_limit() {
   size=${ETCD_MEMORY_LIMIT-} config_file='' previous=''
   for argument; do
@@ -36,12 +36,10 @@ read_configured_limit() {
     previous=$argument
   done
   config_file=${config_file:-${ETCD_CONFIG_FILE-}}
-  if [ -n "$config_file" ]; then
-    size=
-    # A pipe can be read only once. The server refuses to start if it finds a limit that was missed here.
-    if [ -f "$config_file" ] && [ "${QUORATE_AOT-}" != record ] && grep -iqs '^[^#]*memory-limit' "$config_file"; then
-      size=$(QUORATE_JAVA_OPTS='' start -m io.quorate.etcd/io.quorate.etcd.flags.MemoryLimitReader "$config_file" 2>/dev/null) || size=''
-    fi
+  # A pipe can be read only once. The server refuses to start if it finds a limit that was missed here.
+  if [ -f "$config_file" ] && [ "${QUORATE_AOT-}" != record ] && grep -iqs '^[^#]*memory-limit' "$config_file"; then
+    in_file=$(QUORATE_JAVA_OPTS='' start -m io.quorate.etcd/io.quorate.etcd.flags.MemoryLimitReader "$config_file" 2>/dev/null) || in_file=''
+    size=${in_file:-$size}
   fi
   lower_limit "$size"
 }

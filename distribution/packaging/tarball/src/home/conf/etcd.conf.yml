@@ -1,5 +1,5 @@
 # Member configuration, for `bin/etcd --config-file conf/etcd.conf.yml`. Keys are flag names without the leading dashes.
-# TLS options are the exception: they go in the sections at the end. The file replaces flags and ETCD_* variables.
+# TLS options are the exception: they go in the sections at the end. The file replaces most flags and ETCD_* variables.
 
 # Human-readable name of this member.
 name: default

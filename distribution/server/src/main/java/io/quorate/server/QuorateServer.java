@@ -81,6 +81,20 @@ public final class QuorateServer implements AutoCloseable {
         return SettingCatalog.ACCEPTED.stream().map(Setting::name).toList();
     }
 
+    /**
+     * Returns whether an empty value of a flag must be passed to the builder, because the flag's
+     * default could do harm in its place. A framework may treat other empty values as absent.
+     *
+     * @param flag the name without leading dashes; the result is false for an unknown flag
+     */
+    public static boolean isEmptyValueSignificant(String flag) {
+        return SettingCatalog.find(flag)
+                .filter(setting ->
+                        setting.has(Setting.Trait.EMPTY_IS_NOT_ABSENT)
+                                || setting.has(Setting.Trait.NEVER_EMPTY))
+                .isPresent();
+    }
+
     private void observe(Node readyNode) {
         node = readyNode;
         long memberId = readyNode.cluster().memberId();

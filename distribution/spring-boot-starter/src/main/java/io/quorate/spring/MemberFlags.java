@@ -13,10 +13,10 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * Reads {@code quorate.member.*} by Spring's rules for a property: any spelling names the same
@@ -37,26 +37,10 @@ final class MemberFlags {
     /** The index of a value that is not an element of a list. */
     private static final int SCALAR = -1;
 
-    /**
-     * Their defaults would split the cluster, open a port, admit more callers, or delete history.
-     */
-    private static final Set<String> PASSED_IF_EMPTY =
-            Set.of(
-                    "initial-cluster",
-                    "initial-cluster-state",
-                    "client-cert-auth",
-                    "peer-client-cert-auth",
-                    "listen-client-urls",
-                    "root-password-file",
-                    "cors",
-                    "host-whitelist",
-                    "auto-compaction-retention");
-
     private MemberFlags() {}
 
     static boolean isAnySet(Environment environment) {
-        return read(environment, List.of()).values().stream()
-                .anyMatch(value -> !value.texts.isEmpty());
+        return !read(environment, List.of(), flag -> false).isEmpty();
     }
 
     /**
@@ -64,8 +48,10 @@ final class MemberFlags {
      * unless its default is unsafe.
      *
      * @param knownFlags the server's spellings. The server reports any other name
+     * @param keepsEmpty tests whether the server must see the empty value of a flag
      */
-    static Map<String, Value> read(Environment environment, List<String> knownFlags) {
+    static Map<String, Value> read(
+            Environment environment, List<String> knownFlags, Predicate<String> keepsEmpty) {
         Map<String, String> spellings = new HashMap<>();
         knownFlags.forEach(flag -> spellings.put(flag.replace("-", ""), flag));
         Function<String, String> spell =
@@ -85,7 +71,7 @@ final class MemberFlags {
                             .map(text -> trim(flag, text))
                             .filter(text -> !text.isEmpty())
                             .toList();
-            if (!texts.isEmpty() || PASSED_IF_EMPTY.contains(flag)) {
+            if (!texts.isEmpty() || keepsEmpty.test(flag)) {
                 flags.put(flag, new Value(texts, texts.isEmpty() || elements.lastKey() != SCALAR));
             }
         });

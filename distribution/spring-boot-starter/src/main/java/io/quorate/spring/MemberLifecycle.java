@@ -62,7 +62,10 @@ final class MemberLifecycle
 
     private QuorateServer start(QuorateProperties properties) {
         QuorateServer.Builder builder = QuorateServer.builder();
-        MemberFlags.read(context.getEnvironment(), QuorateServer.flagNames())
+        MemberFlags.read(
+                        context.getEnvironment(),
+                        QuorateServer.flagNames(),
+                        QuorateServer::isEmptyValueSignificant)
                 .forEach((flag, value) -> {
                     if (value.isList()) builder.set(flag, value.texts());
                     else builder.set(flag, value.texts().getFirst());

@@ -196,6 +196,7 @@ class PropertiesTest {
     @CsvSource({
         "initial-cluster, initial cluster is empty",
         "client-cert-auth, client-cert-auth",
+        "root-password, root-password is empty",
         "root-password-file, root-password-file"
     })
     void emptyFlagWhoseDefaultIsUnsafeFailsTheStart(
@@ -212,7 +213,8 @@ class PropertiesTest {
     private static Map<String, MemberFlags.Value> flags(PropertySource<?>... sources) {
         var environment = new AbstractEnvironment() {};
         Stream.of(sources).forEach(environment.getPropertySources()::addLast);
-        return MemberFlags.read(environment, QuorateServer.flagNames());
+        return MemberFlags.read(
+                environment, QuorateServer.flagNames(), QuorateServer::isEmptyValueSignificant);
     }
 
     private static String dashed(String name) {

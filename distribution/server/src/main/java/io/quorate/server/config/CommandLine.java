@@ -20,17 +20,6 @@ public final class CommandLine {
     private static final int MAX_SUGGESTIONS = 5;
     private static final int MAX_GUESSED_WORDS = 8;
 
-    /** Hints for flags that etcd removed before 3.5, by flag name. */
-    private static final Map<String, String> REMOVED_FLAG_HINTS =
-            Map.ofEntries(
-                    Map.entry("ca-file", "use --trusted-ca-file and --client-cert-auth"),
-                    Map.entry(
-                            "peer-ca-file",
-                            "use --peer-trusted-ca-file and --peer-client-cert-auth"),
-                    Map.entry("debug", "use --log-level=debug"),
-                    Map.entry("log-package-levels", "use --log-level"),
-                    Map.entry("log-output", "use --log-outputs"));
-
     private CommandLine() {}
 
     /**
@@ -87,8 +76,9 @@ public final class CommandLine {
 
     /** Returns a suggestion for an unknown flag, or an empty string if there is none. */
     private static String hintForUnknownFlag(String name) {
-        String removalHint = REMOVED_FLAG_HINTS.get(name);
-        if (removalHint != null) return removalHint;
+        Optional<String> advice =
+                SettingNames.byFormerName(name).map(setting -> setting.formerNames().get(name));
+        if (advice.isPresent()) return advice.get();
         List<String> names = SettingCatalog.ACCEPTED.stream().map(Setting::name).toList();
         List<String> suggestions =
                 ClosestMatch.find(name, names).map(List::of).orElseGet(() -> related(name, names));

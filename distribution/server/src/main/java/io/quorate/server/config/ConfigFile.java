@@ -5,13 +5,13 @@ import static io.quorate.engine.settings.ClusteringSettings.V2_DEPRECATION;
 import static io.quorate.engine.settings.MemberSettings.FEATURE_GATES;
 import static io.quorate.engine.settings.ObservabilitySettings.LOG_LEVEL;
 import static io.quorate.engine.settings.SecuritySettings.CLIENT_SKIP_SAN_VERIFICATION;
-import static io.quorate.engine.settings.SecuritySettings.ROOT_PASSWORD_FILE;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.FileErrors;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.Redaction;
 import io.quorate.engine.settings.Configuration;
+import io.quorate.engine.settings.PluginOptions;
 import io.quorate.engine.settings.Setting;
 import io.quorate.engine.settings.SettingCatalog;
 import io.quorate.engine.settings.SettingType;
@@ -49,11 +49,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /**
  * Reads the configuration file, which is YAML or JSON. Keys are flag names, except that TLS,
- * discovery and socket options are nested in blocks. Durations are integer nanoseconds. Unknown
- * keys are logged and ignored, as in etcd, unless {@link IgnoredKeys} rejects them.
+ * discovery and socket options are nested in blocks. A duration has a unit, or else is in
+ * nanoseconds. Unknown keys are logged and ignored, as in etcd, but the caller must check the
+ * settings in them.
  */
 public final class ConfigFile {
     /**
@@ -71,6 +73,7 @@ public final class ConfigFile {
     private final Map<Node, List<NodeTuple>> mergedEntries = new IdentityHashMap<>();
     private final Set<Node> startedMerges = Collections.newSetFromMap(new IdentityHashMap<>());
     private final Map<NodeTuple, String> unknownEntries = new LinkedHashMap<>();
+    private final List<IgnoredSetting> ignored = new ArrayList<>();
     private final IgnoredKeys ignoredKeys;
     private Configuration values = Configuration.DEFAULT;
 
@@ -81,7 +84,7 @@ public final class ConfigFile {
         for (Setting<?> flag : SettingCatalog.ALL) {
             if (findFlag(flag.name()).isPresent()) flagByKey.put(flag.name(), flag);
         }
-        this.ignoredKeys = new IgnoredKeys(path, flagByKey);
+        this.ignoredKeys = new IgnoredKeys(path, flagByKey, ignored::add);
     }
 
     /**
@@ -91,6 +94,11 @@ public final class ConfigFile {
      *     the key
      */
     public static Configuration read(Path path, ConfigLog log) {
+        return read(path, log, _ -> {});
+    }
+
+    /** Like {@link #read(Path, ConfigLog)}, and reports the values that were not read. */
+    static Configuration read(Path path, ConfigLog log, Consumer<IgnoredSetting> onIgnored) {
         ConfigFile configFile = new ConfigFile(path, log);
         List<Node> documents = configFile.parseYaml();
         // As in etcd, only the first document counts.
@@ -98,8 +106,9 @@ public final class ConfigFile {
             configFile.readBlock("", configFile.requireMapping(documents.getFirst()));
         }
         configFile.unknownEntries.forEach(
-                (entry, key) -> configFile.ignoredKeys.checkEntry(key, entry));
-        documents.stream().skip(1).forEach(configFile.ignoredKeys::checkDocument);
+                (entry, key) -> configFile.ignoredKeys.searchEntry(key, entry));
+        documents.stream().skip(1).forEach(configFile.ignoredKeys::searchDocument);
+        configFile.ignored.forEach(onIgnored);
         return configFile.values;
     }
 
@@ -182,7 +191,7 @@ public final class ConfigFile {
             warnIfDuplicate(lowerCaseKey, entry.getKeyNode());
             Node value = entry.getValueNode();
             if (isBlockKey(lowerCaseKey) && value instanceof MappingNode nestedBlock) {
-                ignoredKeys.markUsed(value);
+                ignoredKeys.markUsed(nestedBlock);
                 readBlock(lowerCaseKey + ".", nestedBlock);
             } else if (isBlockKey(lowerCaseKey)) {
                 if (!isNull(value)) throw typeMismatch(key, value, "a block of keys");
@@ -193,27 +202,25 @@ public final class ConfigFile {
                     unknownEntries.put(entry, key);
                 } else if (!isNull(value)) {
                     readEntry(flag.get(), lowerCaseKey, value);
-                } else if (flag.get().equals(ROOT_PASSWORD_FILE)) {
-                    // The server rejects the empty path.
-                    values = values.with(ROOT_PASSWORD_FILE, "");
+                } else if (flag.get().has(Setting.Trait.NEVER_EMPTY)) {
+                    setFlag(flag.get(), lowerCaseKey, "");
                 }
             }
         }
     }
 
     private void readEntry(Setting<?> flag, String key, Node value) {
-        String previous = values.text(flag);
-        boolean mustKeep =
-                values.hasValue(flag)
-                        && flag.type() != SettingType.SETTINGS
-                        && CriticalSettings.contains(flag)
-                        && !flag.isDefault(previous);
-        ignoredKeys.markUsed(value);
+        boolean overwrites = values.hasValue(flag) && flag.type() != SettingType.SETTINGS;
+        if (overwrites) ignored.add(overwritten(flag, values.text(flag), key, value));
         setFlag(flag, key, value);
-        if (!mustKeep || previous.equals(values.text(flag))) return;
-        throw new ConfigException(
+    }
+
+    private IgnoredSetting overwritten(Setting<?> flag, String text, String key, Node newValue) {
+        return new IgnoredSetting(
+                flag,
+                text,
                 "%s line %d: %s is set again, to another value; remove one of the two"
-                        .formatted(path, lineNumber(value), key));
+                        .formatted(path, lineNumber(newValue), key));
     }
 
     /**
@@ -287,7 +294,7 @@ public final class ConfigFile {
             case BOOL -> setFlag(flag, key, readBoolean(key, value));
             case UNSIGNED, UNSIGNED_32, INTEGER ->
                     setFlag(flag, key, readInteger(flag, key, value));
-            case DURATION -> setFlag(flag, key, readInteger(flag, key, value) + "ns");
+            case DURATION -> setFlag(flag, key, readDuration(flag, key, value));
             case SIZE -> setFlag(flag, key, readSize(key, value));
             case LIST -> setFlag(flag, key, readList(key, value));
             case SETTINGS -> readSettings(flag, key, value);
@@ -315,7 +322,9 @@ public final class ConfigFile {
     }
 
     private void setFlag(Setting<?> flag, String key, String text) {
-        if (text.isEmpty() && flag.type() != SettingType.STRING) return;
+        boolean keepsEmpty =
+                flag.type() == SettingType.STRING || flag.has(Setting.Trait.NEVER_EMPTY);
+        if (text.isEmpty() && !keepsEmpty) return;
         try {
             values = values.with(flag, text);
         } catch (InvalidValueException e) {
@@ -348,6 +357,12 @@ public final class ConfigFile {
                         : "a string; enclose the value in quotes");
     }
 
+    private String readDuration(Setting<?> flag, String key, Node value) {
+        return typeName(value).equals("string")
+                ? readString(key, value)
+                : readInteger(flag, key, value) + "ns";
+    }
+
     private String readSize(String key, Node value) {
         if (value instanceof ScalarNode scalar) return scalar.getValue();
         throw typeMismatch(key, value, "a size such as 512MiB");
@@ -364,7 +379,7 @@ public final class ConfigFile {
     private String readInteger(Setting<?> flag, String key, Node value) {
         String expectedType =
                 flag.type() == SettingType.DURATION
-                        ? "an integer number of nanoseconds"
+                        ? "a duration such as 5s, or an integer number of nanoseconds"
                         : "an integer";
         if (!(value instanceof ScalarNode scalar) || !YamlScalar.of(scalar).isInteger()) {
             throw typeMismatch(key, value, expectedType);
@@ -396,6 +411,10 @@ public final class ConfigFile {
                 }
                 String name =
                         keyPath("", plugin.getKeyNode()) + "." + keyPath("", setting.getKeyNode());
+                String previous = ((PluginOptions) values.get(flag)).byName().get(name);
+                if (previous != null) {
+                    ignored.add(overwritten(flag, name + "=" + previous, key + "." + name, scalar));
+                }
                 setFlag(flag, key, name + "=" + scalar.getValue());
             }
         }

@@ -16,10 +16,12 @@ import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.settings.Configuration;
 import io.quorate.engine.settings.Setting;
+import io.quorate.engine.settings.SettingCatalog;
 import io.quorate.server.config.CommandLine.Arguments;
 import io.quorate.spi.storage.StorageProvider.Part;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -124,29 +126,32 @@ public record ConfigLoader(
         if (file.isEmpty()) {
             file = EnvironmentVariables.read(environment, CONFIG_FILE::equals).get(CONFIG_FILE);
         }
-        EnvironmentVariables.rejectMisspelt(environment, parsed.values());
+        List<IgnoredSetting> ignored =
+                new ArrayList<>(EnvironmentVariables.findIgnored(environment));
         if (file.isEmpty()) {
             return build(
                     EnvironmentVariables.apply(environment, parsed.values(), log),
-                    false,
+                    "",
+                    ignored,
                     arguments);
         }
         Configuration values =
-                ConfigFile.read(Path.of(file), log)
+                ConfigFile.read(Path.of(file), log, ignored::add)
                         .withDefaults(parsed.values().defaultOverrides());
-        if (embedded) return build(parse(values, arguments).values(), true, arguments);
+        if (embedded) return build(parse(values, arguments).values(), file, ignored, arguments);
+        warnAboutIgnorableSettings(parsed.values(), values);
         DistributionConfig distribution = DistributionDefaults.read(home);
         Configuration variables =
                 EnvironmentVariables.read(environment, SettingsBesideFile::isRelevant);
         values =
                 new SettingsBesideFile(parsed.values(), Setting::toString, distribution, log)
-                        .reconcile(values);
+                        .reconcile(values, ignored::add);
         values =
                 new SettingsBesideFile(
                                 variables, EnvironmentVariables::variableName, distribution, log)
-                        .reconcile(values);
+                        .reconcile(values, ignored::add);
         try {
-            return build(values, true, arguments);
+            return build(values, file, ignored, arguments);
         } finally {
             log.info(
                     "loaded server configuration, other configuration command line flags and"
@@ -156,13 +161,40 @@ public record ConfigLoader(
         }
     }
 
-    private ServerConfig build(Configuration explicit, boolean fromFile, List<String> arguments) {
+    /** Names the flags and variables that the file drops without a value of its own. */
+    private void warnAboutIgnorableSettings(Configuration flags, Configuration file) {
+        List<String> names = new ArrayList<>();
+        for (Setting<?> setting : SettingCatalog.ALL) {
+            if (!setting.has(Setting.Trait.IGNORABLE) || file.isSet(setting)) continue;
+            String variable = EnvironmentVariables.variableName(setting);
+            if (flags.hasValue(setting)) names.add(setting.toString());
+            if (!environment.getOrDefault(variable, "").isEmpty()) names.add(variable);
+        }
+        if (names.isEmpty()) return;
+        log.warn(
+                "ignoring settings beside the configuration file; move them into it",
+                "names",
+                names);
+    }
+
+    /**
+     * Adds the defaults, and validates the result.
+     *
+     * @param file the path of the configuration file; empty if there is none
+     */
+    private ServerConfig build(
+            Configuration explicit,
+            String file,
+            List<IgnoredSetting> ignored,
+            List<String> arguments) {
         DistributionConfig distribution = DistributionDefaults.read(home);
         Configuration values =
                 DistributionDefaults.apply(
                         distribution, RecordedPlugins.apply(distribution, explicit), log);
+        Configuration effective = values.with(CONFIG_FILE, file);
+        ignored.forEach(setting -> setting.check(effective));
         SelectedPlugins.rejectJoinedSettings(values);
-        return new ServerConfigFactory(values, fromFile, log)
+        return new ServerConfigFactory(values, !file.isEmpty(), log)
                 .build(home, CommandLine.redact(arguments, Setting::redactForHttp), embedded);
     }
 }

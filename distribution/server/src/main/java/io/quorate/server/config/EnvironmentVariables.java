@@ -1,35 +1,33 @@
 package io.quorate.server.config;
 
+import static io.quorate.engine.settings.SecuritySettings.ROOT_PASSWORD;
+
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.Redaction;
 import io.quorate.cli.flag.FlagVariables;
 import io.quorate.engine.settings.Configuration;
 import io.quorate.engine.settings.Setting;
+import io.quorate.engine.settings.Setting.Trait;
 import io.quorate.engine.settings.SettingCatalog;
-import io.quorate.spi.plugin.ClosestMatch;
 
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 
 /** Sets flags from {@code ETCD_*} environment variables. */
 public final class EnvironmentVariables {
     private static final String VERSION_VARIABLE = "ETCD_VERSION";
 
-    /**
-     * Near misses that Bitnami's scripts set, or Kubernetes for a Service such as etcd-discovery.
-     */
-    private static final Pattern FOREIGN_VARIABLE = Pattern.compile("ETCD_(CONF_FILE|.*_PORT)");
-
     private EnvironmentVariables() {}
 
     /**
-     * Returns the values with the variables of all other flags added. Empty variables are ignored.
+     * Returns the values with the variables of all other flags added. Empty variables are ignored,
+     * unless their setting is {@link Trait#NEVER_EMPTY}.
      *
      * @throws ConfigException if a value is invalid for its flag
      * @throws ShadowedVariableException if both a variable and its flag are set
@@ -82,7 +80,17 @@ public final class EnvironmentVariables {
                     throw new ShadowedVariableException(name);
                 });
         if (!errors.isEmpty()) throw new ConfigException(errors.getLast());
+        for (Setting<?> flag : SettingCatalog.ALL) {
+            if (isForbiddenEmpty(environment, flag)) values = values.with(flag, "");
+        }
         return values;
+    }
+
+    /** Bitnami's scripts export an empty password for a member without authentication. */
+    private static boolean isForbiddenEmpty(Map<String, String> environment, Setting<?> flag) {
+        return flag.has(Trait.NEVER_EMPTY)
+                && !flag.equals(ROOT_PASSWORD)
+                && "".equals(environment.get(variableName(flag)));
     }
 
     /**
@@ -94,7 +102,8 @@ public final class EnvironmentVariables {
         Configuration values = Configuration.DEFAULT;
         for (Setting<?> flag : SettingCatalog.ALL) {
             String text = environment.getOrDefault(variableName(flag), "");
-            if (text.isEmpty() || !filter.test(flag)) continue;
+            if (text.isEmpty() && !isForbiddenEmpty(environment, flag)) continue;
+            if (!filter.test(flag)) continue;
             try {
                 values = values.with(flag, text);
             } catch (InvalidValueException e) {
@@ -110,28 +119,40 @@ public final class EnvironmentVariables {
     }
 
     /**
-     * Rejects a near miss of the variable of one of the {@link CriticalSettings}, unless that
-     * setting is given too. Other unknown variables are common, because Kubernetes and start
-     * scripts use the same prefix.
+     * Returns the settings that unknown variables name, by a former name or with a typo. Other
+     * unknown variables are common, because Kubernetes and start scripts use the same prefix.
      */
-    static void rejectMisspelt(Map<String, String> environment, Configuration flags) {
-        environment.forEach((variable, value) -> {
-            if (!variable.startsWith("ETCD_") || value.isEmpty()) return;
-            if (FOREIGN_VARIABLE.matcher(variable).matches()) return;
-            String name = variable.substring(5).toLowerCase(Locale.ROOT).replace('_', '-');
-            if (SettingCatalog.find(name).isPresent()) return;
-            ClosestMatch.find(name, SettingCatalog.ALL.stream().map(Setting::name).toList())
-                    .map(SettingCatalog::get)
-                    .filter(CriticalSettings::contains)
-                    .filter(correct -> !flags.isSet(correct))
-                    .map(EnvironmentVariables::variableName)
-                    .filter(correct -> !environment.containsKey(correct))
-                    .ifPresent(correct -> {
-                        throw new ConfigException(
-                                "unknown variable %s; did you mean %s? Otherwise, unset it"
-                                        .formatted(variable, correct));
-                    });
-        });
+    static List<IgnoredSetting> findIgnored(Map<String, String> environment) {
+        List<IgnoredSetting> ignored = new ArrayList<>();
+        new TreeMap<>(environment)
+                .forEach((variable, text) -> {
+                    if (!variable.startsWith("ETCD_")) return;
+                    String name = variable.substring(5).toLowerCase(Locale.ROOT).replace('_', '-');
+                    // The scripts of Bitnami's image write ETCD_CFG_* into a configuration file.
+                    SettingNames.identify(name.replaceFirst("^cfg-", ""))
+                            .filter(setting -> !variable.equals(variableName(setting)))
+                            .ifPresent(
+                                    setting -> ignored.add(ignored(variable, name, setting, text)));
+                });
+        return ignored;
+    }
+
+    private static IgnoredSetting ignored(
+            String variable, String name, Setting<?> setting, String text) {
+        if (setting.formerNames().containsKey(name)) {
+            return new IgnoredSetting(
+                    setting,
+                    text,
+                    "%s would be ignored, because etcd has replaced it with %s; rename it, or unset it"
+                            .formatted(variable, variableName(setting)));
+        }
+        // A start script may compute the flag from a variable of its own.
+        return new IgnoredSetting(
+                setting,
+                text,
+                /* isReplaceable= */ true,
+                "unknown variable %s; did you mean %s? Otherwise, unset it"
+                        .formatted(variable, variableName(setting)));
     }
 
     /** Returns {@code ETCD_} followed by the name of a flag in upper snake case. */

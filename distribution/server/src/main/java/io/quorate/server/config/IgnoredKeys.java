@@ -2,6 +2,7 @@ package io.quorate.server.config;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.engine.settings.Setting;
+import io.quorate.engine.settings.SettingType;
 import io.quorate.spi.plugin.ClosestMatch;
 
 import org.snakeyaml.engine.v2.nodes.MappingNode;
@@ -13,104 +14,157 @@ import org.snakeyaml.engine.v2.nodes.SequenceNode;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.IdentityHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Pattern;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
-/** Searches the ignored parts of a configuration file for {@link CriticalSettings}. */
+/** Finds the settings in the parts of a configuration file that are not read. */
 final class IgnoredKeys {
-    private static final Pattern DIRECTORY_KEY = Pattern.compile("(data|wal)-?(dir|path).*");
+    private static final String PEER_BLOCK = "peer-transport-security";
+
+    /** The blocks that are only about security, so that no key in them may be ignored. */
+    private static final List<String> SECURITY_BLOCKS =
+            List.of(
+                    "client-transport-security",
+                    PEER_BLOCK,
+                    "discovery-config.client.secure",
+                    "discovery-config.client.auth");
 
     private final Path path;
     private final Map<String, Setting<?>> flagByKey;
+    private final Consumer<IgnoredSetting> found;
     // By identity, which an alias shares with its anchor.
-    private final Set<Node> used = Collections.newSetFromMap(new IdentityHashMap<>());
-    private final Set<Node> searched = Collections.newSetFromMap(new IdentityHashMap<>());
+    private final Set<Node> visited = Collections.newSetFromMap(new IdentityHashMap<>());
 
     /**
      * Creates a search.
      *
      * @param flagByKey the settings, by the dotted paths of their valid keys
      */
-    IgnoredKeys(Path path, Map<String, Setting<?>> flagByKey) {
+    IgnoredKeys(Path path, Map<String, Setting<?>> flagByKey, Consumer<IgnoredSetting> found) {
         this.path = path;
         this.flagByKey = flagByKey;
+        this.found = found;
     }
 
-    /** Records a value that took effect, so that an unknown key may hold its anchor. */
-    void markUsed(Node value) {
-        used.add(value);
+    /** Records a mapping that was read, so that an unknown key may hold its anchor. */
+    void markUsed(MappingNode mapping) {
+        visited.add(mapping);
     }
 
-    /** Returns the valid key that was probably meant. */
+    /** Returns the valid key that was probably meant, as a hint for the operator. */
     Optional<String> nearestKey(String key) {
-        String name = CriticalSettings.toFlagStyle(key);
-        String lastPart = name.substring(name.lastIndexOf('.') + 1);
-        return flagByKey.keySet().stream()
-                .filter(valid ->
-                        flagByKey.get(valid) instanceof Setting<?> flag
-                                && flag.name().equals(lastPart))
-                .findFirst()
-                .or(() -> ClosestMatch.find(name, flagByKey.keySet()));
+        return identify(key)
+                .flatMap(this::keyOf)
+                .or(() -> ClosestMatch.find(key, flagByKey.keySet()));
     }
 
     /**
-     * Checks an entry with an unknown key, and all entries below it.
+     * Searches an entry with an unknown key, and all entries below it.
      *
-     * @throws ConfigException if one asks for a critical setting
+     * @throws ConfigException if a security block has a key that names no setting
      */
-    void checkEntry(String key, NodeTuple entry) {
-        checkEntry(key, entry, "correct the key, or remove it");
+    void searchEntry(String key, NodeTuple entry) {
+        searchEntry(key, entry, "correct the key, or remove it");
     }
 
-    /** Like {@link #checkEntry}, for a document after the first. */
-    void checkDocument(Node document) {
+    /** Like {@link #searchEntry}, for a document after the first. */
+    void searchDocument(Node document) {
         search("", document, "only the first YAML document is read, so move the key there");
     }
 
-    private void checkEntry(String key, NodeTuple entry, String remedy) {
+    private void searchEntry(String key, NodeTuple entry, String remedy) {
         Node value = entry.getValueNode();
-        Optional<String> nearest = nearestKey(key);
-        if (used.contains(value) && nearest.isEmpty()) return;
-        boolean isCritical =
-                CriticalSettings.hasSecurityTerm(key)
-                        || DIRECTORY_KEY.matcher(CriticalSettings.toFlagStyle(key)).matches()
-                        || nearest.map(flagByKey::get)
-                                .filter(CriticalSettings::contains)
-                                .isPresent();
-        if (!isCritical) {
+        Optional<Setting<?>> setting = identify(key);
+        String refusal =
+                "%s line %d: the key \"%s\" would be ignored; %s%s"
+                        .formatted(
+                                path,
+                                ConfigFile.lineNumber(entry.getKeyNode()),
+                                key,
+                                remedy,
+                                setting.flatMap(this::keyOf)
+                                        .map(" (the valid key is %s)"::formatted)
+                                        .orElse(""));
+        if (value instanceof MappingNode mapping) {
+            if (setting.isPresent() && setting.get().type() == SettingType.SETTINGS) {
+                searchPlugins(setting.get(), mapping, refusal);
+            } else {
+                search(key + ".", value, remedy);
+            }
+        } else if (setting.isPresent()) {
+            found.accept(new IgnoredSetting(setting.get(), text(value), refusal));
+        } else if (securityBlock(key).isPresent()) {
+            if (!List.of("", "false").contains(text(value))) throw new ConfigException(refusal);
+        } else {
             search(key + ".", value, remedy);
-        } else if (!asksForNothing(key, value)) {
-            throw new ConfigException(
-                    "%s line %d: the key \"%s\" would be ignored; %s%s"
-                            .formatted(
-                                    path,
-                                    ConfigFile.lineNumber(entry.getKeyNode()),
-                                    key,
-                                    remedy,
-                                    nearest.map(" (the nearest valid key is %s)"::formatted)
-                                            .orElse("")));
         }
     }
 
     private void search(String prefix, Node node, String remedy) {
-        if (!searched.add(node)) return;
+        if (!visited.add(node)) return;
         if (node instanceof MappingNode mapping) {
             for (NodeTuple entry : mapping.getValue()) {
-                checkEntry(ConfigFile.keyPath(prefix, entry.getKeyNode()), entry, remedy);
+                searchEntry(ConfigFile.keyPath(prefix, entry.getKeyNode()), entry, remedy);
             }
         } else if (node instanceof SequenceNode list) {
             for (Node element : list.getValue()) search(prefix, element, remedy);
         }
     }
 
-    private static boolean asksForNothing(String key, Node value) {
-        if (value instanceof SequenceNode list) return list.getValue().isEmpty();
-        if (!(value instanceof ScalarNode scalar)) return false;
+    private void searchPlugins(Setting<?> setting, MappingNode plugins, String refusal) {
+        for (NodeTuple plugin : plugins.getValue()) {
+            String name = ConfigFile.keyPath("", plugin.getKeyNode());
+            if (!(plugin.getValueNode() instanceof MappingNode options)) {
+                found.accept(
+                        new IgnoredSetting(
+                                setting, name + "=" + text(plugin.getValueNode()), refusal));
+                continue;
+            }
+            for (NodeTuple option : options.getValue()) {
+                String key = ConfigFile.keyPath(name + ".", option.getKeyNode());
+                found.accept(
+                        new IgnoredSetting(
+                                setting, key + "=" + text(option.getValueNode()), refusal));
+            }
+        }
+    }
+
+    /** In the block for peers, a key stands for the flag with the prefix {@code peer-}. */
+    private Optional<Setting<?>> identify(String key) {
+        String name = key.substring(key.lastIndexOf('.') + 1);
+        return SettingNames.respell(key, flagByKey.keySet())
+                .<Setting<?>>map(flagByKey::get)
+                .or(() ->
+                        securityBlock(key)
+                                .filter(PEER_BLOCK::equals)
+                                .flatMap(_ -> SettingNames.identify("peer-" + name)))
+                .or(() -> SettingNames.identify(name));
+    }
+
+    private static Optional<String> securityBlock(String key) {
+        String block = key.substring(0, Math.max(0, key.lastIndexOf('.')));
+        return SettingNames.respell(block, SECURITY_BLOCKS);
+    }
+
+    private Optional<String> keyOf(Setting<?> setting) {
+        return flagByKey.keySet().stream()
+                .filter(key -> setting.equals(flagByKey.get(key)))
+                .findFirst();
+    }
+
+    /** Returns a scalar or a list of scalars in the syntax of a flag. */
+    private static String text(Node value) {
+        if (value instanceof SequenceNode list) {
+            return list.getValue().stream()
+                    .map(element -> ConfigFile.keyPath("", element))
+                    .collect(Collectors.joining(","));
+        }
+        if (!(value instanceof ScalarNode scalar)) return "?";
         YamlScalar parsed = YamlScalar.of(scalar);
-        return scalar.getValue().isEmpty()
-                || parsed.kind() == YamlScalar.Kind.NULL
-                || (parsed.text().equals("false") && !key.contains("insecure"));
+        return parsed.kind() == YamlScalar.Kind.NULL ? "" : parsed.text();
     }
 }

@@ -44,7 +44,6 @@ import static io.quorate.engine.settings.PolicySettings.AUDIT_SETTING;
 import static io.quorate.engine.settings.PolicySettings.MEMORY_LIMIT;
 import static io.quorate.engine.settings.SecuritySettings.AUTH_TOKEN;
 import static io.quorate.engine.settings.SecuritySettings.BCRYPT_COST;
-import static io.quorate.engine.settings.SecuritySettings.ROOT_PASSWORD_FILE;
 import static io.quorate.engine.settings.SecuritySettings.SELF_SIGNED_CERT_VALIDITY;
 
 import io.quorate.api.common.ConfigException;
@@ -322,10 +321,9 @@ public final class ServerConfigFactory {
     }
 
     private void checkSecurity() {
-        // A template whose variable is unset must not turn authentication off.
-        if (values.isSet(ROOT_PASSWORD_FILE) && values.get(ROOT_PASSWORD_FILE).isEmpty()) {
-            throw new ConfigException(
-                    ROOT_PASSWORD_FILE + " is empty; give it a path, or remove it");
+        for (Setting<?> flag : values.explicitSettings()) {
+            if (!flag.has(Setting.Trait.NEVER_EMPTY) || values.hasValue(flag)) continue;
+            throw new ConfigException(flag + " is empty; give it a value, or remove it");
         }
         if (fromFile && values.get(SELF_SIGNED_CERT_VALIDITY) == 0) {
             values = values.with(SELF_SIGNED_CERT_VALIDITY, 1);

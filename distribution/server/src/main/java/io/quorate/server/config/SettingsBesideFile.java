@@ -1,6 +1,5 @@
 package io.quorate.server.config;
 
-import static io.quorate.engine.settings.ClusteringSettings.INITIAL_CLUSTER;
 import static io.quorate.engine.settings.MemberSettings.DATA_DIR;
 import static io.quorate.engine.settings.MemberSettings.NAME;
 import static io.quorate.engine.settings.MemberSettings.WAL_DIR;
@@ -11,20 +10,23 @@ import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.engine.settings.Configuration;
 import io.quorate.engine.settings.PluginOptions;
 import io.quorate.engine.settings.Setting;
+import io.quorate.engine.settings.Setting.Trait;
 import io.quorate.engine.settings.SettingType;
-import io.quorate.spi.discovery.InitialCluster;
 import io.quorate.spi.storage.StorageException;
 
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
  * The flags, or the variables, that are set beside a configuration file. As in etcd, the file
- * replaces them, but it cannot drop one of the {@link CriticalSettings}.
+ * replaces them, but it cannot drop a {@linkplain Setting#isCritical critical} setting.
  *
  * @param label returns the name of the flag or variable of a setting
  */
@@ -34,25 +36,35 @@ record SettingsBesideFile(
         DistributionConfig distribution,
         ConfigLog log) {
 
-    /** Returns whether a setting can matter beside a file. */
+    /** Returns whether a setting can matter beside a file. The name selects a directory. */
     static boolean isRelevant(Setting<?> setting) {
-        return CriticalSettings.contains(setting)
-                || setting.equals(NAME)
-                || setting.type() == SettingType.SETTINGS;
+        return setting.isCritical() || setting.equals(NAME);
     }
 
     /**
-     * Returns the values of the file, with the directories that only these settings name.
+     * Returns the values of the file, with those of these settings that apply beside it.
      *
-     * @throws ConfigException if a security setting or the peers would be dropped, or data left
-     *     behind
+     * @param onIgnored receives the other settings
+     * @throws ConfigException if data would be left behind
      */
-    Configuration reconcile(Configuration file) {
+    Configuration reconcile(Configuration file, Consumer<IgnoredSetting> onIgnored) {
         for (Setting<?> flag : beside.explicitSettings()) {
-            if (!dropsSecurity(flag, file) && !dropsPeers(flag, file)) continue;
-            throw new ConfigException(
-                    "%s would be ignored, because the configuration file replaces flags and variables; move the setting into the file"
-                            .formatted(label.apply(flag)));
+            if (flag.equals(DATA_DIR) || flag.equals(WAL_DIR)) continue;
+            for (var request : requests(flag, file).entrySet()) {
+                String text = request.getKey();
+                boolean isInFile = request.getValue();
+                if (!isInFile
+                        && flag.has(Trait.APPLIES_BESIDE_FILE)
+                        && asksForSomething(flag, text)) {
+                    file = file.with(flag, text);
+                    log.info(
+                            "applying a setting beside the configuration file",
+                            "name",
+                            label.apply(flag));
+                } else {
+                    onIgnored.accept(new IgnoredSetting(flag, text, refusal(flag, isInFile)));
+                }
+            }
         }
         try {
             return reconcileWalDir(reconcileDataDir(file));
@@ -61,39 +73,27 @@ record SettingsBesideFile(
         }
     }
 
-    private boolean dropsPeers(Setting<?> flag, Configuration file) {
-        return findsPeers(flag, beside)
-                && CriticalSettings.PEER_SOURCES.stream().noneMatch(own -> findsPeers(own, file));
+    /** Returns each value of a flag, and whether the file has a value in its place. */
+    private Map<String, Boolean> requests(Setting<?> flag, Configuration file) {
+        if (flag.type() != SettingType.SETTINGS) return Map.of(beside.text(flag), file.isSet(flag));
+        Map<String, String> inFile = ((PluginOptions) file.get(flag)).byName();
+        Map<String, Boolean> requests = new TreeMap<>();
+        ((PluginOptions) beside.get(flag))
+                .byName()
+                .forEach((name, value) ->
+                        requests.put(name + "=" + value, inFile.containsKey(name)));
+        return requests;
     }
 
-    /** A list of one member, as in the sample file, finds no others. */
-    private static boolean findsPeers(Setting<?> flag, Configuration values) {
-        return CriticalSettings.PEER_SOURCES.contains(flag)
-                && values.hasValue(flag)
-                && (!flag.equals(INITIAL_CLUSTER)
-                        || InitialCluster.parse(values.text(flag), "").peerUrls().size() > 1);
+    private static boolean asksForSomething(Setting<?> flag, String text) {
+        return flag.has(Trait.NEVER_EMPTY) || !flag.isDefault(text);
     }
 
-    private boolean dropsSecurity(Setting<?> flag, Configuration file) {
-        boolean isSecurity = CriticalSettings.isSecurity(flag);
-        if (flag.type() == SettingType.SETTINGS) {
-            var inFile = (PluginOptions) file.get(flag);
-            for (var plugin : ((PluginOptions) beside.get(flag)).byPlugin().entrySet()) {
-                for (var option : plugin.getValue().entrySet()) {
-                    String name = plugin.getKey() + "." + option.getKey();
-                    if (!isSecurity && !CriticalSettings.hasSecurityTerm(name)) continue;
-                    String value = inFile.of(plugin.getKey()).get(option.getKey());
-                    if (!option.getValue().equals(value)) return true;
-                }
-            }
-            return false;
-        }
-        if (!isSecurity || !beside.hasValue(flag) || flag.isDefault(beside.text(flag))) {
-            return false;
-        }
-        return flag.isBoolean()
-                ? flag.isDefault(file.text(flag))
-                : !beside.text(flag).equals(file.text(flag));
+    private String refusal(Setting<?> flag, boolean isInFile) {
+        return label.apply(flag)
+                + (isInFile
+                        ? " would be ignored, because the configuration file has another value; change the file, or remove this setting"
+                        : " would be ignored, because the configuration file replaces flags and variables; move the setting into the file");
     }
 
     private Configuration reconcileDataDir(Configuration file) {

@@ -1,6 +1,7 @@
 package io.quorate.engine.server;
 
 import static io.quorate.engine.settings.SecuritySettings.BCRYPT_COST;
+import static io.quorate.engine.settings.SecuritySettings.ROOT_PASSWORD;
 import static io.quorate.engine.settings.SecuritySettings.ROOT_PASSWORD_FILE;
 
 import static java.lang.System.Logger.Level.INFO;
@@ -27,8 +28,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Implements {@code --root-password-file}: proposes what {@code etcdctl user add root} and {@code
- * etcdctl auth enable} would. Immutable.
+ * Implements {@code --root-password-file} and {@code --root-password}: proposes what {@code etcdctl
+ * user add root} and {@code etcdctl auth enable} would. Immutable.
  *
  * <p>Each step is chosen from the applied state alone, and has no effect if it is applied again.
  * Members can therefore run concurrently, and continue where a crashed one stopped. The proposals
@@ -48,13 +49,30 @@ final class RootAccount {
     }
 
     /**
-     * Reads the password file, if one is configured.
+     * Reads the password, if one is configured. As in Bitnami's image, the file takes precedence.
      *
-     * @throws ConfigException if it is unreadable, or holds no valid password
+     * @throws ConfigException if it is unreadable or invalid
      */
     static Optional<RootAccount> read(ServerConfig config) {
         return config.get(ROOT_PASSWORD_FILE)
-                .map(file -> new RootAccount(readPassword(file), config.get(BCRYPT_COST)));
+                .map(RootAccount::readPassword)
+                .or(() -> literalPassword(config.get(ROOT_PASSWORD)))
+                .map(password -> new RootAccount(password, config.get(BCRYPT_COST)));
+    }
+
+    private static Optional<String> literalPassword(String text) {
+        // A Kubernetes Secret that was created from a file ends with a line break.
+        String password = text.endsWith("\n") ? text.substring(0, text.length() - 1) : text;
+        if (text.isEmpty()) return Optional.empty();
+        if (isValid(password)) return Optional.of(password);
+        throw new ConfigException(
+                "%s must be one line of 1 to %d bytes; create one with \"openssl rand -hex 16\""
+                        .formatted(ROOT_PASSWORD, Passwords.MAX_PASSWORD_BYTES));
+    }
+
+    private static boolean isValid(String password) {
+        return password.lines().count() == 1
+                && password.getBytes(UTF_8).length <= Passwords.MAX_PASSWORD_BYTES;
     }
 
     private static String readPassword(Path file) {
@@ -65,10 +83,7 @@ final class RootAccount {
             throw new ConfigException(
                     "cannot read " + ROOT_PASSWORD_FILE + ": " + e.getMessage(), e);
         }
-        if (password.lines().count() == 1
-                && password.getBytes(UTF_8).length <= Passwords.MAX_PASSWORD_BYTES) {
-            return password;
-        }
+        if (isValid(password)) return password;
         throw new ConfigException(
                 "%s %s must hold one line with a password of at most %d bytes; create one with \"openssl rand -hex 16\""
                         .formatted(ROOT_PASSWORD_FILE, file, Passwords.MAX_PASSWORD_BYTES));

@@ -9,9 +9,9 @@ import static io.quorate.engine.settings.SecuritySettings.CLIENT_CERT_AUTH;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.engine.server.network.PeerExposure;
 import io.quorate.engine.settings.Setting;
 import io.quorate.engine.settings.SettingCatalog;
+import io.quorate.spi.discovery.InitialCluster;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -44,6 +44,7 @@ final class TlsSettingsCheck {
                         config.get(LISTEN_METRICS_URLS).stream().anyMatch(MemberUrl::isSecure),
                         List.of("client-crl-file", "client-cert-allowed-hostname"));
         rejectPlaintextBesideCertificates(config);
+        if (hasNoPeers(config)) return;
         String members = config.settings().text(INITIAL_CLUSTER);
         new TlsSettingsCheck(config, "peer-")
                 .check(
@@ -56,11 +57,20 @@ final class TlsSettingsCheck {
                                 "peer-cert-allowed-hostname"));
     }
 
+    /** Guides for a single member often set peer certificates, but keep the default peer URL. */
+    private static boolean hasNoPeers(ServerConfig config) {
+        return config.get(LISTEN_PEER_URLS).stream()
+                        .allMatch(url -> !url.isSecure() && url.isLocal())
+                && !config.joinsExistingCluster()
+                && InitialCluster.parse(config.discovery().initialCluster(), "").peerUrls().size()
+                        == 1;
+    }
+
     /** Local tools often use a plaintext URL, but other hosts must not bypass the certificates. */
     private static void rejectPlaintextBesideCertificates(ServerConfig config) {
         if (!config.get(CLIENT_CERT_AUTH)) return;
         for (MemberUrl url : config.allClientListenUrls()) {
-            if (url.isSecure() || PeerExposure.isLocal(url)) continue;
+            if (url.isSecure() || url.isLocal()) continue;
             throw new ConfigException(
                     "--client-cert-auth would have no effect on %s, where any host could connect without a certificate; use https or a loopback address in that URL, or remove the setting until all clients use TLS"
                             .formatted(url));

@@ -2,6 +2,7 @@ package io.quorate.engine.server;
 
 import static io.quorate.engine.server.LiveMember.httpGet;
 import static io.quorate.engine.settings.SecuritySettings.BCRYPT_COST;
+import static io.quorate.engine.settings.SecuritySettings.ROOT_PASSWORD;
 import static io.quorate.engine.settings.SecuritySettings.ROOT_PASSWORD_FILE;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -164,6 +165,27 @@ class RootAccountIT extends ClusterTestBase {
         assertTrue(message.contains(directory.resolve("password") + " "), message);
         assertFalse(message.contains("hunter"), message);
         assertFalse(Files.exists(directory.resolve("data")));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"secret", "secret\n"})
+    void literalPasswordEnablesAuth(String text) throws Exception {
+        ServerConfig config =
+                singleMember().with(ROOT_PASSWORD, text).with(BCRYPT_COST, Passwords.MIN_COST);
+
+        Node node = start(config).awaitReady().node();
+
+        assertTrue(isEnabled(node));
+        assertPassword("secret", node);
+    }
+
+    @Test
+    void rejectsOverlongLiteralPassword() {
+        ServerConfig config = singleMember().with(ROOT_PASSWORD, "hunter2".repeat(11));
+
+        String message = assertThrows(StartException.class, () -> start(config)).toString();
+
+        assertTrue(message.contains("1 to 72 bytes") && !message.contains("hunter"), message);
     }
 
     @Test

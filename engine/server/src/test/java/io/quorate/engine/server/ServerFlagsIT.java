@@ -51,6 +51,8 @@ import io.quorate.api.tls.SelfSignedCertificates;
 import io.quorate.api.tls.pem.Pem;
 import io.quorate.engine.node.membership.MemberIds;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.settings.PluginSettings;
+import io.quorate.engine.settings.SecuritySettings;
 import io.quorate.engine.settings.SettingCatalog;
 import io.quorate.testing.CapturedLog;
 import io.quorate.testing.Wait;
@@ -265,8 +267,9 @@ final class ServerFlagsIT extends ClusterTestBase {
         "http, client-cert-auth=true, needs an https",
         "http, trusted-ca-file=ca.pem, needs an https",
         "http, auto-tls=true, needs an https",
-        "http, peer-auto-tls=true, needs an https",
-        "http, peer-client-cert-auth=true, needs an https",
+        "http, peer-auto-tls=true listen-peer-urls=http://0.0.0.0:0, needs an https",
+        "http, peer-client-cert-auth=true listen-peer-urls=http://0.0.0.0:0, needs an https",
+        "http, peer-client-cert-auth=true initial-cluster-state=existing, needs an https",
         "http, client-cert-auth=true listen-metrics-urls=https://localhost:0, needs an https",
         "https, client-cert-auth=true auto-tls=true, needs --cert-file",
         "https, trusted-ca-file=ca.pem auto-tls=true, needs --cert-file",
@@ -275,7 +278,10 @@ final class ServerFlagsIT extends ClusterTestBase {
     })
     void tlsSettingWithoutEffectStopsTheStart(String scheme, String flags, String remedy)
             throws Exception {
-        ServerConfig base = singleMember().with(LISTEN_CLIENT_URLS, scheme + "://127.0.0.1:0");
+        ServerConfig base =
+                singleMember()
+                        .with(LISTEN_CLIENT_URLS, scheme + "://127.0.0.1:0")
+                        .with(PluginSettings.ALLOW_UNAUTHENTICATED_PEERS, true);
         for (String flag : flags.split(" ")) {
             base = base.with(SettingCatalog.get(flag.split("=")[0]), flag.split("=")[1]);
         }
@@ -290,6 +296,18 @@ final class ServerFlagsIT extends ClusterTestBase {
 
         assertTrue(message.contains("--" + flags.split("=")[0] + " would have no effect"), message);
         assertTrue(message.contains(remedy), message);
+    }
+
+    @Test
+    void singleMemberWithALoopbackPeerUrlMayHavePeerCertificates() throws Exception {
+        var files = SelfSignedCertificates.loadOrGenerate(directory.resolve("k"), List.of("a"), 1);
+        start(
+                        singleMember()
+                                .with(SecuritySettings.PEER_CERT_FILE, files.certificate())
+                                .with(SecuritySettings.PEER_KEY_FILE, files.key())
+                                .with(SecuritySettings.PEER_TRUSTED_CA_FILE, files.certificate())
+                                .with(SecuritySettings.PEER_CLIENT_CERT_AUTH, true))
+                .awaitReady();
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.quorate.engine.settings;
 
 import io.quorate.api.common.ConfigException;
+import io.quorate.engine.settings.Setting.Trait;
 
 import java.time.Duration;
 
@@ -25,6 +26,7 @@ public final class BackupSettings {
             BACKUP.duration("backup-snapshot-interval", "1h0m0s")
                     .usedIf(config -> config.hasValue(BACKUP_URL))
                     .require(interval -> interval.toSeconds() >= 1, "must be at least 1s")
+                    .trait(Trait.APPLIES_BESIDE_FILE)
                     .help(
                             "Time between snapshots in the backup. A restore replays the log since the last one.",
                             "No snapshot is taken if nothing has changed. One is taken earlier if the log since the last exceeds both 1 GiB and four times the size of the data.");
@@ -36,7 +38,8 @@ public final class BackupSettings {
                     // whole backup.
                     .require(
                             retention -> retention.toSeconds() >= 1,
-                            "must be at least 1s, for example 168h; in a configuration file, write nanoseconds, for example 604800000000000")
+                            "must be at least 1s; write a unit, as in 168h")
+                    .trait(Trait.APPLIES_BESIDE_FILE)
                     .help(
                             "How far back every revision stays restorable. Older snapshots and their log are deleted.",
                             "The newest complete snapshot is always kept. Histories that the cluster no longer continues are never deleted.");
@@ -46,6 +49,7 @@ public final class BackupSettings {
                     // Below this, the size of the log's files rather than its entries would reach
                     // the limit.
                     .require(bytes -> bytes >= 256L << 20, "must be at least 256MiB")
+                    .trait(Trait.APPLIES_BESIDE_FILE)
                     .help(
                             "Size up to which the Raft log keeps entries while the backup store is unavailable. A longer outage leaves a gap in the backup.",
                             "At least 256MiB. The log also keeps at most about one entry per KiB of heap.");

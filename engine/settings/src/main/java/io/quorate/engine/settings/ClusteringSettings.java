@@ -22,16 +22,20 @@ public final class ClusteringSettings {
                             requireHosts(
                                     urls,
                                     "--initial-advertise-peer-urls \"%s\" must be \"host:port\""))
+                    .trait(Trait.IGNORABLE)
                     .help("Peer URLs that this member advertises to the other members.");
 
     public static final Setting<String> INITIAL_CLUSTER =
             CLUSTERING
                     .string("initial-cluster", "default=http://localhost:2380")
+                    .trait(Trait.EMPTY_IS_NOT_ABSENT)
                     .help("Initial cluster membership, as comma-separated name=peer-URL pairs.");
 
     public static final Setting<String> INITIAL_CLUSTER_STATE =
             CLUSTERING
                     .text("initial-cluster-state", SettingType.CLUSTER_STATE, "new")
+                    .trait(Trait.IGNORABLE)
+                    .trait(Trait.EMPTY_IS_NOT_ABSENT)
                     .help(
                             "Whether to bootstrap a new cluster (new) or join a running one"
                                     + " (existing).",
@@ -41,6 +45,7 @@ public final class ClusteringSettings {
             CLUSTERING
                     .string("initial-cluster-token", "etcd-cluster")
                     .trait(Trait.BOOTSTRAP_TOKEN)
+                    .trait(Trait.IGNORABLE)
                     .help(
                             "Token that distinguishes clusters bootstrapped with the same peer"
                                     + " URLs.");
@@ -53,12 +58,14 @@ public final class ClusteringSettings {
                                     urls,
                                     "--advertise-client-urls \"%s\" must be in the format \"host:port\","
                                             + " \"unix:/path/to/socket\" or \"unixs:/path/to/socket\""))
+                    .trait(Trait.IGNORABLE)
                     .help("Client URLs that this member advertises.");
 
     public static final Setting<String> DISCOVERY_TOKEN =
             CLUSTERING
                     .string("discovery-token", "")
                     .trait(Trait.BOOTSTRAP_TOKEN)
+                    .trait(Trait.IGNORABLE)
                     .help(
                             "Discovery v3: token of the cluster to bootstrap.",
                             "Members register under /_etcd/registry/TOKEN in a running cluster; the"
@@ -73,21 +80,25 @@ public final class ClusteringSettings {
     public static final Setting<Duration> DISCOVERY_DIAL_TIMEOUT =
             CLUSTERING
                     .duration("discovery-dial-timeout", "2s")
+                    .trait(Trait.IGNORABLE)
                     .help("Discovery v3: connection timeout.");
 
     public static final Setting<Duration> DISCOVERY_REQUEST_TIMEOUT =
             CLUSTERING
                     .duration("discovery-request-timeout", "5s")
+                    .trait(Trait.IGNORABLE)
                     .help("Discovery v3: request timeout.");
 
     public static final Setting<Duration> DISCOVERY_KEEPALIVE_TIME =
             CLUSTERING
                     .duration("discovery-keepalive-time", "2s")
+                    .trait(Trait.IGNORABLE)
                     .help("Discovery v3: interval between keepalive pings.");
 
     public static final Setting<Duration> DISCOVERY_KEEPALIVE_TIMEOUT =
             CLUSTERING
                     .duration("discovery-keepalive-timeout", "6s")
+                    .trait(Trait.IGNORABLE)
                     .help("Discovery v3: timeout of a keepalive ping.");
 
     public static final Setting<Boolean> DISCOVERY_INSECURE_TRANSPORT =
@@ -98,6 +109,7 @@ public final class ClusteringSettings {
     public static final Setting<Boolean> DISCOVERY_INSECURE_SKIP_TLS_VERIFY =
             CLUSTERING
                     .bool("discovery-insecure-skip-tls-verify", false)
+                    .trait(Trait.IGNORABLE)
                     .help("Discovery v3: skip verification of the server certificate.");
 
     public static final Setting<String> DISCOVERY_CERT =
@@ -143,16 +155,21 @@ public final class ClusteringSettings {
                                     + " under _etcd-server._tcp yield http URLs.");
 
     public static final Setting<String> DISCOVERY_SRV_NAME =
-            CLUSTERING.string("discovery-srv-name", "").help("Suffix of the SRV service name.");
+            CLUSTERING
+                    .string("discovery-srv-name", "")
+                    .trait(Trait.IGNORABLE)
+                    .help("Suffix of the SRV service name.");
 
     public static final Setting<Boolean> STRICT_RECONFIG_CHECK =
             CLUSTERING
                     .bool("strict-reconfig-check", true)
+                    .trait(Trait.IGNORABLE)
                     .help("Reject membership changes that would cause a loss of quorum.");
 
     public static final Setting<Boolean> PRE_VOTE =
             CLUSTERING
                     .bool("pre-vote", true)
+                    .trait(Trait.IGNORABLE)
                     .help(
                             "Enable Raft pre-vote, so that a member increments its term only if it"
                                     + " can win the election.");
@@ -161,12 +178,15 @@ public final class ClusteringSettings {
             CLUSTERING
                     .string("auto-compaction-retention", "0")
                     .derive(ClusteringSettings::parseRetention)
+                    .trait(Trait.IGNORABLE)
+                    .trait(Trait.EMPTY_IS_NOT_ABSENT)
                     .help("History retained by auto-compaction; 0 disables auto-compaction.");
 
     public static final Setting<String> AUTO_COMPACTION_MODE =
             CLUSTERING
                     .string("auto-compaction-mode", "periodic")
                     .check((mode, _) -> checkCompactionMode(mode))
+                    .trait(Trait.IGNORABLE)
                     .help(
                             "Unit of --auto-compaction-retention: a duration (periodic), a number of revisions (revision), or a duration that is shortened when space runs low (bounded).");
 

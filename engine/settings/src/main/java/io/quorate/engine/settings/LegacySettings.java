@@ -28,6 +28,7 @@ public final class LegacySettings {
     public static final Setting<String> DISCOVERY_PROXY =
             LEGACY.string("discovery-proxy", "")
                     .trait(Trait.SCHEMELESS_ADDRESS)
+                    .trait(Trait.IGNORABLE)
                     .help("Discovery v2: HTTP proxy for the discovery URL.");
 
     public static final Setting<String> EXPERIMENTAL_ENABLE_V2V3 =
@@ -131,6 +132,7 @@ public final class LegacySettings {
     private static void declareAlias(Setting<?> stable) {
         var experimental =
                 LEGACY.text(PREFIX + stable.name(), stable.type(), stable.defaultValue())
+                        .trait(Trait.IGNORABLE)
                         .help("Deprecated; use " + stable + ".");
         ALIASES.put(stable.name(), new Alias(experimental, stable));
     }
@@ -138,6 +140,7 @@ public final class LegacySettings {
     private static void declareGateAlias(FeatureGate gate) {
         var experimental =
                 LEGACY.bool(PREFIX + gate.experimentalFlag, gate.isEnabledByDefault())
+                        .trait(Trait.IGNORABLE)
                         .help("Deprecated; use " + FEATURE_GATES + "=" + gate + "=true.");
         GATE_ALIASES.add(new GateAlias(experimental, gate));
     }

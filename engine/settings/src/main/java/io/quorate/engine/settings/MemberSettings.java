@@ -17,6 +17,7 @@ public final class MemberSettings {
 
     public static final Setting<String> NAME =
             MEMBER.string("name", "default")
+                    .trait(Trait.IGNORABLE)
                     .help(
                             "Human-readable name of this member, which identifies it in"
                                     + " --initial-cluster.");
@@ -36,6 +37,7 @@ public final class MemberSettings {
     public static final Setting<Long> SNAPSHOT_COUNT =
             MEMBER.number("snapshot-count", SettingType.UNSIGNED, 10_000)
                     .require(count -> count > 0, "must be >0 (set to %s)")
+                    .trait(Trait.IGNORABLE)
                     .help(
                             "Number of applied entries between checkpoints of the state store.",
                             "A checkpoint is deferred until these entries total 32 MiB or their"
@@ -46,6 +48,7 @@ public final class MemberSettings {
             MEMBER.number("heartbeat-interval", SettingType.UNSIGNED, 100)
                     .map(Duration::ofMillis)
                     .require(Duration::isPositive, "must be >0 (set to 0ms)")
+                    .trait(Trait.IGNORABLE)
                     .help("Interval between leader heartbeats, in milliseconds.");
 
     public static final Setting<Duration> ELECTION_TIMEOUT =
@@ -53,6 +56,7 @@ public final class MemberSettings {
                     .map(Duration::ofMillis)
                     .require(Duration::isPositive, "must be >0 (set to 0ms)")
                     .check(MemberSettings::checkElectionTimeout)
+                    .trait(Trait.IGNORABLE)
                     .help(
                             "Time without a leader after which a member starts an election, in"
                                     + " milliseconds.",
@@ -60,6 +64,7 @@ public final class MemberSettings {
 
     public static final Setting<Boolean> INITIAL_ELECTION_TICK_ADVANCE =
             MEMBER.bool("initial-election-tick-advance", true)
+                    .trait(Trait.IGNORABLE)
                     .help(
                             "Shorten the first election timeout to two heartbeat intervals once two"
                                     + " other members are connected.",
@@ -67,6 +72,7 @@ public final class MemberSettings {
 
     public static final Setting<List<MemberUrl>> LISTEN_PEER_URLS =
             MEMBER.listenUrls("listen-peer-urls", "http://localhost:2380")
+                    .trait(Trait.IGNORABLE)
                     .help(
                             "URLs on which to listen for peer traffic.",
                             "Use http or https with an IP address or localhost, or unix://PATH or"
@@ -75,6 +81,8 @@ public final class MemberSettings {
     public static final Setting<List<MemberUrl>> LISTEN_CLIENT_URLS =
             MEMBER.optionalUrls("listen-client-urls", "http://localhost:2379")
                     .check((urls, _) -> urls.forEach(Section::requireBindable))
+                    .trait(Trait.IGNORABLE)
+                    .trait(Trait.EMPTY_IS_NOT_ABSENT)
                     .help(
                             "URLs on which to listen for client traffic, both gRPC and HTTP.",
                             "Use http or https with an IP address or localhost, or unix://PATH or"
@@ -83,6 +91,7 @@ public final class MemberSettings {
     public static final Setting<List<MemberUrl>> LISTEN_CLIENT_HTTP_URLS =
             MEMBER.listenUrls("listen-client-http-urls", "")
                     .check(MemberSettings::rejectSharedSocket)
+                    .trait(Trait.IGNORABLE)
                     .help(
                             "URLs on which to listen for HTTP client traffic only;"
                                     + " --listen-client-urls then serves only gRPC.",
@@ -106,6 +115,7 @@ public final class MemberSettings {
     public static final Setting<Boolean> MEMORY_MLOCK =
             MEMBER.bool("memory-mlock", false)
                     .trait(Trait.FORMERLY_EXPERIMENTAL)
+                    .trait(Trait.IGNORABLE)
                     .help(
                             "Lock the server's memory to prevent swapping.",
                             "Linux only. Locks the whole process, so the limit on locked memory"
@@ -113,6 +123,7 @@ public final class MemberSettings {
 
     public static final Setting<Long> QUOTA_BACKEND_BYTES =
             MEMBER.number("quota-backend-bytes", SettingType.INTEGER, 0)
+                    .trait(Trait.IGNORABLE)
                     .help(
                             "Storage quota in bytes, above which writes are rejected; 0 means 2"
                                     + " GiB.");
@@ -140,33 +151,40 @@ public final class MemberSettings {
 
     public static final Setting<Integer> MAX_TXN_OPS =
             MEMBER.smallNumber("max-txn-ops", SettingType.UNSIGNED, 128)
+                    .trait(Trait.IGNORABLE)
                     .help("Maximum number of operations in a transaction.");
 
     public static final Setting<Integer> MAX_REQUEST_BYTES =
             MEMBER.smallNumber("max-request-bytes", SettingType.UNSIGNED, 1_572_864)
+                    .trait(Trait.IGNORABLE)
                     .help("Maximum size of a client request, in bytes.");
 
     public static final Setting<Long> MAX_CONCURRENT_STREAMS =
             MEMBER.number("max-concurrent-streams", SettingType.UNSIGNED_32, 4_294_967_295L)
                     .displayedDefault("math.MaxUint32")
+                    .trait(Trait.IGNORABLE)
                     .help("Maximum number of concurrent streams per client connection.");
 
     public static final Setting<Duration> GRPC_KEEPALIVE_MIN_TIME =
             MEMBER.duration("grpc-keepalive-min-time", "5s")
+                    .trait(Trait.IGNORABLE)
                     .help("Minimum interval that a client must leave between keepalive pings.");
 
     public static final Setting<Duration> GRPC_KEEPALIVE_INTERVAL =
             MEMBER.duration("grpc-keepalive-interval", "2h")
+                    .trait(Trait.IGNORABLE)
                     .help("Idle time after which the server pings a client (0 disables pings).");
 
     public static final Setting<Duration> GRPC_KEEPALIVE_TIMEOUT =
             MEMBER.duration("grpc-keepalive-timeout", "20s")
+                    .trait(Trait.IGNORABLE)
                     .help(
                             "Time to wait for the response to a keepalive ping before closing the"
                                     + " connection (0 disables pings).");
 
     public static final Setting<Boolean> SOCKET_REUSE_PORT =
             MEMBER.bool("socket-reuse-port", false)
+                    .trait(Trait.IGNORABLE)
                     .help(
                             "Set SO_REUSEPORT, so that several processes can listen on the same"
                                     + " port.",
@@ -181,12 +199,14 @@ public final class MemberSettings {
 
     public static final Setting<Boolean> ENABLE_GRPC_GATEWAY =
             MEMBER.bool("enable-grpc-gateway", true)
+                    .trait(Trait.APPLIES_BESIDE_FILE)
                     .help(
                             "Serve the v3 API as JSON over HTTP under /v3.",
                             "If false, --enable-console and --enable-v2 default to false too.");
 
     public static final Setting<Boolean> ENABLE_V2 =
             MEMBER.bool("enable-v2", true)
+                    .trait(Trait.APPLIES_BESIDE_FILE)
                     .help(
                             "Serve the v2 API under /v2.",
                             "Can be disabled for Kubernetes, which does not use it.");
@@ -211,6 +231,7 @@ public final class MemberSettings {
             MEMBER.text("feature-gates", SettingType.FEATURE_GATES, "")
                     .map(FeatureGate::enabledBy)
                     .check((gates, _) -> checkFeatureGates(gates))
+                    .trait(Trait.IGNORABLE)
                     .help(
                             "Feature gates for experimental features, for example A=true,B=false.",
                             "CompactHashCheck, InitialCorruptCheck, LeaseCheckpoint and"
@@ -220,13 +241,15 @@ public final class MemberSettings {
     public static final Setting<String> CONFIG_FILE =
             MEMBER.string("config-file", "")
                     .trait(Trait.COMMAND_LINE_ONLY)
+                    .trait(Trait.REPLACEABLE)
                     .help(
                             "Path of a YAML configuration file. It replaces other flags and environment variables.",
-                            "It cannot drop a data directory or a security setting. Durations in the file are integer nanoseconds.");
+                            "It never drops a critical setting.");
 
     public static final Setting<Boolean> VERSION =
             MEMBER.bool("version", false)
                     .trait(Trait.COMMAND_LINE_ONLY)
+                    .trait(Trait.IGNORABLE)
                     .help("Print the version and exit.");
 
     private static final long DEFAULT_QUOTA_BYTES = 2L << 30;

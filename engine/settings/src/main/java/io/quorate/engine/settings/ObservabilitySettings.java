@@ -28,6 +28,7 @@ public final class ObservabilitySettings {
     public static final Setting<String> METRICS =
             MONITORING
                     .string("metrics", "basic")
+                    .trait(Trait.IGNORABLE)
                     .help(
                             "Level of detail of the Prometheus metrics: basic, or extensive to add"
                                     + " a latency histogram for every gRPC method.");
@@ -35,6 +36,7 @@ public final class ObservabilitySettings {
     public static final Setting<List<MemberUrl>> LISTEN_METRICS_URLS =
             MONITORING
                     .listenUrls("listen-metrics-urls", "")
+                    .trait(Trait.IGNORABLE)
                     .help(
                             "Additional URLs on which to serve /metrics and /health.",
                             "The host must be an IP address or localhost, and the scheme http or"
@@ -43,10 +45,13 @@ public final class ObservabilitySettings {
     public static final Setting<String> LOGGER =
             LOGGING.string("logger", "zap")
                     .check((logger, _) -> checkLogger(logger))
+                    .trait(Trait.IGNORABLE)
                     .help("Logger to use; only zap is supported.");
 
     public static final Setting<List<String>> LOG_OUTPUTS =
             LOGGING.list("log-outputs", SettingType.LIST, "default")
+                    .trait(Trait.IGNORABLE)
+                    .formerly("log-output", "use --log-outputs")
                     .help(
                             "Log destinations: default, stderr, stdout or file paths.",
                             "systemd/journal selects stderr, which systemd forwards to the"
@@ -55,14 +60,20 @@ public final class ObservabilitySettings {
     public static final Setting<String> LOG_LEVEL =
             LOGGING.text("log-level", SettingType.LOG_LEVEL, "info")
                     .map(SettingType.LOG_LEVEL::canonicalize)
+                    .trait(Trait.IGNORABLE)
+                    .formerly("debug", "use --log-level=debug")
+                    .formerly("log-package-levels", "use --log-level")
                     .help("Minimum log level: debug, info, warn, error, panic or fatal.");
 
     public static final Setting<String> LOG_FORMAT =
-            LOGGING.string("log-format", "json").help("Log format: json or console.");
+            LOGGING.string("log-format", "json")
+                    .trait(Trait.IGNORABLE)
+                    .help("Log format: json or console.");
 
     public static final Setting<Boolean> ENABLE_LOG_ROTATION =
             LOGGING.bool("enable-log-rotation", false)
                     .check(ObservabilitySettings::checkRotationOutputs)
+                    .trait(Trait.IGNORABLE)
                     .help(
                             "Rotate the log file by size or age.",
                             "Requires exactly one file in --log-outputs. Rotated files have a"
@@ -75,6 +86,7 @@ public final class ObservabilitySettings {
                                     + " false, \"compress\": false}")
                     .map(RotationConfig::parse)
                     .usedIf(config -> config.get(ENABLE_LOG_ROTATION))
+                    .trait(Trait.IGNORABLE)
                     .help(
                             "Log rotation settings: maximum size, age and number of files.",
                             "Only used with --enable-log-rotation. maxsize is in MiB and maxage in"
@@ -83,11 +95,13 @@ public final class ObservabilitySettings {
     public static final Setting<Duration> WARNING_UNARY_REQUEST_DURATION =
             LOGGING.duration("warning-unary-request-duration", "300ms")
                     .trait(Trait.FORMERLY_EXPERIMENTAL)
+                    .trait(Trait.IGNORABLE)
                     .help("Log a warning for unary requests that take longer than this.");
 
     public static final Setting<Boolean> ENABLE_DISTRIBUTED_TRACING =
             TRACING.bool("enable-distributed-tracing", false)
                     .trait(Trait.FORMERLY_EXPERIMENTAL)
+                    .trait(Trait.IGNORABLE)
                     .help(
                             "Export the spans of requests to an OpenTelemetry collector.",
                             "Spans contain keys, and are sent without TLS.");
@@ -95,6 +109,7 @@ public final class ObservabilitySettings {
     public static final Setting<String> DISTRIBUTED_TRACING_ADDRESS =
             TRACING.string("distributed-tracing-address", "localhost:4317")
                     .trait(Trait.FORMERLY_EXPERIMENTAL)
+                    .trait(Trait.IGNORABLE)
                     .help(
                             "Host and port at which the collector receives OTLP over gRPC.",
                             "Only used with --enable-distributed-tracing.");
@@ -102,6 +117,7 @@ public final class ObservabilitySettings {
     public static final Setting<String> DISTRIBUTED_TRACING_SERVICE_NAME =
             TRACING.string("distributed-tracing-service-name", "etcd")
                     .trait(Trait.FORMERLY_EXPERIMENTAL)
+                    .trait(Trait.IGNORABLE)
                     .help(
                             "Service name reported in traces.",
                             "Only used with --enable-distributed-tracing.");
@@ -109,6 +125,7 @@ public final class ObservabilitySettings {
     public static final Setting<String> DISTRIBUTED_TRACING_INSTANCE_ID =
             TRACING.string("distributed-tracing-instance-id", "")
                     .trait(Trait.FORMERLY_EXPERIMENTAL)
+                    .trait(Trait.IGNORABLE)
                     .help(
                             "Instance ID reported in traces.",
                             "Only used with --enable-distributed-tracing.");
@@ -116,6 +133,7 @@ public final class ObservabilitySettings {
     public static final Setting<Long> DISTRIBUTED_TRACING_SAMPLING_RATE =
             TRACING.number("distributed-tracing-sampling-rate", SettingType.INTEGER, 0)
                     .trait(Trait.FORMERLY_EXPERIMENTAL)
+                    .trait(Trait.IGNORABLE)
                     .help(
                             "Number of traces per million requests without a parent span, from 0 to 1000000.",
                             "Only used with --enable-distributed-tracing.");

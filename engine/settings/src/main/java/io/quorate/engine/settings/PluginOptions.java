@@ -36,6 +36,14 @@ public record PluginOptions(String flag, Map<String, Map<String, String>> byPlug
         return byPlugin.getOrDefault(plugin, Map.of());
     }
 
+    /** Returns the values by {@code plugin.key}. */
+    public Map<String, String> byName() {
+        Map<String, String> byName = new TreeMap<>();
+        byPlugin.forEach((plugin, values) ->
+                values.forEach((key, value) -> byName.put(plugin + "." + key, value)));
+        return byName;
+    }
+
     /**
      * Rejects the settings of plugins that are not selected.
      *

@@ -2,6 +2,7 @@ package io.quorate.engine.settings;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
+import io.quorate.engine.settings.Setting.Trait;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -46,12 +47,15 @@ public final class PluginSettings {
     public static final Setting<Optional<Path>> PLUGINS_DIR =
             STORAGE.path("plugins-dir")
                     .displayedDefault("plugins in the installation directory")
+                    .trait(Trait.APPLIES_BESIDE_FILE)
+                    .trait(Trait.REPLACEABLE)
                     .help(
                             "Directory of additional plugins, with one subdirectory of jars per"
                                     + " plugin.");
 
     public static final Setting<List<String>> PLUGINS =
             STORAGE.list("plugins", SettingType.LIST, "")
+                    .trait(Trait.APPLIES_BESIDE_FILE)
                     .help(
                             "Plugins that must be installed for the server to start, for example"
                                     + " rocks:1.0.0.",
@@ -113,6 +117,7 @@ public final class PluginSettings {
 
     public static final Setting<Boolean> ALLOW_UNAUTHENTICATED_PEERS =
             STORAGE.bool("allow-unauthenticated-peers", false)
+                    .trait(Trait.IGNORABLE)
                     .help(
                             "Let an embedded member listen for peers beyond loopback without"
                                     + " authenticating them. Anyone who can reach the port can read and change all data.",

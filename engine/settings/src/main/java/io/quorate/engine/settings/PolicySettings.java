@@ -2,6 +2,7 @@ package io.quorate.engine.settings;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.RotatingFile.RotationConfig;
+import io.quorate.engine.settings.Setting.Trait;
 
 import java.nio.file.Path;
 import java.util.List;
@@ -16,6 +17,8 @@ public final class PolicySettings {
     public static final Setting<Long> MEMORY_LIMIT =
             MEMORY.size("memory-limit", "0")
                     .displayedDefault("the container's memory limit")
+                    .trait(Trait.APPLIES_BESIDE_FILE)
+                    .trait(Trait.REPLACEABLE)
                     .help(
                             "Maximum resident memory of the process, for example 512MiB. The heap,"
                                     + " caches and buffers are sized from it.",
@@ -69,6 +72,7 @@ public final class PolicySettings {
 
     public static final Setting<List<String>> LIMITS =
             POLICY.list("limits", SettingType.LIST, "")
+                    .trait(Trait.APPLIES_BESIDE_FILE)
                     .help(
                             "Rate and concurrency limits for clients, for example user:alice"
                                     + " requests=100 bytes=4MiB concurrency=10 (requests per second,"
@@ -78,6 +82,8 @@ public final class PolicySettings {
 
     public static final Setting<Boolean> ENABLE_CONSOLE =
             CONSOLE.bool("enable-console", true)
+                    .trait(Trait.APPLIES_BESIDE_FILE)
+                    .trait(Trait.REPLACEABLE)
                     .help(
                             "Serve the web console at /console.",
                             "Disabled in the sample configuration.");

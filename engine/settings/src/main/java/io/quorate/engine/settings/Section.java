@@ -129,10 +129,11 @@ public final class Section {
      */
     Builder<PluginOptions> pluginOptions(String name) {
         return new Builder<>(
-                settings::add,
-                name,
-                SettingType.SETTINGS,
-                "",
-                (texts, _) -> PluginOptions.parse(name, texts));
+                        settings::add,
+                        name,
+                        SettingType.SETTINGS,
+                        "",
+                        (texts, _) -> PluginOptions.parse(name, texts))
+                .trait(Setting.Trait.APPLIES_BESIDE_FILE);
     }
 }

@@ -3,12 +3,14 @@ package io.quorate.engine.settings;
 import io.quorate.api.common.GoDurations;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.engine.settings.Setting.Support;
+import io.quorate.engine.settings.Setting.Trait;
 
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** Settings for client and peer TLS, and for authentication. */
 public final class SecuritySettings {
@@ -19,12 +21,14 @@ public final class SecuritySettings {
 
     public static final Setting<Optional<Path>> CERT_FILE =
             SECURITY.path("cert-file")
+                    .trait(Trait.REPLACEABLE)
                     .help(
                             "Path of the TLS certificate for client connections.",
                             "PEM; reloaded on every handshake.");
 
     public static final Setting<Optional<Path>> KEY_FILE =
             SECURITY.path("key-file")
+                    .trait(Trait.REPLACEABLE)
                     .help(
                             "Path of the TLS private key for client connections.",
                             "PEM, or a pkcs11: URI (experimental).");
@@ -38,6 +42,8 @@ public final class SecuritySettings {
 
     public static final Setting<Boolean> CLIENT_CERT_AUTH =
             SECURITY.bool("client-cert-auth", false)
+                    .trait(Trait.EMPTY_IS_NOT_ABSENT)
+                    .impliedIf(SecuritySettings::verifiesRemoteClients)
                     .help(
                             "Require and verify client certificates.",
                             "--trusted-ca-file alone also requires them, but only this flag"
@@ -75,12 +81,14 @@ public final class SecuritySettings {
 
     public static final Setting<Optional<Path>> TRUSTED_CA_FILE =
             SECURITY.path("trusted-ca-file")
+                    .formerly("ca-file", "use --trusted-ca-file and --client-cert-auth")
                     .help(
                             "Path of the CA certificates used to verify clients.",
                             "Reloaded for every connection.");
 
     public static final Setting<Boolean> AUTO_TLS =
             SECURITY.bool("auto-tls", false)
+                    .impliedIf(config -> config.hasValue(CERT_FILE))
                     .help(
                             "Use a generated self-signed certificate for client connections.",
                             "It is stored in fixtures/client in the data directory and reused while"
@@ -88,6 +96,7 @@ public final class SecuritySettings {
 
     public static final Setting<Optional<Path>> PEER_CERT_FILE =
             SECURITY.path("peer-cert-file")
+                    .trait(Trait.REPLACEABLE)
                     .help(
                             "Path of the TLS certificate for peer connections.",
                             "PEM; reloaded on every handshake. Also presented when connecting to"
@@ -95,12 +104,15 @@ public final class SecuritySettings {
 
     public static final Setting<Optional<Path>> PEER_KEY_FILE =
             SECURITY.path("peer-key-file")
+                    .trait(Trait.REPLACEABLE)
                     .help(
                             "Path of the TLS private key for peer connections.",
                             "PEM, or a pkcs11: URI (experimental).");
 
     public static final Setting<Boolean> PEER_CLIENT_CERT_AUTH =
             SECURITY.bool("peer-client-cert-auth", false)
+                    .trait(Trait.EMPTY_IS_NOT_ABSENT)
+                    .impliedIf(config -> config.hasValue(SecuritySettings.PEER_TRUSTED_CA_FILE))
                     .help(
                             "Require and verify the certificates of connecting peers.",
                             "--peer-trusted-ca-file alone also requires them.");
@@ -115,6 +127,9 @@ public final class SecuritySettings {
 
     public static final Setting<Optional<Path>> PEER_TRUSTED_CA_FILE =
             SECURITY.path("peer-trusted-ca-file")
+                    .formerly(
+                            "peer-ca-file",
+                            "use --peer-trusted-ca-file and --peer-client-cert-auth")
                     .help(
                             "Path of the CA certificates used to verify peers.",
                             "Reloaded for every connection.");
@@ -131,6 +146,7 @@ public final class SecuritySettings {
 
     public static final Setting<Boolean> PEER_AUTO_TLS =
             SECURITY.bool("peer-auto-tls", false)
+                    .impliedIf(config -> config.hasValue(PEER_CERT_FILE))
                     .help(
                             "Use a generated self-signed certificate for peer connections.",
                             "It is stored in fixtures/peer in the data directory. It encrypts"
@@ -138,6 +154,7 @@ public final class SecuritySettings {
 
     public static final Setting<Long> SELF_SIGNED_CERT_VALIDITY =
             SECURITY.number("self-signed-cert-validity", SettingType.UNSIGNED, 1)
+                    .trait(Trait.IGNORABLE)
                     .help(
                             "Validity of generated self-signed certificates, in years.",
                             "Only used with --auto-tls and --peer-auto-tls.");
@@ -159,6 +176,8 @@ public final class SecuritySettings {
     public static final Setting<Set<String>> CORS =
             SECURITY.list("cors", SettingType.ORIGINS, "*")
                     .derive(SecuritySettings::corsOrigins)
+                    .trait(Trait.IGNORABLE)
+                    .trait(Trait.EMPTY_IS_NOT_ABSENT)
                     .help(
                             "Origins allowed to make cross-origin (CORS) requests, as"
                                     + " scheme://host:port.",
@@ -168,6 +187,7 @@ public final class SecuritySettings {
     public static final Setting<Set<String>> HOST_WHITELIST =
             SECURITY.list("host-whitelist", SettingType.COMMA_SEPARATED, "*")
                     .map(Set::copyOf)
+                    .trait(Trait.EMPTY_IS_NOT_ABSENT)
                     .help(
                             "Host names allowed in the Host header of HTTP requests without TLS; *"
                                     + " allows all.",
@@ -200,6 +220,9 @@ public final class SecuritySettings {
     public static final Setting<Optional<Path>> ROOT_PASSWORD_FILE =
             ROOT_ACCOUNT
                     .path("root-password-file")
+                    .trait(Trait.APPLIES_BESIDE_FILE)
+                    .trait(Trait.REPLACEABLE)
+                    .trait(Trait.NEVER_EMPTY)
                     .help(
                             "Path of a file with the initial password of the user root. If"
                                     + " authentication is disabled, the member enables it before"
@@ -207,13 +230,34 @@ public final class SecuritySettings {
                             "White space around the password is dropped. The password of an existing user"
                                     + " is never changed.");
 
+    public static final Setting<String> ROOT_PASSWORD =
+            ROOT_ACCOUNT
+                    .text("root-password", SettingType.PASSWORD, "")
+                    .trait(Trait.APPLIES_BESIDE_FILE)
+                    .trait(Trait.REPLACEABLE)
+                    .trait(Trait.NEVER_EMPTY)
+                    .help(
+                            "The initial password itself, which is used without --root-password-file.",
+                            "Its variable is that of Bitnami's image. Other local users can read a command line, so prefer the file there.");
+
     /** A setting that, as in etcd, exists only in the configuration file. Its name is its key. */
     public static final Setting<Boolean> CLIENT_SKIP_SAN_VERIFICATION =
             new Section("")
                     .bool("client-transport-security.skip-client-san-verification", false)
+                    .trait(Trait.IGNORABLE)
                     .help("");
 
     private SecuritySettings() {}
+
+    /** A CA alone requires certificates, but only on the URLs that have TLS. */
+    private static boolean verifiesRemoteClients(Configuration config) {
+        return config.hasValue(TRUSTED_CA_FILE)
+                && Stream.of(
+                                MemberSettings.LISTEN_CLIENT_URLS,
+                                MemberSettings.LISTEN_CLIENT_HTTP_URLS)
+                        .flatMap(urls -> config.get(urls).stream())
+                        .allMatch(url -> url.isSecure() || url.isLocal());
+    }
 
     /**
      * The flag defaults to {@code *}, as in etcd, but only an explicit {@code *} allows all

@@ -5,7 +5,9 @@ import io.quorate.api.common.FlagSpec;
 import io.quorate.api.common.Redaction;
 
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
@@ -29,6 +31,8 @@ public final class Setting<T> implements FlagSpec {
     private final String displayedDefault;
     private final Support support;
     private final Set<Trait> traits;
+    private final Map<String, String> formerNames;
+    private final Predicate<Configuration> isImplied;
     private final String help;
     private final String note;
     private final BiFunction<List<String>, Configuration, T> reader;
@@ -42,6 +46,8 @@ public final class Setting<T> implements FlagSpec {
         this.displayedDefault = builder.displayedDefault;
         this.support = builder.support;
         this.traits = Set.copyOf(builder.traits);
+        this.formerNames = Map.copyOf(builder.formerNames);
+        this.isImplied = builder.isImplied;
         this.help = help;
         this.note = note;
         this.reader = builder.reader;
@@ -74,6 +80,24 @@ public final class Setting<T> implements FlagSpec {
 
     public boolean has(Trait trait) {
         return traits.contains(trait);
+    }
+
+    /**
+     * Returns whether a member must not start while it ignores this setting. A setting is critical
+     * unless it is declared as {@link Trait#IGNORABLE}, or has no effect in any case.
+     */
+    public boolean isCritical() {
+        return support == Support.SUPPORTED && !has(Trait.IGNORABLE);
+    }
+
+    /** Returns the names that etcd has removed for this setting, each with advice for its users. */
+    public Map<String, String> formerNames() {
+        return formerNames;
+    }
+
+    /** Returns whether other settings already do what this one would ask for. */
+    public boolean isImpliedBy(Configuration configuration) {
+        return isImplied.test(configuration);
     }
 
     /** Returns a one-sentence description. */
@@ -163,8 +187,32 @@ public final class Setting<T> implements FlagSpec {
         }
     }
 
-    /** Properties that few settings have. */
+    /** Optional properties of a setting. */
     public enum Trait {
+        /**
+         * As in etcd, the setting may be dropped with a warning: if it is misspelled, or set beside
+         * a configuration file. Its loss is obvious, only affects tuning, or protects more.
+         */
+        IGNORABLE,
+        /**
+         * Any value serves the setting's purpose, so another value may take the place of this one.
+         */
+        REPLACEABLE,
+        /**
+         * The setting has a clear meaning on its own, so its flag or variable applies beside a
+         * configuration file that does not set it.
+         */
+        APPLIES_BESIDE_FILE,
+        /**
+         * An empty value must reach the server, because the default would split the cluster, open a
+         * port, admit more callers, or delete history.
+         */
+        EMPTY_IS_NOT_ABSENT,
+        /**
+         * An empty value is an error, also in a variable. A template with an unset variable must
+         * not turn the setting off.
+         */
+        NEVER_EMPTY,
         /**
          * The value is enough to join a cluster that is bootstrapping. It is logged, as in etcd,
          * but never exposed over HTTP.
@@ -191,6 +239,8 @@ public final class Setting<T> implements FlagSpec {
         private final String defaultValue;
         private final BiFunction<List<String>, Configuration, T> reader;
         private final Set<Trait> traits = EnumSet.noneOf(Trait.class);
+        private final Map<String, String> formerNames = new HashMap<>();
+        private Predicate<Configuration> isImplied = _ -> false;
         private String displayedDefault;
         private Support support = Support.SUPPORTED;
         private Predicate<Configuration> isUsed = _ -> true;
@@ -240,6 +290,18 @@ public final class Setting<T> implements FlagSpec {
 
         Builder<T> trait(Trait trait) {
             traits.add(trait);
+            return this;
+        }
+
+        /** Declares a name that etcd has removed, and what its users should write instead. */
+        Builder<T> formerly(String formerName, String advice) {
+            formerNames.put(formerName, advice);
+            return this;
+        }
+
+        /** Declares when the setting would add nothing to the others. */
+        Builder<T> impliedIf(Predicate<Configuration> condition) {
+            isImplied = condition;
             return this;
         }
 

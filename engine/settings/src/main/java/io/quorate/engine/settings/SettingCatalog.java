@@ -41,18 +41,6 @@ public final class SettingCatalog {
     public static final List<Setting<?>> ACCEPTED =
             Stream.concat(ALL.stream(), LegacySettings.OBSOLETE.settings().stream()).toList();
 
-    /** The settings of the sections that are only about security. */
-    public static final List<Setting<?>> SECURITY =
-            Stream.of(
-                            SecuritySettings.SECURITY,
-                            SecuritySettings.AUTH,
-                            SecuritySettings.ROOT_ACCOUNT,
-                            SecuritySettings.PRIVATE_KEYS,
-                            PluginSettings.EXTERNAL_AUTH,
-                            PluginSettings.ADMISSION)
-                    .flatMap(section -> section.settings().stream())
-                    .toList();
-
     private static final Map<String, Setting<?>> BY_NAME =
             ACCEPTED.stream().collect(Collectors.toMap(Setting::name, setting -> setting));
 

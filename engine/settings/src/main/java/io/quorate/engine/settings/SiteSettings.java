@@ -1,6 +1,7 @@
 package io.quorate.engine.settings;
 
 import io.quorate.api.common.ConfigException;
+import io.quorate.engine.settings.Setting.Trait;
 
 /** Settings for a cluster that spans several sites (ADR 47). */
 public final class SiteSettings {
@@ -18,6 +19,7 @@ public final class SiteSettings {
                     .require(
                             priority -> priority >= 0 && priority <= 100,
                             "must be from 0 to 100 (set to %s)")
+                    .trait(Trait.IGNORABLE)
                     .help(
                             "Preference for this member as the leader, from 0 to 100.",
                             "The leader transfers leadership to the healthy voter with the highest priority. Elections are not affected.");

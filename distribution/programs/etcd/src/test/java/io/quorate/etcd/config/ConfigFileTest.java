@@ -28,6 +28,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.common.ConfigException;
+import io.quorate.engine.settings.BackupSettings;
 import io.quorate.engine.settings.Configuration;
 import io.quorate.engine.settings.SecuritySettings;
 import io.quorate.etcd.logging.FormattedLog;
@@ -172,6 +173,21 @@ class ConfigFileTest {
         assertThrows(ConfigException.class, () -> read(line), line);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"168h", "'168h'", "167h60m", "604800000000000"})
+    void durationHasAUnitOrIsInNanoseconds(String text) throws IOException {
+        assertEquals(
+                Duration.ofDays(7),
+                read("backup-retention: " + text).get(BackupSettings.BACKUP_RETENTION));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"7d", "'168'", "168 h"})
+    void durationWithoutAKnownUnitIsRejected(String text) {
+        String message = readExpectingError("backup-retention: " + text);
+        assertTrue(message.contains("for backup-retention: parse error"), message);
+    }
+
     @Test
     void quotedAndTaggedScalarsAreStrings() throws IOException {
         assertEquals("1e3", read("name: '1e3'").text(NAME));
@@ -278,7 +294,7 @@ class ConfigFileTest {
                 "heartbeat-interval: 1.5 | number 1.5 | heartbeat-interval | an integer",
                 "heartbeat-interval: -1 | number -1 | heartbeat-interval | not negative",
                 "pre-vote: '\"yes\"' | string yes | pre-vote | true or false",
-                "grpc-keepalive-interval: 5s | string 5s | grpc-keepalive-interval | nanoseconds",
+                "grpc-keepalive-interval: 1.5 | number 1.5 | grpc-keepalive-interval | nanoseconds",
                 "log-outputs: stderr | string stderr | log-outputs | a list",
                 "listen-client-urls: [http://a:1] | array | listen-client-urls | with commas",
                 "client-transport-security: x | string x | client-transport-security | a block",

@@ -50,7 +50,7 @@ class FlagReferenceTest {
         text.append("| `--").append(flag.name()).append("` | ").append(defaultValue).append(" | ");
         text.append(flag.type().description())
                 .append(" | ")
-                .append(flag.support().title())
+                .append(flag.isCritical() ? "critical" : flag.support().title())
                 .append(" | ");
         text.append(flag.help());
         if (!flag.note().isEmpty()) text.append(' ').append(flag.note());

@@ -49,17 +49,18 @@ final class HeapSizingIT {
                     --memory-limit=0                       |                                    | 0
                     --memory-limit=1.5GiB                  |                                    | 0
                     --memory-limit=99999999999TiB          |                                    | 0
-                    --memory-limit=1g --config-file c      | name: a                            | 0
+                    --memory-limit=1g --config-file c      | name: a                            | 1024
+                    --memory-limit=1g --config-file c      | memory-limit: 0                    | 0
                     --config-file=c                        | memory-limit: 512MiB # was 1GiB    | 512
                     --config-file=c                        | memory-limit: "2Gi"                | 2048
-                    --config-file=c                        | '# memory-limit: 512MiB'           | 0
-                    --config-file=c                        | 'memory-limit: # 512MiB'           | 0
+                    --config-file=c                        | '# memory-limit: 512MiB'           | 300
+                    --config-file=c                        | 'memory-limit: # 512MiB'           | 300
                     --config-file=c                        | {"a":1,"memory-limit":"1g","b":2}  | 1024
-                    --config-file=c                        | {"memory-limit":"","b":2147483648} | 0
+                    --config-file=c                        | {"memory-limit":"","b":2147483648} | 300
                     --config-file=c                        | {name: &n 1Gi, memory-limit: *n}   | 1024
                     --config-file=c                        | {<<: {Memory-Limit: 1Gi}}          | 1024
-                    --config-file=c                        | {a: {memory-limit: 1Gi}}           | 0
-                    --config-file=c                        | {memory-limit: 1Gi                 | 0
+                    --config-file=c                        | {a: {memory-limit: 1Gi}}           | 300
+                    --config-file=c                        | {memory-limit: 1Gi                 | 300
                     """)
     void configuredLimitFollowsServerPrecedence(String arguments, String file, long expectedMib)
             throws IOException {

@@ -290,7 +290,7 @@ final class SecurityIT {
                                 "--discovery-user=u:" + secret,
                                 "--discovery-proxy=http://u:" + secret + "@proxy.example:3128",
                                 "--initial-cluster-token=bootstrap-token")
-                        .withEnv("ETCD_ROOT_PASSWORD", secret)
+                        .withEnv("ETCD_ADMIN_PASSWORD", secret)
                         .withEnv("QUORATE_JAVA_OPTS", "-Dsome.password=" + secret);
         member.start();
         int port = member.clientPort();

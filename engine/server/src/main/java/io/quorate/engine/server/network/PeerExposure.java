@@ -10,8 +10,6 @@ import io.quorate.api.common.MemberUrl;
 import io.quorate.api.tls.TlsConfig;
 import io.quorate.engine.server.config.ServerConfig;
 
-import java.net.InetAddress;
-
 /** Finds peer listeners that other hosts can use without authentication. */
 public final class PeerExposure {
     private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
@@ -29,7 +27,7 @@ public final class PeerExposure {
      */
     static void check(ServerConfig config) {
         for (MemberUrl url : config.get(LISTEN_PEER_URLS)) {
-            if ((url.isSecure() && verifiesPeers(config)) || isLocal(url)) continue;
+            if ((url.isSecure() && verifiesPeers(config)) || url.isLocal()) continue;
             String nextStep =
                     config.hasMembershipSecret()
                             ? "use https in %s, without --peer-cert-file and --peer-auto-tls"
@@ -60,12 +58,5 @@ public final class PeerExposure {
         // Anyone can get a certificate from the system's CAs, though not for every name.
         boolean checksNames = !tls.allowedCommonNames().isEmpty() || !tls.allowedHosts().isEmpty();
         return tls.trustedCa().isPresent() || (tls.clientCertAuth() && checksNames);
-    }
-
-    /** Returns whether only this host can connect to a listen URL. */
-    public static boolean isLocal(MemberUrl url) {
-        if (url.isUnixSocket()) return true;
-        InetAddress address = url.address().getAddress();
-        return address != null && address.isLoopbackAddress();
     }
 }
