@@ -9,6 +9,7 @@ import static io.quorate.engine.settings.SecuritySettings.CLIENT_CERT_AUTH;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.settings.MemberSettings;
 import io.quorate.engine.settings.Setting;
 import io.quorate.engine.settings.SettingCatalog;
 import io.quorate.spi.discovery.InitialCluster;
@@ -60,7 +61,7 @@ final class TlsSettingsCheck {
     /** Guides for a single member often set peer certificates, but keep the default peer URL. */
     private static boolean hasNoPeers(ServerConfig config) {
         return config.get(LISTEN_PEER_URLS).stream()
-                        .allMatch(url -> !url.isSecure() && url.isLocal())
+                        .allMatch(url -> !url.isSecure() && MemberSettings.isLocal(url))
                 && !config.joinsExistingCluster()
                 && InitialCluster.parse(config.discovery().initialCluster(), "").peerUrls().size()
                         == 1;
@@ -70,7 +71,7 @@ final class TlsSettingsCheck {
     private static void rejectPlaintextBesideCertificates(ServerConfig config) {
         if (!config.get(CLIENT_CERT_AUTH)) return;
         for (MemberUrl url : config.allClientListenUrls()) {
-            if (url.isSecure() || url.isLocal()) continue;
+            if (url.isSecure() || MemberSettings.isLocal(url)) continue;
             throw new ConfigException(
                     "--client-cert-auth would have no effect on %s, where any host could connect without a certificate; use https or a loopback address in that URL, or remove the setting until all clients use TLS"
                             .formatted(url));

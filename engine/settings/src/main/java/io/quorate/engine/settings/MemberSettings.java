@@ -5,6 +5,7 @@ import io.quorate.api.common.MemberUrl;
 import io.quorate.engine.settings.Setting.Support;
 import io.quorate.engine.settings.Setting.Trait;
 
+import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -261,6 +262,13 @@ public final class MemberSettings {
     public static long effectiveQuotaBytes(Configuration config) {
         long bytes = config.get(QUOTA_BACKEND_BYTES);
         return bytes == 0 ? DEFAULT_QUOTA_BYTES : bytes;
+    }
+
+    /** Returns whether only this host can connect to a listen URL. */
+    public static boolean isLocal(MemberUrl url) {
+        if (url.isUnixSocket()) return true;
+        InetAddress address = url.address().getAddress();
+        return address != null && address.isLoopbackAddress();
     }
 
     private static void checkElectionTimeout(Duration timeout, Configuration config) {

@@ -256,7 +256,7 @@ public final class SecuritySettings {
                                 MemberSettings.LISTEN_CLIENT_URLS,
                                 MemberSettings.LISTEN_CLIENT_HTTP_URLS)
                         .flatMap(urls -> config.get(urls).stream())
-                        .allMatch(url -> url.isSecure() || url.isLocal());
+                        .allMatch(url -> url.isSecure() || MemberSettings.isLocal(url));
     }
 
     /**

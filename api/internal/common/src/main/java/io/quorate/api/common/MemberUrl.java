@@ -1,6 +1,5 @@
 package io.quorate.api.common;
 
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -188,13 +187,6 @@ public final class MemberUrl {
      */
     public InetSocketAddress address() {
         return new InetSocketAddress(asciiHost(), port);
-    }
-
-    /** Returns whether only this host can connect. Blocks to resolve a host name. */
-    public boolean isLocal() {
-        if (isUnixSocket()) return true;
-        InetAddress address = address().getAddress();
-        return address != null && address.isLoopbackAddress();
     }
 
     /** Returns the name to resolve: the host, in Punycode if it is an internationalized name. */

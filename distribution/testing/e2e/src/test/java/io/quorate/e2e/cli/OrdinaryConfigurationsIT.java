@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLContext;
 
 /** Starts etcd and Quorate on the cases of {@code ordinary-configurations.txt}. */
 class OrdinaryConfigurationsIT {
@@ -104,7 +105,7 @@ class OrdinaryConfigurationsIT {
     private void assertResult(String expected, Path server, String script) throws Exception {
         Path directory = members.newDirectory("files");
         var ca = new Certificates(directory);
-        ca.issue("member");
+        ca.issueForJdk("member");
         Path start = Files.writeString(directory.resolve("start.sh"), PRELUDE + script);
         Member member = members.create("m", server).withLauncher("sh", start.toString());
         member.withEnv("CLIENT", "127.0.0.1:" + member.clientPort())
@@ -132,18 +133,21 @@ class OrdinaryConfigurationsIT {
     private static boolean isOpen(Member member, Certificates ca) throws Exception {
         // etcdctl would repeat a rejected handshake until its timeout.
         boolean hasTls = member.endpoint().startsWith("https:");
-        if (hasTls && !acceptsHandshake(member, ca)) return false;
+        if (hasTls && !acceptsHandshake(member, ca.clientSslContext())) {
+            assertTrue(acceptsHandshake(member, ca.sslContext("member")), member::diagnostics);
+            return false;
+        }
         String option = hasTls ? "--cacert=" + ca.ca() : "--insecure-transport";
         Exec.Result put = member.etcdctl(option, "--command-timeout=1m", "put", "k", "v");
         if (put.exitCode() != 0) put.assertFails("user name is empty");
         return put.exitCode() == 0;
     }
 
-    private static boolean acceptsHandshake(Member member, Certificates ca) throws Exception {
+    private static boolean acceptsHandshake(Member member, SSLContext context) throws Exception {
         var connection =
                 (HttpsURLConnection)
                         URI.create(member.endpoint() + "/version").toURL().openConnection();
-        connection.setSSLSocketFactory(ca.clientSslContext().getSocketFactory());
+        connection.setSSLSocketFactory(context.getSocketFactory());
         try {
             return connection.getResponseCode() == 200;
         } catch (IOException rejected) {

@@ -9,6 +9,7 @@ import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.tls.TlsConfig;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.settings.MemberSettings;
 
 /** Finds peer listeners that other hosts can use without authentication. */
 public final class PeerExposure {
@@ -27,7 +28,7 @@ public final class PeerExposure {
      */
     static void check(ServerConfig config) {
         for (MemberUrl url : config.get(LISTEN_PEER_URLS)) {
-            if ((url.isSecure() && verifiesPeers(config)) || url.isLocal()) continue;
+            if ((url.isSecure() && verifiesPeers(config)) || MemberSettings.isLocal(url)) continue;
             String nextStep =
                     config.hasMembershipSecret()
                             ? "use https in %s, without --peer-cert-file and --peer-auto-tls"
