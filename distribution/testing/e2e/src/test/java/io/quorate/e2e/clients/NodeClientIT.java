@@ -11,9 +11,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -24,8 +21,6 @@ import java.util.Map;
  */
 @Tag("ci")
 final class NodeClientIT {
-    private static final Path SCRIPT_DIRECTORY = Path.of("src", "test", "node").toAbsolutePath();
-
     @RegisterExtension final Members members = Members.perTest();
 
     @Test
@@ -36,50 +31,15 @@ final class NodeClientIT {
     @Tag("LE-10")
     @Tag("MA-16")
     void nodeClientOutputMatchesEtcd() {
-        Path directory = installClient();
-        String expected = runSession(directory, members.start("etcd", Binaries.etcd37()));
-        assertEquals(expected, runSession(directory, members.start("quorate", Binaries.quorate())));
+        Path script = NodeScripts.install("session.js");
+        String expected = runSession(script, members.start("etcd", Binaries.etcd37()));
+        assertEquals(expected, runSession(script, members.start("quorate", Binaries.quorate())));
     }
 
-    /** Installs the script and its dependencies, and returns their directory. */
-    private static Path installClient() {
-        Path directory = Path.of("target", "node").toAbsolutePath();
-        try {
-            Files.createDirectories(directory);
-            for (String name : List.of("package.json", "session.js")) {
-                Files.write(
-                        directory.resolve(name),
-                        Files.readAllBytes(SCRIPT_DIRECTORY.resolve(name)));
-            }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        Exec.Result installResult =
-                Exec.run(
-                        List.of(
-                                "npm",
-                                "install",
-                                "--prefix",
-                                directory.toString(),
-                                "--no-audit",
-                                "--prefer-offline",
-                                "--fetch-retries=1",
-                                "--fetch-timeout=20000",
-                                "--no-fund",
-                                "--ignore-scripts"),
-                        Map.of(),
-                        "");
-        assertEquals(0, installResult.exitCode(), installResult::stderr);
-        return directory;
-    }
-
-    private static String runSession(Path directory, Member member) {
+    private static String runSession(Path script, Member member) {
         Exec.Result result =
                 Exec.run(
-                        List.of(
-                                "node",
-                                directory.resolve("session.js").toString(),
-                                "http://" + member.endpoint()),
+                        List.of("node", script.toString(), "http://" + member.endpoint()),
                         Map.of(),
                         "");
         assertEquals(0, result.exitCode(), result.stdout() + result.stderr());

@@ -173,6 +173,11 @@ public final class Binaries {
         return installed("restart.client", "restart-3.7.3/restart");
     }
 
+    /** Returns the Go client of {@code ClientEventsIT}. */
+    public static Path echoClient() {
+        return installed("echo.client", "echo-3.7.3/echo");
+    }
+
     /** Returns a Python interpreter that has etcd3gw. */
     public static Path python() {
         return installed("python", "etcd3gw-2.8.0/bin/python");
