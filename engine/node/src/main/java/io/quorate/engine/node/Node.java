@@ -177,6 +177,8 @@ public final class Node implements AutoCloseable {
         components.peers.ifPresent(
                 peers -> components.peerClient.start(peers::sendNow, api().peerService()));
         Workers workers = runtime.workers();
+        components.writer.verifyRecords(
+                task -> workers.executeLong("verify-records", task), components.shutdown::fail);
         // The apply loop stops only after the Raft thread, which feeds it, has stopped.
         resources.defer(workers.start("apply-" + memberIdHex(), components.applyLoop)::join);
         resources.defer(components.applyLoop::stop);

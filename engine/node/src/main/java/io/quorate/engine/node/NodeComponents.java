@@ -188,7 +188,7 @@ final class NodeComponents {
     private final ReconfigValidator reconfigValidator;
     private final LearnerPromoter promoter;
     private final StallDetector stallDetector;
-    private final StateWriter writer;
+    final StateWriter writer;
     private final TimelineGate timelines;
     private final NodeRuntime runtime;
     private final LogSubscriber subscriber;

@@ -75,6 +75,7 @@ final class AppliedState {
     /** Replaces the state with the content of the store. */
     void reload() {
         components.checkpointer().close();
+        components.verifier().close();
         // The heap need not have room for both the old and the new index.
         components.writer().index().discard();
         publish(snapshot.applied());

@@ -10,6 +10,7 @@ import io.quorate.engine.state.membership.DowngradeState;
 import io.quorate.engine.state.membership.Membership;
 import io.quorate.engine.state.mvcc.Compactor;
 import io.quorate.engine.state.mvcc.IndexLoader;
+import io.quorate.engine.state.mvcc.RecordVerifier;
 import io.quorate.engine.state.schema.MetaStore;
 import io.quorate.engine.state.watch.EventHistory;
 import io.quorate.spi.storage.ReadView;
@@ -24,6 +25,7 @@ record StateComponents(
         LeaseStore leases,
         Compactor compactor,
         IndexCheckpointer checkpointer,
+        RecordVerifier verifier,
         Membership membership,
         AlarmStore alarms,
         DowngradeState downgrade,
@@ -36,6 +38,7 @@ record StateComponents(
      * @param history is reset to start after the view's revision
      * @param leases is updated in place, so that two sets of leases are never on the heap
      * @throws io.quorate.spi.storage.StorageException.CorruptionException if a record is malformed
+     *     or missing
      */
     static StateComponents load(
             ReadView view,
@@ -68,6 +71,7 @@ record StateComponents(
                 leases,
                 new Compactor(loaded.index(), meta, checkpointer.tombstoneLog(), view),
                 checkpointer,
+                new RecordVerifier(loaded),
                 new Membership(view),
                 new AlarmStore(view),
                 new DowngradeState(view),

@@ -25,6 +25,7 @@ import io.quorate.spi.storage.WriteBatch;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 
 /**
  * Applies commands to the replicated state machine, and persists it in a {@link StateStore}. Only
@@ -94,6 +95,7 @@ public final class StateWriter extends StateReader implements AutoCloseable {
      * @param dispatcher runs the short tasks that deliver watch events; must run them promptly and
      *     never reject one
      * @throws io.quorate.spi.storage.StorageException.CorruptionException if a record is malformed
+     *     or missing
      * @throws io.quorate.spi.storage.StorageException.IncompatibleFormatException if this build
      *     does not support the store's cluster protocol version
      * @throws io.quorate.spi.storage.StorageException.FatalException if the state does not fit in
@@ -103,6 +105,17 @@ public final class StateWriter extends StateReader implements AutoCloseable {
         try (ReadView view = HeapGuard.guard(PartialRevision.hide(store.view()))) {
             return new StateWriter(new AppliedState(store, view, options, dispatcher));
         }
+    }
+
+    /**
+     * Starts checking that the store has the records that its index checkpoint covers. Opening has
+     * checked all others. Call this once, while no changes are uncommitted.
+     *
+     * @param executor runs a task that reads from the store for seconds
+     * @param onFailure receives a {@link io.quorate.spi.storage.StorageException}, on the executor
+     */
+    public void verifyRecords(Executor executor, Consumer<Throwable> onFailure) {
+        state.components.verifier().start(state.store, state.snapshot, executor, onFailure);
     }
 
     /** Returns a view of this state that cannot modify it, not even after a cast. */
@@ -202,13 +215,13 @@ public final class StateWriter extends StateReader implements AutoCloseable {
         Compactor compactor = state.components.compactor();
         WriteBatch batch = writer.batch();
         long finishedRevision = compactor.finishedRevision();
+        boolean isSync = durability == StateStore.Durability.SYNC;
+        state.components.verifier().beforeCommit(state.snapshot, isSync, batch);
         CompletableFuture<Void> commitFuture =
                 state.store.commit(batch, state.snapshot.applied(), durability);
         writer.onCommitted();
         compactor.committed();
-        if (durability == StateStore.Durability.SYNC) {
-            state.components.checkpointer().onSync(commitFuture);
-        }
+        if (isSync) state.components.checkpointer().onSync(commitFuture);
         if (finishedRevision > committedCompactRevision) {
             committedCompactRevision = finishedRevision;
             commitFuture.whenComplete((done, thrown) -> {
@@ -371,6 +384,7 @@ public final class StateWriter extends StateReader implements AutoCloseable {
     public void close() {
         state.components.compactor().close();
         state.components.checkpointer().close();
+        state.components.verifier().close();
         state.watches.close();
         state.v2Store.store().close();
     }

@@ -12,6 +12,7 @@ import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.index.KeyIndex;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.schema.Keyspaces;
+import io.quorate.engine.state.schema.RevisionKey;
 import io.quorate.spi.storage.BackupDecorator;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.Keyspace;
@@ -20,11 +21,15 @@ import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StateStore.Durability;
+import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.storage.WriteBatch;
 import io.quorate.spi.storage.tck.SimulatedDisk;
 
+import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
@@ -96,6 +101,53 @@ class IndexCheckpointTest {
         return "%03x".formatted(number) + "k".repeat(number % 4 == 1 ? 2000 : 0);
     }
 
+    /** Loses each record in turn, as a backend might that still reports the right position. */
+    @ParameterizedTest
+    @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+    void lostRecordIsReportedAsCorruption(boolean hasCheckpoint, boolean isCompacted) {
+        putKeys(MIN_CHANGES);
+        apply(Requests.delete("k10", "k14"));
+        if (isCompacted) compact(Requests.put("k7", ""));
+        apply(Requests.delete("k20", "k23"));
+        putKeys(3);
+        if (hasCheckpoint) checkpoint();
+        apply(Requests.delete("k30", "k33"));
+        putKeys(3);
+        state.commit(Durability.SYNC);
+
+        List<String> undetected = new ArrayList<>();
+        for (String key : recordKeys(store)) {
+            FakeStateStore damaged = store.crash();
+            var loss = new WriteBatch();
+            loss.delete(Keyspaces.KEY, HexFormat.of().parseHex(key));
+            damaged.commit(loss, damaged.applied(), Durability.SYNC);
+            List<Throwable> failures = new ArrayList<>();
+            try (StateWriter reopened = open(damaged, disk.copy())) {
+                reopened.verifyRecords(Runnable::run, failures::add);
+            } catch (StorageException.CorruptionException e) {
+                failures.add(e);
+            }
+            if (failures.isEmpty()) undetected.add(key);
+            assertEquals(0, damaged.openViews());
+        }
+        assertEquals(List.of(), undetected);
+    }
+
+    @Test
+    void importedRecordsMayHaveGaps() {
+        putKeys(5);
+        state.commit(Durability.SYNC);
+        var gap = new WriteBatch();
+        gap.delete(Keyspaces.KEY, RevisionKey.of(4, 0, false));
+        gap.clear(Keyspaces.CHECKPOINT);
+        store.commit(gap, store.applied(), Durability.SYNC);
+        crash();
+        putKeys(MIN_CHANGES);
+        checkpoint();
+        crash();
+        assertEqualsRebuiltState();
+    }
+
     @Test
     void restartReadsOnlyLaterRecords() {
         putKeys(500);
@@ -112,7 +164,7 @@ class IndexCheckpointTest {
         checkpoint();
         apply(Requests.delete("k5"));
         compact(Requests.put("other", ""));
-        assertEquals(2, store.recordCount(Keyspaces.CHECKPOINT));
+        assertEquals(3, store.recordCount(Keyspaces.CHECKPOINT));
         crash();
         assertEqualsRebuiltState();
         finishCompaction(state);
@@ -121,7 +173,7 @@ class IndexCheckpointTest {
         putKeys(MIN_CHANGES);
         checkpoint();
         compact(Requests.put("other", ""));
-        assertEquals(1, store.recordCount(Keyspaces.CHECKPOINT));
+        assertEquals(2, store.recordCount(Keyspaces.CHECKPOINT));
         assertEquals(store.sizeInUse(), state.storage().quotaBytes());
         assertEquals(1, disk.files().size());
     }
@@ -160,7 +212,7 @@ class IndexCheckpointTest {
         disk.setCapacity(1 << 20);
         checkpoint();
         assertEquals(0, disk.files().size());
-        assertEquals(0, store.recordCount(Keyspaces.CHECKPOINT));
+        assertEquals(1, store.recordCount(Keyspaces.CHECKPOINT), "only the inventory");
     }
 
     @Test
@@ -234,6 +286,7 @@ class IndexCheckpointTest {
         FakeStateStore rebuiltStore = store.crash();
         try (StateWriter loaded = open(loadedStore, disk.copy());
                 StateWriter rebuilt = StateWriter.open(rebuiltStore)) {
+            loaded.verifyRecords(Runnable::run, Assertions::fail);
             assertEquals(rebuilt.revision(), loaded.revision());
             if (rebuilt.kv().compactRevision() < rebuilt.revision()) {
                 assertEquals(rebuilt.kv().hashKv(0), loaded.kv().hashKv(0));

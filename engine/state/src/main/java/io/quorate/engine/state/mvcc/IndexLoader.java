@@ -16,6 +16,7 @@ import io.quorate.spi.storage.ReadView;
 import org.jspecify.annotations.Nullable;
 
 import java.util.Arrays;
+import java.util.Optional;
 
 /**
  * Adds stored records to a key index, in revision order: all of them to an empty index, or the
@@ -24,7 +25,9 @@ import java.util.Arrays;
  * finds without the index is not indexed, unless it hides a version.
  *
  * <p>Values are not read. The versions are added one by one, as they were when they were applied,
- * so loading needs no memory besides the index.
+ * so loading needs no memory besides the index. Loading fails with a {@link
+ * io.quorate.spi.storage.StorageException.CorruptionException} if the records do not match the
+ * {@link Inventory}.
  */
 public final class IndexLoader {
     private static final System.Logger LOG = LogFields.logger("io.quorate.engine.state");
@@ -39,6 +42,9 @@ public final class IndexLoader {
     private final KeyIndex index;
     private final long finishedCompactRevision;
     private final long compactRevision;
+    private final Optional<Inventory> inventory;
+    private final RevisionSequence sequence;
+    private final long checkpointRevision;
     private long lastRevision;
     private long records;
 
@@ -47,19 +53,30 @@ public final class IndexLoader {
      *
      * @param lastRevision the highest main revision of any record or of the checkpoint; at least 1
      * @param records the number of records that were read
+     * @param checkpointRevision the records up to this revision were not read; 0 if all were
      */
-    public record Loaded(KeyIndex index, long lastRevision, long records) {}
+    public record Loaded(
+            KeyIndex index,
+            long lastRevision,
+            long records,
+            long checkpointRevision,
+            Inventory inventory) {}
 
-    private IndexLoader(KeyIndex index, MetaStore meta, long lastRevision) {
+    private IndexLoader(KeyIndex index, ReadView view, MetaStore meta, long checkpointRevision) {
         this.index = index;
         this.finishedCompactRevision = Compactor.finishedRevision(meta);
         this.compactRevision = Compactor.lastCompactRevision(meta);
-        this.lastRevision = lastRevision;
+        this.checkpointRevision = checkpointRevision;
+        this.lastRevision = Math.max(1, checkpointRevision);
+        this.inventory = Inventory.find(view);
+        long completeAfter =
+                inventory.map(found -> found.completeAfter(compactRevision)).orElse(Long.MAX_VALUE);
+        this.sequence = new RevisionSequence(Math.max(completeAfter, checkpointRevision));
     }
 
     /** Adds all records to an empty index. */
     public static Loaded rebuild(KeyIndex index, ReadView view, MetaStore meta) {
-        var loader = new IndexLoader(index, meta, 1);
+        var loader = new IndexLoader(index, view, meta, 0);
         try (Cursor cursor = view.cursor(Keyspaces.KEY, null, null, false)) {
             while (cursor.next()) loader.add(cursor);
         }
@@ -72,7 +89,7 @@ public final class IndexLoader {
      * @param index has all versions up to the revision, and may have some later ones
      */
     public static Loaded replay(KeyIndex index, long revision, ReadView view, MetaStore meta) {
-        var loader = new IndexLoader(index, meta, revision);
+        var loader = new IndexLoader(index, view, meta, revision);
         byte[] from = RevisionKey.of(revision + 1, 0, false);
         try (Cursor stored = view.cursor(Keyspaces.KEY, from, null, false);
                 Cursor compacted = TombstoneLog.cursor(view, from)) {
@@ -90,13 +107,29 @@ public final class IndexLoader {
     }
 
     private Loaded result() {
-        return new Loaded(index, lastRevision, records);
+        inventory.ifPresent(expected -> {
+            sequence.requireReached(expected.revision());
+            expected.verifyKeys(index.root(), compactRevision);
+        });
+        return new Loaded(
+                index,
+                lastRevision,
+                records,
+                checkpointRevision,
+                inventory.orElseGet(() -> Inventory.startingAfter(lastRevision)));
     }
 
     private void add(Cursor cursor) {
+        sequence.add(cursor.key());
         IndexEntry entry = readEntry(cursor);
         lastRevision = entry.mainRevision;
-        index.put(entry.key, newest -> isNeeded(entry, newest) ? entry : null);
+        index.put(
+                entry.key,
+                newest -> {
+                    if (!isNeeded(entry, newest)) return null;
+                    sequence.requirePredecessor(entry, newest);
+                    return entry;
+                });
         if (records % RECORDS_PER_CHECK == 0) HeapGuard.checkBudget(index.root().heapBytes());
         if (++records % RECORDS_PER_MESSAGE == 0) {
             LOG.log(

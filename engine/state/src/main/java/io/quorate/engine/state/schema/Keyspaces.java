@@ -31,9 +31,9 @@ public final class Keyspaces {
     public static final Keyspace V2_EVENTS = new Keyspace(31, "treeEvents");
 
     /**
-     * What a member needs to load its index checkpoint: a reference to it, and the tombstones that
-     * have been compacted since. Not part of the replicated state, so a copy of {@link #ALL}
-     * keyspaces has no checkpoint.
+     * What a member needs to load and verify its key index: the inventory, a reference to the
+     * checkpoint, and the tombstones that have been compacted since. Not part of the replicated
+     * state, so a copy of {@link #ALL} keyspaces has no checkpoint.
      */
     public static final Keyspace CHECKPOINT = new Keyspace(40, "indexCheckpoint");
 
