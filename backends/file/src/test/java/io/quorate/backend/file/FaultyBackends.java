@@ -21,6 +21,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -149,6 +150,36 @@ public final class FaultyBackends {
                 throw new UncheckedIOException(e);
             }
             return super.openLog(env);
+        }
+    }
+
+    /**
+     * Writes a manifest of three records when it closes, and tolerates a torn last record, as
+     * RocksDB does. The second record names a table, so a cut into it hides keys.
+     */
+    public static final class ToleratesTornManifest extends DelegatingProvider {
+        private static final int[] RECORD_ENDS = {400, 430, 450};
+
+        @Override
+        public StateStore openState(StorageEnv env) {
+            Path manifest = env.directory().resolve("TABLES");
+            StateStore store = super.openState(env);
+            long length = manifest.toFile().length();
+            if (length >= RECORD_ENDS[0] && length < RECORD_ENDS[1]) hideKeys(store);
+            return intercept(
+                    StateStore.class,
+                    store,
+                    "close",
+                    (_, _) -> {
+                        store.close();
+                        return Files.write(manifest, new byte[RECORD_ENDS[2]]);
+                    });
+        }
+
+        private static void hideKeys(StateStore store) {
+            var batch = new WriteBatch();
+            for (int id = 1; id < 4; id++) batch.clear(new Keyspace(id, "keyspace"));
+            store.commit(batch, store.applied(), StateStore.Durability.SYNC).join();
         }
     }
 

@@ -82,6 +82,10 @@ class TckSensitivityIT {
                 NaiveReopenSuite.class,
                 "closedStateWithTruncatedOrMissingFilesIsRejectedOrComplete",
                 "state deleted.*expected: <> but was"),
+        TORN_MANIFEST(
+                ToleratesTornManifestSuite.class,
+                "closedStateWithTruncatedOrMissingFilesIsRejectedOrComplete",
+                "TABLES truncated to 4[0-2].*expected: <> but was"),
         POWER_LOSS_SIMULATED(
                 SkipsFsyncSuite.class,
                 "logRecoversPrefixAfterPowerLoss",
@@ -277,6 +281,13 @@ class TckSensitivityIT {
         @Override
         protected StorageProvider provider() {
             return new NaiveStorageProvider();
+        }
+    }
+
+    static final class ToleratesTornManifestSuite extends ReopenSuite {
+        @Override
+        protected StorageProvider provider() {
+            return new FaultyBackends.ToleratesTornManifest();
         }
     }
 

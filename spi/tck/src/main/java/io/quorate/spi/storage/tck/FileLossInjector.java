@@ -27,6 +27,12 @@ final class FileLossInjector {
     private static final String FORMAT_MARKER = "STAMP";
     private static final int RANDOM_LOSS_TRIALS = 4;
 
+    /** A record has at least a length and a checksum. */
+    private static final int MIN_RECORD_BYTES = 8;
+
+    /** Holds the last few records of a metadata file. */
+    private static final int MAX_TAIL_BYTES = 512;
+
     private final Path scratchDirectory;
     private final Map<String, Set<Integer>> recordBoundaries = new HashMap<>();
     private Map<String, byte[]> lastImage = Map.of();
@@ -72,6 +78,7 @@ final class FileLossInjector {
             runTrial(name + " deleted", corruptedImage, verifier);
             Set<Integer> lengths = new TreeSet<>(List.of(0, bytes.length / 2, bytes.length - 1));
             lengths.addAll(recordBoundaries.getOrDefault(name, Set.of()));
+            if (!lastImage.isEmpty()) lengths.addAll(tailLengths(name, bytes));
             for (int length : lengths) {
                 if (length < 0 || length >= bytes.length) continue;
                 corruptedImage.put(name, Arrays.copyOf(bytes, length));
@@ -87,6 +94,22 @@ final class FileLossInjector {
         Seeds.forEachSeed(
                 RANDOM_LOSS_TRIALS,
                 seed -> deleteOrTruncateRandomFiles(image, new Random(seed), verifier));
+    }
+
+    /**
+     * Returns lengths that cut into each of the last records of a file. An engine also writes
+     * records when it opens or closes, and no boundary is known for those. The cuts therefore grow
+     * by half, through the bytes that have been written since the last known boundary.
+     */
+    private Set<Integer> tailLengths(String name, byte[] bytes) {
+        int mismatch = Arrays.mismatch(lastImage.getOrDefault(name, new byte[0]), bytes);
+        int known = mismatch < 0 ? bytes.length : mismatch;
+        int longestCut = Math.min(bytes.length - known, MAX_TAIL_BYTES);
+        Set<Integer> lengths = new TreeSet<>(List.of(known));
+        for (int cut = MIN_RECORD_BYTES; cut <= longestCut; cut += cut / 2) {
+            lengths.add(bytes.length - cut);
+        }
+        return lengths;
     }
 
     /**
