@@ -37,6 +37,7 @@ import io.quorate.engine.node.membership.IdentityStore;
 import io.quorate.engine.node.metrics.StorageMetrics;
 import io.quorate.engine.node.witness.CheckedWitnessClient;
 import io.quorate.engine.server.bootstrap.InitialMembership;
+import io.quorate.engine.server.bootstrap.LostVolumeCheck;
 import io.quorate.engine.server.bootstrap.SeparateClusterCheck;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.lifecycle.ServerLifecycle;
@@ -179,6 +180,10 @@ final class Startup {
                 open(() ->
                         ContinuousBackupFactory.open(
                                 config, dataDirs, plugins, auxiliaryBytes, metrics));
+        if (directory.isNew() && cluster.existing.isEmpty() && !mode.isAutomatic() && isDurable()) {
+            backup.ifPresent(present ->
+                    runWrappingConfigErrors(() -> LostVolumeCheck.run(present, membership, tls)));
+        }
         var witness = open(() -> WitnessPlugins.open(config, dataDirs, plugins));
         var tracer =
                 open(() ->

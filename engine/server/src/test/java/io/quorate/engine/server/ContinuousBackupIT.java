@@ -7,8 +7,11 @@ import static io.quorate.engine.settings.FeatureSettings.SNAPSHOT_CATCHUP_ENTRIE
 import static io.quorate.engine.settings.MemberSettings.SNAPSHOT_COUNT;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.api.common.ConfigException;
+import io.quorate.api.common.DurableFiles;
 import io.quorate.engine.backup.catalog.Catalog;
 import io.quorate.engine.backup.catalog.Generation;
 import io.quorate.engine.backup.catalog.ManifestName;
@@ -73,6 +76,44 @@ class ContinuousBackupIT extends ClusterTestBase {
             System.clearProperty("quorate.backup.flush.seconds");
         }
         assertEquals(lastIndex, followLog(backups).index());
+    }
+
+    @Test
+    void memberWithoutItsVolumeDoesNotStartBesideItsBackup() throws Exception {
+        reservePeerUrl("a");
+        Path backups = Files.createDirectory(directory.resolve("store"));
+        try (LiveMember server = startWithBackup(backups)) {
+            put(server, "key", "value");
+            awaitBackup(server);
+        }
+        Path volume = directory.resolve("a");
+        Path unmounted = Files.move(volume, directory.resolve("unmounted"));
+        Path unreachable = Files.createFile(directory.resolve("file"));
+        Map.of(backups, "holds a history", unreachable, "cannot be checked")
+                .forEach((store, cause) -> {
+                    var refusal = assertThrows(ConfigException.class, () -> startWithBackup(store));
+                    assertTrue(refusal.getMessage().contains(cause), refusal::getMessage);
+                });
+
+        DurableFiles.deleteTree(volume);
+        Files.move(unmounted, volume);
+        try (LiveMember server = startWithBackup(backups)) {
+            assertEquals("value", server.get("key"));
+        }
+    }
+
+    @Test
+    void initialMemberMayStartAfterTheOthersHaveBegunTheBackup() throws Exception {
+        for (String name : List.of("a", "b", "c")) reservePeerUrl(name);
+        Path backups = Files.createDirectory(directory.resolve("store"));
+        try (LiveMember a = start(withBackup(config("a", "a", false), backups));
+                LiveMember b = start(withBackup(config("b", "b", false), backups))) {
+            put(a.awaitReady(), "key", "value");
+            awaitBackup(b.awaitReady());
+            try (LiveMember c = start(withBackup(config("c", "c", false), backups))) {
+                assertEquals("value", c.awaitReady().get("key"));
+            }
+        }
     }
 
     /** Only the history that a member writes to is subject to its retention period. */

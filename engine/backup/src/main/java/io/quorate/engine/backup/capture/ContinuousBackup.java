@@ -2,12 +2,14 @@ package io.quorate.engine.backup.capture;
 
 import io.quorate.api.common.MemberScope;
 import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.engine.backup.catalog.Catalog;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.raft.LogSubscriber;
 import io.quorate.spi.backup.BackupStore;
 import io.quorate.spi.storage.BackupDecorator;
 import io.quorate.spi.storage.RaftLog;
 
+import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -86,6 +88,15 @@ public final class ContinuousBackup implements LogSubscriber, AutoCloseable {
     @Override
     public long firstNeededIndex() {
         return status.firstNeededIndex();
+    }
+
+    /**
+     * Returns whether the store has a history of any cluster. Blocks for up to a minute.
+     *
+     * @throws IOException if the store cannot be listed
+     */
+    public boolean holdsHistory() throws IOException {
+        return !new Catalog(store).histories().isEmpty();
     }
 
     /** Starts uploading the data of a node, whose log is given separately. Call this once. */

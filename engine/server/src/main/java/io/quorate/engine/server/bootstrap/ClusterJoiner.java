@@ -86,4 +86,11 @@ public final class ClusterJoiner {
                             .formatted(member.id(), firstStep));
         }
     }
+
+    /** Returns whether another initial member is running. */
+    static boolean isAnyPeerRunning(InitialMembership membership, ServerTls tls) {
+        return new ClusterProbe(JOIN_TIMEOUT, tls.peer(), /* replica= */ false)
+                .fetchCluster(membership.remotePeerUrls(), /* joining= */ false)
+                .isPresent();
+    }
 }
