@@ -100,7 +100,9 @@ public final class KvCommands {
         if (request.getCountOnly() && !context.printer().isFields()) {
             throw ExitException.badArguments("--count-only is only for `--write-out=fields`");
         }
-        if (response.getCount() == 0) rejectV2Key(invocation, context, request);
+        if (response.getKvsCount() == 0 && response.getCount() == 0) {
+            rejectV2Key(invocation, context, request);
+        }
         if (invocation.flags().getBoolean("print-value-only")) {
             context.printer().getValuesOnly(response);
         } else context.printer().get(response);
