@@ -47,6 +47,7 @@ import io.quorate.engine.node.membership.ClusterVersionMonitor;
 import io.quorate.engine.node.membership.FirstStartValidator;
 import io.quorate.engine.node.membership.ForceNewCluster;
 import io.quorate.engine.node.membership.IdentityGate;
+import io.quorate.engine.node.membership.IdentityStore;
 import io.quorate.engine.node.membership.LearnerPromoter;
 import io.quorate.engine.node.membership.MemberPublisher;
 import io.quorate.engine.node.membership.PeerVersionClient;
@@ -238,7 +239,7 @@ final class NodeComponents {
         boolean forced = config.get(FORCE_NEW_CLUSTER);
         if (forced && !FirstStartValidator.isFirstStart(log, state.applied())) {
             ForceNewCluster.rejectLeftoverFlag(cluster.forcedStartStore(), log, state);
-            forceNewCluster(etcdApplySettings);
+            forceNewCluster(cluster.forcedStartStore(), etcdApplySettings);
         }
         ForceNewCluster.recordFlag(cluster.forcedStartStore(), forced);
         var bootstrap = Bootstrap.of(config, cluster, log, state);
@@ -517,8 +518,8 @@ final class NodeComponents {
     }
 
     /** Applies the removals before any component can contact a former peer or the witness. */
-    private void forceNewCluster(EtcdApplySettings settings) {
-        ForceNewCluster.appendRemovals(log, state);
+    private void forceNewCluster(IdentityStore flagStore, EtcdApplySettings settings) {
+        ForceNewCluster.appendRemovals(flagStore, log, state);
         writer.setEtcdSettings(settings);
         LogReplayer.replay(log, writer, _ -> true);
         // This member may be a copy. Without the entries that it shares with its original, neither

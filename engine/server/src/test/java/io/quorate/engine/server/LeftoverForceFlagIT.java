@@ -18,8 +18,14 @@ class LeftoverForceFlagIT extends ClusterTestBase {
         bootstrap("a").getFirst().close();
         ServerConfig plain = config("a", "a", false);
         ServerConfig forced = plain.with(FORCE_NEW_CLUSTER, true);
-        start(forced).awaitReady().close();
+        long raised;
+        // The data of a single member may be an older copy too.
+        try (LiveMember first = start(forced).awaitReady()) {
+            raised = first.node().state().revision();
+            assertTrue(raised > 1_000_000_000);
+        }
         LiveMember alone = start(forced).awaitReady();
+        assertEquals(raised, alone.node().state().revision());
         addLearner(alone, reservePeerUrl("b").toString());
         alone.close();
 

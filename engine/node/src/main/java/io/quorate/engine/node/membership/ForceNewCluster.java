@@ -63,15 +63,16 @@ public final class ForceNewCluster {
     }
 
     /**
-     * Appends the removals and waits until they are durable. Appends no entries if this member is
-     * already the only voter and member.
+     * Appends the removals and waits until they are durable.
      *
-     * <p>Another voter may have acknowledged writes that this member lacks. The state is then
-     * marked as restored, by an entry that precedes the removals.
+     * <p>Another voter may have acknowledged writes that this member lacks, or the data may be an
+     * older copy. An entry before the removals therefore marks the state as restored, unless the
+     * flag is left over from the previous start.
      *
+     * @param store written by {@link #recordFlag}
      * @throws IllegalArgumentException if the log does not end with this member in the cluster
      */
-    public static void appendRemovals(RaftLog log, StateReader state) {
+    public static void appendRemovals(IdentityStore store, RaftLog log, StateReader state) {
         LogIdentity identity = Bootstrap.recover(log, state);
         Map<Long, Member> members = membersAfterReplay(log, state);
         Member self = members.get(identity.memberId());
@@ -103,13 +104,11 @@ public final class ForceNewCluster {
                         lastIndex,
                         "removed-members",
                         members.size() - 1));
-        if (changes.isEmpty() && hardState.commit() == lastIndex) {
-            return;
-        }
+        boolean isLeftOver = !store.read().isEmpty();
+        if (isLeftOver && changes.isEmpty() && hardState.commit() == lastIndex) return;
         long term = Math.max(hardState.term(), log.term(lastIndex));
         List<LogEntry> entries = new ArrayList<>();
-        if (members.values().stream()
-                .anyMatch(member -> member.id() != self.id() && !member.learner())) {
+        if (!isLeftOver) {
             var restore = new Command.BeginRestore();
             byte[] data = CommandCodec.encode(lastIndex + 1, restore, Caller.ANONYMOUS);
             entries.add(new LogEntry(lastIndex + 1, term, EntryType.NORMAL.ordinal(), data));

@@ -118,6 +118,12 @@ public final class RestoreCompleter {
     private static void logRaised(long restoredRevision, long revision, Instant now) {
         var fields = LogFields.of("restored-revision", restoredRevision, "revision", revision);
         LOG.log(INFO, "raised the revision of the restored cluster", fields);
+        if (restoredRevision < RevisionClock.EXACT_LIMIT && revision >= RevisionClock.EXACT_LIMIT) {
+            LOG.log(
+                    WARNING,
+                    "the revision now has more than 14 digits, which Lua clients round; check the clock and --bump-revision, and repeat the restore if either is wrong",
+                    LogFields.of("revision", revision, "time", now.toString()));
+        }
         if (!RevisionClock.isAhead(revision, now)) return;
         LOG.log(
                 WARNING,
