@@ -42,6 +42,19 @@ class SeparateClusterIT extends MemberTestBase {
     }
 
     @Test
+    void otherListedMembersDoNotFormAClusterBesideARunningSingleMember() {
+        writeAndStop(member(0));
+        QuorateServer single = start(clusterMember(0));
+        for (int index : List.of(1, 1, 2)) {
+            assertFails(
+                    IllegalStateException.class,
+                    "already runs a single-member cluster",
+                    () -> start(clusterMember(index)));
+        }
+        assertEquals("kept", get(single));
+    }
+
+    @Test
     void restoredMemberGrowsToItsListAndShrinksAgain() throws IOException {
         member(0).restore(snapshot());
         String two = "m0=%s,m1=%s".formatted(peerUrls.toArray());

@@ -39,6 +39,7 @@ import io.quorate.engine.node.witness.CheckedWitnessClient;
 import io.quorate.engine.server.bootstrap.InitialMembership;
 import io.quorate.engine.server.bootstrap.LostVolumeCheck;
 import io.quorate.engine.server.bootstrap.SeparateClusterCheck;
+import io.quorate.engine.server.bootstrap.SingleMemberPeerCheck;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.lifecycle.ServerLifecycle;
 import io.quorate.engine.server.network.ClientListeners;
@@ -212,6 +213,8 @@ final class Startup {
         var separateCluster = SeparateClusterCheck.of(config, stores.log(), stores.state());
         runWrappingConfigErrors(
                 () -> separateCluster.ifPresent(check -> check.requireOwnPeerUrl(config)));
+        var singleMemberPeer = SingleMemberPeerCheck.of(config, stores.log());
+        runWrappingConfigErrors(() -> singleMemberPeer.ifPresent(check -> check.run(tls)));
         if (isDurable()) DataDirectory.warnIfForDevelopmentOnly();
         long defragThreshold = config.get(BOOTSTRAP_DEFRAG_THRESHOLD_MEGABYTES);
         if (defragThreshold != 0) StartupDefragmenter.run(stores.state(), defragThreshold);
@@ -264,6 +267,7 @@ final class Startup {
         peerHttp.start(routes, mode.peerEndpoint());
         runWrappingConfigErrors(
                 () -> separateCluster.ifPresent(check -> check.requireNoOtherCluster(tls)));
+        runWrappingConfigErrors(() -> singleMemberPeer.ifPresent(check -> check.run(tls)));
         logServing(node, network);
         mode.metricsUrlsRelease().ifPresent(Runnable::run);
         listeners.start(sockets);
