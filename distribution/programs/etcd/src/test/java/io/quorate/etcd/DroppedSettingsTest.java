@@ -225,6 +225,8 @@ class DroppedSettingsTest {
                     peer-transport-security: {peer-client-cert-auth: true}     | peer-client-cert-auth
                     client-transport-securty: {client-cert-auth: true}         | client-transport-securty
                     etcd: {args: [{clientCertAuth: true}]}                     | clientCertAuth
+                    ETCD_ROOT_PASSWORD: hunter2                                | root-password
+                    ETCD_ENABLE_V2: false                                      | enable-v2
                     root_password_file: hunter2                                | root_password_file
                     limit: 1;enable_v2: false                                  | enable-v2
                     enable-v2: false;enable-v2: true                           | enable-v2

@@ -135,7 +135,8 @@ final class IgnoredKeys {
 
     /** In the block for peers, a key stands for the flag with the prefix {@code peer-}. */
     private Optional<Setting<?>> identify(String key) {
-        String name = key.substring(key.lastIndexOf('.') + 1);
+        // A key may have been copied from a list of environment variables.
+        String name = key.substring(key.lastIndexOf('.') + 1).replaceFirst("(?i)^etcd_", "");
         return SettingNames.respell(key, flagByKey.keySet())
                 .<Setting<?>>map(flagByKey::get)
                 .or(() ->
