@@ -6,6 +6,8 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import com.google.protobuf.ByteString;
 
+import io.quorate.api.common.Platform;
+
 import org.jspecify.annotations.Nullable;
 
 import java.io.BufferedInputStream;
@@ -18,7 +20,6 @@ import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HashMap;
@@ -88,10 +89,7 @@ final class MirrorJournal implements AutoCloseable {
     Map<Long, Values> open(Path directory, String name, long sourceRevision) {
         Path path = directory.resolve(name);
         try {
-            Files.createDirectories(
-                    directory,
-                    PosixFilePermissions.asFileAttribute(
-                            PosixFilePermissions.fromString("rwx------")));
+            Files.createDirectories(directory, Platform.ownerOnlyDirectory());
             FileChannel opened = FileChannel.open(path, CREATE, READ, WRITE);
             file = opened;
             if (opened.tryLock() == null) throw new IOException(path + " is in use");
