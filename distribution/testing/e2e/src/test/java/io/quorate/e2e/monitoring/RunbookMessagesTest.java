@@ -99,6 +99,8 @@ final class RunbookMessagesTest {
                                 "Bootstrap",
                                 "ClusterJoiner",
                                 "DiscoverySession",
+                                "SeparateClusterCheck",
+                                "SingleMemberPeerCheck",
                                 // These depend on the mode. AutomaticMembershipIT and
                                 // HealthWarningTest cover them.
                                 "HealthWarning",

@@ -134,12 +134,10 @@ public final class SeparateClusterCheck {
 
     private ConfigException refusal(String evidence) {
         return new ConfigException(
-                """
-                --initial-cluster lists %d members, but the data directory belongs to a single-member cluster, and %s. \
-                The data comes from an earlier start or a restore without that list, and the hosts would serve separate clusters. \
-                To form one new cluster, stop the members, and either move each data directory away, or restore the same snapshot on each host with its --name, --initial-cluster and --initial-advertise-peer-urls. \
-                To keep this member's data instead, list only this member in --initial-cluster, set its peer URL with "etcdctl member update", and add the others with "etcdctl member add"\
-                """
+                ("--initial-cluster lists %d members, but the data directory belongs to a single-member cluster, and %s. "
+                                + "The data comes from an earlier start or a restore without that list, and the hosts would serve separate clusters. "
+                                + "To form one new cluster, stop the members, and either move each data directory away, or restore the same snapshot on each host with its --name, --initial-cluster and --initial-advertise-peer-urls. "
+                                + "To keep this member's data instead, list only this member in --initial-cluster, set its peer URL with \"etcdctl member update\", and add the others with \"etcdctl member add\"")
                         .formatted(listed.size(), evidence));
     }
 }

@@ -78,11 +78,9 @@ public final class SingleMemberPeerCheck {
                     urls.stream().flatMap(url -> MemberUrl.tryParse(url).stream()).toList();
             if (probe.fetchCluster(peer, /* joining= */ false).filter(this::isSingle).isPresent()) {
                 throw new ConfigException(
-                        """
-                        --initial-cluster lists %s, which already runs a single-member cluster, so the hosts would serve separate clusters. \
-                        To keep that member's data, move this member's data directory away, add the member with "etcdctl member add", and start it with the settings that the command prints. \
-                        To form a new cluster instead, stop that member and move its data directory away\
-                        """
+                        ("--initial-cluster lists %s, which already runs a single-member cluster, so the hosts would serve separate clusters. "
+                                        + "To keep that member's data, move this member's data directory away, add the member with \"etcdctl member add\", and start it with the settings that the command prints. "
+                                        + "To form a new cluster instead, stop that member and move its data directory away")
                                 .formatted(String.join(",", urls)));
             }
         }
