@@ -290,9 +290,10 @@ class ApplicationIT {
     @Test
     void applicationStartsWhileTheStoreIsFullAndReportsIt() {
         Map<String, String> flags = memberFlags(directory, "a");
-        var alarm = AlarmRequest.newBuilder().setMemberID(1).setAlarm(AlarmType.NOSPACE);
+        var alarm = AlarmRequest.newBuilder().setAlarm(AlarmType.NOSPACE);
         try (var member = Members.start(flags);
                 Client client = member.client()) {
+            alarm.setMemberID(client.cluster().list(true).getMembers(0).getID());
             client.maintenance().alarm(alarm.setAction(AlarmRequest.AlarmAction.ACTIVATE).build());
         }
 

@@ -195,7 +195,8 @@ class BackupsCommandsTest {
                 var b = OfflineState.open(actual, Optional.empty(), Map.of(), Duration.ZERO);
                 var reference = StateWriter.open(a.store());
                 var state = StateWriter.open(b.store())) {
-            assertEquals(log.at(30).revision() + 1000, state.revision());
+            assertEquals(log.at(30).revision(), state.revision());
+            assertEquals(1000, state.minRestoreBump());
             assertEquals(reference.kv().hashKv(0), state.kv().hashKv(0));
             assertEquals(reference.membership().members(), state.membership().members());
             assertEquals(reference.auth().revision(), state.auth().revision());
