@@ -171,14 +171,16 @@ public final class FaultyBackends {
                     store,
                     "close",
                     (_, _) -> {
+                        byte[] records = new byte[RECORD_ENDS[2]];
+                        records[0] = (byte) store.applied().index();
                         store.close();
-                        return Files.write(manifest, new byte[RECORD_ENDS[2]]);
+                        return Files.write(manifest, records);
                     });
         }
 
         private static void hideKeys(StateStore store) {
             var batch = new WriteBatch();
-            for (int id = 1; id < 4; id++) batch.clear(new Keyspace(id, "keyspace"));
+            batch.clear(new Keyspace(0, "key"));
             store.commit(batch, store.applied(), StateStore.Durability.SYNC).join();
         }
     }
