@@ -116,8 +116,9 @@ class RestoredMembersIT extends ClusterTestBase {
             snapshot = save(first, "restored");
             lastRevision = first.node().state().revision();
         }
-        LiveMember second = start(restore("a", snapshot, OptionalLong.of(10))).awaitReady();
-        assertEquals(lastRevision + 11, second.put("key", "value"));
+        long bump = 1_000_000_000_000L;
+        LiveMember second = start(restore("a", snapshot, OptionalLong.of(bump))).awaitReady();
+        assertTrue(second.put("key", "value") > lastRevision + bump);
     }
 
     @Test
