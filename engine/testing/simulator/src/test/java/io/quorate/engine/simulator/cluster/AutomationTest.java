@@ -9,6 +9,7 @@ import io.quorate.engine.simulator.scenario.Scenario;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 import java.util.HashSet;
 import java.util.Set;
@@ -34,6 +35,7 @@ class AutomationTest {
 
     @Test
     @Tag("ci")
+    @Timeout(900)
     void invariantsHoldWithEveryFaultAtEveryStep() {
         Set<StepFault> uncovered = new HashSet<>(StepFault.all());
         int seeds = 0;
