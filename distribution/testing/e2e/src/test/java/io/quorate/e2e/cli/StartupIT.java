@@ -76,7 +76,8 @@ final class StartupIT {
                         directory,
                         "second",
                         Binaries.quorate(),
-                        "--initial-cluster=other=http://127.0.0.1:1,more=http://127.0.0.1:2",
+                        // A list of several is refused for such data; see SeparateClusterIT.
+                        "--initial-cluster=other=http://127.0.0.1:1",
                         "--initial-cluster-state=existing",
                         "--initial-cluster-token=another");
         second.start();
