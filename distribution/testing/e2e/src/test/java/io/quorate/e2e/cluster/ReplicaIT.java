@@ -350,9 +350,9 @@ final class ReplicaIT {
                 list.matches("(?s)\\w+, started, replica, [^\n]*, false\n[^,]*(is healthy.*)?"),
                 list);
         assertEquals("key\nreplicated\n", replica.run("etcdctl get key"));
-        // The clock, in microseconds.
+        // The clock, in steps of 10 microseconds since 2026.
         String put = replica.run("etcdctl put key new -w fields");
-        assertTrue(put.matches("(?s).*\"Revision\" : \\d{16}\n.*"), put);
+        assertTrue(put.matches("(?s).*\"Revision\" : \\d{13,14}\n.*"), put);
     }
 
     /** The simulator covers the decisions. This adds the flag, the wire format and the shutdown. */
