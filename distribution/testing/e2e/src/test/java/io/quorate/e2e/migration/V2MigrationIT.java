@@ -55,7 +55,7 @@ final class V2MigrationIT {
     }
 
     private static String etcdctlV3(Member member, String... args) {
-        return etcdctl(Map.of(), member.endpoint(), args);
+        return etcdctl(Map.of("ETCDCTL_API", "3"), member.endpoint(), args);
     }
 
     private static String etcdctl(
