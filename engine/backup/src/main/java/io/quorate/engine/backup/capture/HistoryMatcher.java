@@ -12,6 +12,7 @@ import io.quorate.engine.backup.format.LogPoint;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 
 /**
  * Finds the history that this member's log continues. Not thread-safe.
@@ -39,6 +41,9 @@ final class HistoryMatcher {
     private final WriterId self;
     private final boolean encrypts;
     private final Set<History> foreign = new HashSet<>();
+
+    /** For each plaintext history, whether it has ended in this member's log, if that encrypts. */
+    private final Map<History, Boolean> plaintext = new HashMap<>();
 
     /** The end that was verified last. It can be compared even after the log has been compacted. */
     private Optional<HistoryMatch.Verified> lastVerified = Optional.empty();
@@ -75,6 +80,7 @@ final class HistoryMatcher {
         heads.invalidate();
         List<History> histories = catalog.histories();
         foreign.retainAll(Set.copyOf(histories));
+        if (encrypts) comparePlaintext(histories);
         Optional<HistoryMatch.Found> furthest = Optional.empty();
         for (History history : histories.reversed()) {
             if (history.clusterId() != source.clusterId()) continue;
@@ -88,6 +94,30 @@ final class HistoryMatcher {
             }
         }
         return furthest.isPresent() ? furthest.get() : new HistoryMatch.None();
+    }
+
+    /** Compares each plaintext history with the log, as soon as the member has reached its end. */
+    private void comparePlaintext(List<History> histories) throws IOException {
+        plaintext.keySet().retainAll(Set.copyOf(histories));
+        for (History history : histories) {
+            if (history.encrypted()
+                    || history.clusterId() != source.clusterId()
+                    || foreign.contains(history)
+                    || plaintext.containsKey(history)) {
+                continue;
+            }
+            if (match(history) instanceof HistoryMatch.Found found
+                    && found.head().index() <= appliedIndex.getAsLong()) {
+                plaintext.put(history, !(found instanceof HistoryMatch.Unverified));
+            }
+        }
+    }
+
+    /** Returns the plaintext histories that have ended in the log of this encrypting member. */
+    Set<History> ownPlaintext() {
+        return plaintext.keySet().stream()
+                .filter(plaintext::get)
+                .collect(Collectors.toUnmodifiableSet());
     }
 
     /** Returns a creation time that makes a new history the newest, despite clock skew. */

@@ -43,33 +43,47 @@ final class Retention {
         }
     }
 
-    /**
-     * Returns the generations that started before the retention period, oldest first.
-     *
-     * <p>A clock that jumps ahead must not expire the whole backup, and looks the same as a long
-     * pause. The age of a generation is therefore the sum of the steps between the later ones, each
-     * of which counts only up to a limit. The steps to and from a wrong time cancel out.
-     */
+    /** Deletes all generations of a history, oldest first. */
+    void deleteAll(History history) throws IOException {
+        for (Generation generation : catalog.generations(history)) {
+            deleteUnlessNeeded(generation, Long.MAX_VALUE);
+        }
+    }
+
+    /** Returns the generations that started before the retention period, oldest first. */
     static List<Generation> expired(
             List<Generation> generations, BackupPolicy policy, Instant now) {
-        Duration maxStep =
-                Collections.max(
-                        List.of(
-                                MIN_STEP_LIMIT,
-                                policy.snapshotInterval().multipliedBy(2),
-                                policy.retention().dividedBy(STEPS_PER_RETENTION)));
+        List<Instant> times = generations.stream().map(each -> each.stamp().time()).toList();
+        return generations.subList(0, countExpired(times, policy, now));
+    }
+
+    /**
+     * Returns how many events, of those at the given times, were before the retention period.
+     *
+     * <p>A clock that jumps ahead must not expire the whole backup, and looks the same as a long
+     * pause. The age of an event is therefore the sum of the steps between the later ones, each of
+     * which counts only up to {@link #maxStep}. The steps to and from a wrong time cancel out.
+     */
+    static int countExpired(List<Instant> times, BackupPolicy policy, Instant now) {
+        Duration maxStep = maxStep(policy);
         Instant cutoff = now.minus(policy.retention());
         Duration age = Duration.ZERO;
         Instant later = now;
-        for (int i = generations.size() - 1; i >= 0; i--) {
-            Instant time = generations.get(i).stamp().time();
+        for (int i = times.size() - 1; i >= 0; i--) {
+            Instant time = times.get(i);
             age = age.plus(clamp(Duration.between(time, later), maxStep));
-            if (age.compareTo(policy.retention()) >= 0 && !time.isAfter(cutoff)) {
-                return generations.subList(0, i + 1);
-            }
+            if (age.compareTo(policy.retention()) >= 0 && !time.isAfter(cutoff)) return i + 1;
             later = time;
         }
-        return List.of();
+        return 0;
+    }
+
+    static Duration maxStep(BackupPolicy policy) {
+        return Collections.max(
+                List.of(
+                        MIN_STEP_LIMIT,
+                        policy.snapshotInterval().multipliedBy(2),
+                        policy.retention().dividedBy(STEPS_PER_RETENTION)));
     }
 
     private static Duration clamp(Duration step, Duration limit) {

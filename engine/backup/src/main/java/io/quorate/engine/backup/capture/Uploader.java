@@ -11,6 +11,7 @@ import io.quorate.engine.backup.catalog.Generation.Origin;
 import io.quorate.engine.backup.catalog.History;
 import io.quorate.engine.backup.catalog.SegmentName;
 import io.quorate.engine.backup.catalog.WriterId;
+import io.quorate.engine.backup.format.BackupReader;
 import io.quorate.engine.backup.format.BackupWriter;
 import io.quorate.engine.backup.format.LogPoint;
 import io.quorate.engine.backup.format.Segment;
@@ -24,6 +25,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Keeps the backup store up to date with one member's log. A deterministic state machine that is
@@ -104,6 +106,7 @@ final class Uploader {
     private final HistoryMatcher matcher;
     private final LossDetector lossDetector;
     private final SnapshotSchedule schedule;
+    private final PlaintextRetention plaintextRetention;
     private final BackgroundJob snapshotJob;
     private final BackgroundJob retentionJob;
 
@@ -152,6 +155,8 @@ final class Uploader {
                         catalog, heads, source, times::appliedIndex, self, writer.encrypts());
         this.lossDetector = new LossDetector(catalog, heads, status, context);
         this.schedule = new SnapshotSchedule(policy.snapshotInterval(), context, self.memberId());
+        this.plaintextRetention =
+                new PlaintextRetention(store, new BackupReader(store, decorator), policy);
         this.snapshotJob = new BackgroundJob(context);
         this.retentionJob = new BackgroundJob(context);
         this.waiting = newStopwatch();
@@ -479,7 +484,11 @@ final class Uploader {
         if (sinceRetention.hasElapsed(RETENTION_INTERVAL) && !retentionJob.isBusy()) {
             sinceRetention.restart();
             Instant now = context.wallClock().instant();
-            retentionJob.start(() -> new Retention(store).apply(head.history(), policy, now));
+            Set<History> ownPlaintext = matcher.ownPlaintext();
+            retentionJob.start(() -> {
+                new Retention(store).apply(head.history(), policy, now);
+                if (writer.encrypts()) plaintextRetention.apply(head, ownPlaintext, now);
+            });
         }
     }
 }

@@ -62,6 +62,14 @@ public final class Catalog {
                 .toList();
     }
 
+    /** Returns the marks of a history, in the order of their times. */
+    public List<SupersededMark> marks(History history) throws IOException {
+        return store.list(history.path()).objects().stream()
+                .flatMap(entry -> SupersededMark.parse(history, entry.name()).stream())
+                .sorted(Comparator.comparing(SupersededMark::time))
+                .toList();
+    }
+
     /** Returns the direct children of a generation. */
     public Contents contents(Generation generation) throws IOException {
         Listing listing = store.list(generation.path());

@@ -4,6 +4,7 @@
  *
  * <pre>
  * HISTORY/                      one line of Raft log
+ *   superseded-INDEX-TIME       an encrypted history continues this plaintext one
  *   GENERATION/                 one snapshot and the log after it
  *     start                     written first
  *     snapshot/PART             the snapshot stream, cut into parts

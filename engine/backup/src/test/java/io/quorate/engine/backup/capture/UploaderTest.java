@@ -425,6 +425,76 @@ class UploaderTest {
         assertEquals(List.of(3L), cluster.uploaders());
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void plaintextHistoryExpiresAfterEncryptionIsEnabled(boolean idle) {
+        simulation.policy = new BackupPolicy(ofSeconds(30), ofMinutes(10));
+        cluster.members.forEach(SimulatedMember::kill);
+        load(ofMinutes(2));
+        for (SimulatedMember member : cluster.members) {
+            member.encrypted = true;
+            member.kill();
+            load(ofSeconds(20));
+        }
+        for (int minute = 0; minute < 14; minute++) {
+            if (minute == 8) assertEquals(List.of(false, true), encryptionOfHistories());
+            if (minute % 3 == 1) cluster.members.forEach(SimulatedMember::kill);
+            if (idle) simulation.run(ofMinutes(1));
+            else load(ofMinutes(1));
+        }
+        assertEquals(List.of(true), encryptionOfHistories());
+    }
+
+    @Test
+    void plaintextHistoryStaysWhileTheEncryptedSnapshotIsCorrupt() {
+        simulation.policy = new BackupPolicy(ofSeconds(30), ofMinutes(3));
+        settle();
+        enableEncryption();
+        load(ofSeconds(40));
+        simulation.run(ofMinutes(1));
+        simulation.store.objects.forEach((name, content) -> {
+            if (name.contains("-encrypted/") && name.contains("/snapshot/"))
+                content[content.length / 2] ^= 1;
+        });
+        simulation.run(ofMinutes(5));
+        assertFalse(simulation.store.objects.firstKey().contains("-encrypted/"));
+
+        load(ofMinutes(5));
+
+        assertEquals(List.of(true), encryptionOfHistories());
+    }
+
+    @Test
+    void plaintextHistoryOfAnotherLogWithTheSameClusterIdStays() {
+        simulation.policy = new BackupPolicy(ofSeconds(30), ofMinutes(2));
+        SimulatedCluster successor = cluster.copyAt(0);
+        load(ofSeconds(40));
+        settle();
+        var lostState = cluster.state();
+        for (SimulatedMember member : successor.members) {
+            member.encrypted = true;
+            member.kill();
+        }
+        simulation.clusters.set(0, successor);
+        successor.writeProbability = 1;
+
+        simulation.run(ofMinutes(8));
+
+        assertTrue(simulation.check().histories.getLast().encrypted());
+        assertTrue(simulation.check().canRestore(lostState));
+    }
+
+    private void enableEncryption() {
+        for (SimulatedMember member : cluster.members) {
+            member.encrypted = true;
+            member.kill();
+        }
+    }
+
+    private List<Boolean> encryptionOfHistories() {
+        return settle().histories.stream().map(History::encrypted).toList();
+    }
+
     @Test
     void retentionKeepsTheWindowAndTheNewestSnapshotAndOtherHistories() {
         simulation.policy = new BackupPolicy(ofSeconds(30), ofMinutes(2));
