@@ -86,6 +86,7 @@ import io.quorate.engine.node.raft.RaftLoggerAdapter;
 import io.quorate.engine.node.raft.RaftLoop;
 import io.quorate.engine.node.raft.ReadIndexQueue;
 import io.quorate.engine.node.raft.ReplicaSnapshots;
+import io.quorate.engine.node.raft.Requester;
 import io.quorate.engine.node.raft.RollbackFence;
 import io.quorate.engine.node.raft.StallDetector;
 import io.quorate.engine.node.raft.WitnessHooks;
@@ -121,6 +122,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -135,9 +137,6 @@ import java.util.function.LongSupplier;
  * <p>The constructor runs on the thread that starts the member.
  */
 final class NodeComponents {
-    /** How often the leader checkpoints the remaining TTL of leases. */
-    private static final Duration LEASE_CHECKPOINT_INTERVAL = Duration.ofMinutes(5);
-
     /** How long a lease request waits for this member to apply the committed entries. */
     private static final Duration LEASE_APPLY_TIMEOUT = Duration.ofSeconds(1);
 
@@ -531,6 +530,7 @@ final class NodeComponents {
     PeriodicTasks startPeriodicTasks() {
         return new PeriodicTasks(
                 config.settings(),
+                config.storage().runningTimeFile(),
                 new AutoCompactor.Host(
                         state::revision,
                         raftState::isLeader,
@@ -585,15 +585,19 @@ final class NodeComponents {
                 new Lessor.Timing(
                         config.electionTimeout().toNanos(),
                         config.requestTimeout().toNanos(),
-                        config.get(FEATURE_GATES).contains(FeatureGate.LEASE_CHECKPOINT)
-                                ? LEASE_CHECKPOINT_INTERVAL.toNanos()
-                                : 0);
+                        config.get(FEATURE_GATES).contains(FeatureGate.LEASE_CHECKPOINT));
         return new Lessor(
                 state,
                 new Lessor.Host() {
                     @Override
-                    public CompletableFuture<Result> propose(Command command, long term) {
-                        return proposer.propose(command, term);
+                    public CompletableFuture<Result> propose(
+                            Command command, long term, BooleanSupplier isCancelled) {
+                        return proposer.propose(command, term, new Requester(isCancelled, null));
+                    }
+
+                    @Override
+                    public boolean isOutOfSpace() {
+                        return diskMonitor.isDiskFull() || raftState.isOutOfSpace();
                     }
 
                     @Override

@@ -3,7 +3,6 @@ package io.quorate.engine.node;
 import static io.quorate.engine.node.testing.TestMember.await;
 import static io.quorate.engine.node.testing.TestMember.bytes;
 import static io.quorate.engine.node.testing.TestMember.errorOf;
-import static io.quorate.engine.settings.MemberSettings.FEATURE_GATES;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -11,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.api.common.memory.MemoryBudget;
+import io.quorate.api.proto.LeaseCheckpoint;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.peer.LeaseTimeToLive;
 import io.quorate.engine.node.peer.PeerClient;
@@ -133,9 +132,23 @@ class LeaseExpiryTest {
     }
 
     @Test
+    void batchRenewalDoesNotWaitUntilCheckpointIsCleared() {
+        grant(7, 60);
+        member.advanceClock(Duration.ofSeconds(10));
+        awaitCondition(() -> member.node.state().leases().get(7).orElseThrow().remainingTtl() > 0);
+        grant(8, 60);
+        log.stall();
+        assertArrayEquals(new long[] {-1, 60}, renewAll(7, 8));
+        log.release();
+        Wait.until(() -> renewAll(7)[0] == 60);
+        assertEquals(Optional.of(new Lease(7, 60, 0)), member.node.state().leases().get(7));
+    }
+
+    @Test
     void batchRenewalDoesNotWaitForRevocationOfExpiredLease() {
         grant(7, 10);
         grant(8, 60);
+        await(member.node.leases().renew(8));
         log.stall();
         member.advanceClock(Duration.ofSeconds(11));
         assertArrayEquals(new long[] {-1, 60}, renewAll(7, 8));
@@ -149,9 +162,9 @@ class LeaseExpiryTest {
     @Tag("SE-72")
     @Tag("SE-73")
     @Tag("SE-75")
-    void newLeaderGrantsFullTtlPlusElectionTimeout() {
+    void newLeaderGrantsFullTtlPlusElectionTimeoutWithoutCheckpoint() {
         grant(7, 10);
-        member.advanceClock(Duration.ofSeconds(9));
+        member.advanceClockWithoutTick(Duration.ofSeconds(9));
         restart(TestMember.CONFIG);
         assertEquals(
                 Optional.of(new LeaseTimeToLive(7, 10, 11)),
@@ -165,30 +178,39 @@ class LeaseExpiryTest {
     @Tag("LE-15")
     @Tag("T13")
     void checkpointPreservesRemainingTtlUntilRenewal() {
-        restart(configWithCheckpoints());
         grant(7, 1000);
         member.advanceClock(Duration.ofSeconds(400));
         awaitCondition(() ->
                 member.node.state().leases().get(7).equals(Optional.of(new Lease(7, 1000, 600))));
-        restart(configWithCheckpoints());
+        restart(TestMember.CONFIG);
         assertEquals(
                 Optional.of(new LeaseTimeToLive(7, 1000, 601)),
                 await(member.node.leases().timeToLive(7)));
         assertEquals(1000, await(member.node.leases().renew(7)));
         assertEquals(Optional.of(new Lease(7, 1000, 0)), member.node.state().leases().get(7));
-        restart(configWithCheckpoints());
+        restart(TestMember.CONFIG);
         assertEquals(
                 Optional.of(new LeaseTimeToLive(7, 1000, 1001)),
                 await(member.node.leases().timeToLive(7)));
     }
 
     @Test
-    @Tag("SE-73")
-    void noCheckpointsWithoutFeatureGate() {
-        grant(7, 1000);
-        member.advanceClock(Duration.ofSeconds(400));
-        member.advanceClock(SCAN_INTERVAL);
-        await(member.node.kv().readBarrier());
+    void checkpointIsNotAppendedBehindRevocationInTheSameRound() {
+        grant(7, 10);
+        log.stall();
+        var blocker = member.node.kv().propose(new Command.Put(bytes("k"), bytes("v"), 0));
+        member.awaitRaftLoop();
+        long term = member.node.cluster().term();
+        var revocation = member.node.propose(new Command.LeaseRevoke(7), term);
+        var secondGrant = member.node.propose(new Command.LeaseGrant(7, 1000), term);
+        var stale = LeaseCheckpoint.newBuilder().setID(7).setRemainingTTL(3).build();
+        var checkpoint = member.node.propose(new Command.LeaseCheckpoint(List.of(stale)), term);
+        member.awaitRaftLoop();
+
+        log.release();
+
+        await(CompletableFuture.allOf(blocker, revocation, secondGrant));
+        assertEquals(EtcdError.CANCELED, errorOf(checkpoint));
         assertEquals(Optional.of(new Lease(7, 1000, 0)), member.node.state().leases().get(7));
     }
 
@@ -324,12 +346,6 @@ class LeaseExpiryTest {
         log = log.copyAfterCrash(DURABLE_ONLY);
         store = store.copyAfterCrash(DURABLE_ONLY);
         member = new TestMember(config, log, store).awaitLessor();
-    }
-
-    private static NodeConfig configWithCheckpoints() {
-        return TestMember.CONFIG
-                .with(FEATURE_GATES, "LeaseCheckpoint=true")
-                .with(MemoryBudget.ofMaxHeap());
     }
 
     private Result.LeaseGrant grant(long id, long ttl) {

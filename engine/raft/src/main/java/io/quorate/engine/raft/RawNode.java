@@ -523,6 +523,11 @@ public final class RawNode {
         return raft.log.committed();
     }
 
+    /** Returns the appended entries that no {@link Ready} has held yet. */
+    public List<Entry> nextEntries() {
+        return raft.log.unstable().nextEntries();
+    }
+
     /** Returns the index of the last log entry, whether or not it is durable. */
     public long lastIndex() {
         return raft.log.lastIndex();

@@ -429,7 +429,10 @@ final class Startup {
                                 ? config.get(BACKUP_MAX_LOG_SIZE)
                                 : Stores.memoryBudgetBytes(memory.storageBytes(), Part.LOG),
                         state.stateInHeap(),
-                        IndexCheckpoints.of(config, plugins)),
+                        IndexCheckpoints.of(config, plugins),
+                        Stores.isDurable(config.storage(), plugins)
+                                ? Optional.of(MemberLayout.of(config).runningTimeFile())
+                                : Optional.empty()),
                 memory);
     }
 

@@ -52,6 +52,8 @@ final class CommandApplier {
             case Command.Txn txn -> writer.apply(txn, budget);
             case Command.Compact compact -> compact(compact);
             case Command.BeginRestore _ -> {
+                // The renewals that have cleared them may be lost.
+                writer.clearCheckpoints();
                 components
                         .meta()
                         .put(MetaStore.RESTORE_PENDING_KEY, MetaStore.pendingRestore(0), batch);

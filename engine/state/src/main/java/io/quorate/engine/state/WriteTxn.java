@@ -181,6 +181,14 @@ final class WriteTxn {
         return new Result.Compact(revision);
     }
 
+    /** Gives all leases their granted TTL. That is idempotent, so a part may be committed early. */
+    void clearCheckpoints() {
+        for (Lease lease : leases.all()) {
+            leases.clearCheckpoint(lease, batch);
+            if (uncommittedHeapBytes() >= SPILL_BYTES) commitAction.run();
+        }
+    }
+
     /** Makes all leases non-renewable. That is idempotent, so a part may be committed early. */
     void endRenewals() {
         for (Lease lease : leases.all()) {

@@ -2,6 +2,7 @@ package io.quorate.engine.formats.bbolt;
 
 import io.quorate.api.common.FairYield;
 import io.quorate.engine.state.compat.ClusterProtocol;
+import io.quorate.engine.state.lease.LeaseCodec;
 import io.quorate.engine.state.membership.MemberJson;
 import io.quorate.engine.state.model.Member;
 import io.quorate.engine.state.schema.Keyspaces;
@@ -93,7 +94,24 @@ public final class SnapshotExporter implements BoltContent {
             sink.beginBucket(utf8(keyspace.name()));
             if (keyspace.equals(Keyspaces.META)) writeTo(metaBucket(), sink);
             else if (keyspace.equals(Keyspaces.AUTH)) writeTo(authBucket(), sink);
+            else if (keyspace.equals(Keyspaces.LEASE)) writeLeases(sink);
             else writeTo(keyspace, sink);
+        }
+    }
+
+    /**
+     * Omits the checkpoints, with which etcd would renew a lease for less than its TTL. A cluster
+     * that etcd can join sends snapshots in this format, and its members need the same records.
+     */
+    private void writeLeases(Sink sink) throws IOException {
+        if (ClusterProtocol.load(view).isEtcdCompatible()) {
+            writeTo(Keyspaces.LEASE, sink);
+            return;
+        }
+        try (Cursor cursor = view.cursor(Keyspaces.LEASE, null, null, false)) {
+            while (cursor.next()) {
+                sink.put(cursor.key(), LeaseCodec.withoutCheckpoint(cursor.key(), cursor.value()));
+            }
         }
     }
 

@@ -1,6 +1,7 @@
 package io.quorate.engine.formats.bbolt;
 
 import io.quorate.engine.state.compat.ClusterProtocol;
+import io.quorate.engine.state.lease.LeaseCodec;
 import io.quorate.engine.state.membership.MemberJson;
 import io.quorate.engine.state.model.Member;
 import io.quorate.engine.state.schema.Keyspaces;
@@ -107,6 +108,7 @@ public final class SnapshotImporter {
                 }
             } else if (keyspace.equals(Keyspaces.META)) importMeta(installer);
             else if (keyspace.equals(Keyspaces.MEMBERS)) importMembers(installer);
+            else if (keyspace.equals(Keyspaces.LEASE)) importLeases(installer);
             else if (!keyspace.equals(Keyspaces.MEMBERS_REMOVED)) copyBucket(keyspace, installer);
         }
     }
@@ -223,6 +225,17 @@ public final class SnapshotImporter {
             records.put(utf8(Long.toHexString(member.id())), MemberJson.write(member));
         }
         importInto(Keyspaces.MEMBERS, records, installer);
+    }
+
+    /** Omits the checkpoints, because a lease may have been renewed after the snapshot. */
+    private void importLeases(SnapshotInstaller installer) {
+        try (Cursor cursor = cursor(Keyspaces.LEASE)) {
+            while (cursor.next()) {
+                byte[] key = cursor.key();
+                installer.put(
+                        Keyspaces.LEASE, key, LeaseCodec.withoutCheckpoint(key, cursor.value()));
+            }
+        }
     }
 
     private void copyBucket(Keyspace keyspace, SnapshotInstaller installer) {

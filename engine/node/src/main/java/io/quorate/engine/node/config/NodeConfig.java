@@ -11,6 +11,7 @@ import io.quorate.engine.settings.Configuration;
 import io.quorate.engine.settings.Setting;
 import io.quorate.engine.state.checkpoint.CheckpointOptions;
 
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -46,12 +47,15 @@ public record NodeConfig(
      * @param stateInHeap whether the state store keeps its data on the heap, so that it counts
      *     against the state share
      * @param indexCheckpoints empty if the key index is rebuilt at each start
+     * @param runningTimeFile lets periodic tasks continue after a restart; empty if the data does
+     *     not outlast one
      */
     public record Storage(
             long checkpointBytes,
             long maxLogBytes,
             boolean stateInHeap,
-            Optional<CheckpointOptions> indexCheckpoints) {}
+            Optional<CheckpointOptions> indexCheckpoints,
+            Optional<Path> runningTimeFile) {}
 
     /**
      * Returns a configuration with a new memory budget. Checkpoints depend on the entry count only.
@@ -65,7 +69,12 @@ public record NodeConfig(
                 peerUrls,
                 initialCluster,
                 settings.get(INITIAL_CLUSTER_TOKEN),
-                new Storage(0, settings.get(BACKUP_MAX_LOG_SIZE), false, Optional.empty()),
+                new Storage(
+                        0,
+                        settings.get(BACKUP_MAX_LOG_SIZE),
+                        false,
+                        Optional.empty(),
+                        Optional.empty()),
                 MemoryBudget.ofMaxHeap());
     }
 
@@ -91,7 +100,8 @@ public record NodeConfig(
                         storage.checkpointBytes,
                         storage.maxLogBytes,
                         storage.stateInHeap,
-                        Optional.of(indexCheckpoints));
+                        Optional.of(indexCheckpoints),
+                        storage.runningTimeFile);
         return new NodeConfig(settings, peerUrls, initialCluster, clusterToken, newStorage, memory);
     }
 

@@ -1,15 +1,15 @@
 package io.quorate.engine.node.lease;
 
 import io.quorate.api.common.Invariants;
-import io.quorate.api.proto.LeaseCheckpoint;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.lease.Lease;
 
 import org.jspecify.annotations.Nullable;
 
-import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
@@ -41,9 +41,14 @@ final class LeaseExpiryQueue {
 
     private static final long NANOS_PER_SECOND = TimeUnit.SECONDS.toNanos(1);
 
+    /** The delay of a new leader's first checkpoints. A shorter term does not count. */
+    private static final long FIRST_CHECKPOINT_OF_TERM_NANOS = NANOS_PER_SECOND;
+
+    /** Lets most holders renew or revoke a new lease before its first checkpoint. */
+    private static final long FIRST_CHECKPOINT_OF_GRANT_NANOS = 5 * NANOS_PER_SECOND;
+
     private final long term;
     private final StateReader state;
-    private final long checkpointIntervalNanos;
     private final Map<Long, LeaseTimer> timers = new ConcurrentHashMap<>();
     private final CompletableFuture<Void> closeFuture = new CompletableFuture<>();
 
@@ -53,15 +58,9 @@ final class LeaseExpiryQueue {
     private final PriorityQueue<ScheduledTimer> checkpoints =
             new PriorityQueue<>(ScheduledTimer.EARLIEST_FIRST);
 
-    /**
-     * Creates an empty queue.
-     *
-     * @param checkpointIntervalNanos the checkpoint interval, or 0 to disable checkpoints
-     */
-    LeaseExpiryQueue(long term, StateReader state, long checkpointIntervalNanos) {
+    LeaseExpiryQueue(long term, StateReader state) {
         this.term = term;
         this.state = state;
-        this.checkpointIntervalNanos = checkpointIntervalNanos;
     }
 
     long term() {
@@ -103,28 +102,25 @@ final class LeaseExpiryQueue {
                 long earliestDeadline = deadlines[i - MAX_EXPIRIES_PER_SECOND] + NANOS_PER_SECOND;
                 deadlines[i] += Math.max(0, earliestDeadline - deadlines[i]);
             }
-            track(leases.get(i), deadlines[i], now);
+            add(
+                    new LeaseTimer(leases.get(i), deadlines[i], now),
+                    now + FIRST_CHECKPOINT_OF_TERM_NANOS);
         }
     }
 
-    /** Starts a timer for a lease, unless it has one or has been revoked. */
+    /** Starts a timer for a lease that has just been granted. */
     void track(Lease lease, long deadline, long now) {
-        LeaseTimer timer = new LeaseTimer(lease.id(), lease.ttl(), deadline);
-        synchronized (this) {
-            if (state.leases().get(lease.id()).isEmpty()
-                    || timers.putIfAbsent(lease.id(), timer) != null) {
-                return;
-            }
-            expiries.add(new ScheduledTimer(timer, deadline));
-            scheduleCheckpoint(timer, lease.effectiveTtl(), now);
-        }
+        add(new LeaseTimer(lease, deadline, now), now + FIRST_CHECKPOINT_OF_GRANT_NANOS);
     }
 
-    private void scheduleCheckpoint(LeaseTimer timer, long remainingSeconds, long now) {
-        if (checkpointIntervalNanos > 0
-                && remainingSeconds > checkpointIntervalNanos / NANOS_PER_SECOND) {
-            checkpoints.add(new ScheduledTimer(timer, now + checkpointIntervalNanos));
+    /** Adds a timer, unless its lease has one or has been revoked. */
+    private synchronized void add(LeaseTimer timer, long checkpointTime) {
+        if (state.leases().get(timer.id()).isEmpty()
+                || timers.putIfAbsent(timer.id(), timer) != null) {
+            return;
         }
+        expiries.add(new ScheduledTimer(timer, timer.deadline()));
+        checkpoints.add(new ScheduledTimer(timer, checkpointTime));
     }
 
     /** Removes the timer of a revoked lease. */
@@ -193,26 +189,22 @@ final class LeaseExpiryQueue {
         expiries.add(new ScheduledTimer(timer, time));
     }
 
-    /** Returns the remaining TTLs, in seconds rounded up, of the leases whose checkpoint is due. */
-    synchronized List<LeaseCheckpoint> pollCheckpoints(long now, int limit) {
-        List<LeaseCheckpoint> dueCheckpoints = new ArrayList<>();
-        while (dueCheckpoints.size() < limit && ScheduledTimer.isAnyDue(checkpoints, now)) {
+    /** Returns a live view of all timers. */
+    Collection<LeaseTimer> timers() {
+        return timers.values();
+    }
+
+    /** Returns the remaining TTLs, in seconds, of up to {@code limit} leases that are due. */
+    synchronized Map<LeaseTimer, Long> pollCheckpoints(long now, int limit) {
+        Map<LeaseTimer, Long> due = new LinkedHashMap<>();
+        while (due.size() < limit && ScheduledTimer.isAnyDue(checkpoints, now)) {
             LeaseTimer timer = checkpoints.remove().timer;
-            if (timer.isRevoked() || timer.isDue(now)) {
-                continue;
-            }
-            long remainingSeconds =
-                    (timer.deadline() - now + NANOS_PER_SECOND - 1) / NANOS_PER_SECOND;
-            if (remainingSeconds < timer.ttl()) {
-                dueCheckpoints.add(
-                        LeaseCheckpoint.newBuilder()
-                                .setID(timer.id())
-                                .setRemainingTTL(remainingSeconds)
-                                .build());
-            }
-            scheduleCheckpoint(timer, remainingSeconds, now);
+            if (timer.isRevoked() || timer.isDue(now)) continue;
+            long remainingSeconds = timer.checkpoint(now);
+            if (remainingSeconds > 0) due.put(timer, remainingSeconds);
+            checkpoints.add(new ScheduledTimer(timer, timer.nextCheckpointTime(now)));
         }
-        return dueCheckpoints;
+        return due;
     }
 
     private record ScheduledTimer(LeaseTimer timer, long time) {

@@ -128,12 +128,14 @@ public final class LeaseManager {
 
     /**
      * Renews one lease of a batch, or yields {@link #RETRY}. A batch holds the renewals of many
-     * clients, so a single lease must neither fail the batch nor make it wait for a revocation.
+     * clients, so a single lease must neither fail the batch nor make it wait for a write.
      */
     private CompletableFuture<Long> renewOrDefer(long id, long deadline) {
-        return lessor.isAwaitingRevocation(id)
+        if (lessor.isAwaitingRevocation(id)) return CompletableFuture.completedFuture(RETRY);
+        CompletableFuture<Long> ttl = lessor.renew(id, deadline).exceptionally(failure -> RETRY);
+        return !ttl.isDone() && lessor.isClearingCheckpoint(id)
                 ? CompletableFuture.completedFuture(RETRY)
-                : lessor.renew(id, deadline).exceptionally(failure -> RETRY);
+                : ttl;
     }
 
     /** Serves a time-to-live query that a follower has forwarded. */

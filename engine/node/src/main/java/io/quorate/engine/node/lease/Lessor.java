@@ -4,7 +4,6 @@ import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.Invariants;
 import io.quorate.api.common.LogFields;
-import io.quorate.api.proto.LeaseCheckpoint;
 import io.quorate.engine.node.codec.CommandCodec;
 import io.quorate.engine.node.peer.LeaseTimeToLive;
 import io.quorate.engine.node.runtime.EventLoop;
@@ -32,12 +31,14 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Expires leases on the leader. Deadlines are local to the leader and are never replicated; only
- * the decision is, as a {@link Command.LeaseRevoke}.
+ * Expires leases on the leader. Deadlines are local to the leader. It replicates the decision, as a
+ * {@link Command.LeaseRevoke}, and the remaining TTLs of idle leases; see {@link
+ * LeaseCheckpointer}.
  *
  * <pre>
  * follower   --promote: own term applied-->   loading   --all leases have a timer-->   serving
@@ -90,8 +91,6 @@ public final class Lessor implements EventLoop {
      */
     private static final int ETCD_REVOCATIONS_PER_SCAN = 500;
 
-    private static final int MAX_CHECKPOINT_BATCH_SIZE = 1000;
-    private static final int MAX_CHECKPOINT_BATCHES_PER_SCAN = 20;
     private static final long NANOS_PER_SECOND = Duration.ofSeconds(1).toNanos();
 
     private final StateReader state;
@@ -100,6 +99,7 @@ public final class Lessor implements EventLoop {
     private final LongSupplier nanoTime;
     private final Timing timing;
     private final LeaderConfirmation confirmation;
+    private final LeaseCheckpointer checkpointer;
     private final Consumer<Throwable> onFailure;
     private final Mailbox<Event> mailbox = new Mailbox<>();
     private final AtomicBoolean tickPosted = new AtomicBoolean();
@@ -145,6 +145,11 @@ public final class Lessor implements EventLoop {
         this.onFailure = onFailure;
         this.confirmation =
                 new LeaderConfirmation(host::confirmLeader, timing.electionTimeoutNanos);
+        this.checkpointer =
+                new LeaseCheckpointer(
+                        host,
+                        appendedRevocations::containsKey,
+                        () -> mailbox.post(Event.Signal.CLEAR));
         this.lastScanNanos = nanoTime.getAsLong();
     }
 
@@ -152,8 +157,14 @@ public final class Lessor implements EventLoop {
     public interface Host {
         /**
          * Proposes a command. Fails with NOT_LEADER unless this member is the leader of the term.
+         * The commands of one thread are appended in order.
+         *
+         * @param isCancelled called on the Raft thread, just before the command would be appended
          */
-        CompletableFuture<Result> propose(Command command, long term);
+        CompletableFuture<Result> propose(Command command, long term, BooleanSupplier isCancelled);
+
+        /** Returns whether this member lacks the disk space to write to its log. */
+        boolean isOutOfSpace();
 
         /**
          * Returns a future that completes when this member has applied all writes acknowledged so
@@ -173,15 +184,15 @@ public final class Lessor implements EventLoop {
     }
 
     /**
-     * The time settings, in nanoseconds.
+     * The time settings. Durations are in nanoseconds.
      *
      * @param electionTimeoutNanos the election timeout, which a new leader adds to every lease
      * @param requestTimeoutNanos how long a request waits for a leader, and the retry delay of a
      *     failed revocation
-     * @param checkpointIntervalNanos the lease checkpoint interval, or 0 to disable checkpoints
+     * @param checkpointsWithEtcd whether to take checkpoints while etcd can be a member
      */
     public record Timing(
-            long electionTimeoutNanos, long requestTimeoutNanos, long checkpointIntervalNanos) {}
+            long electionTimeoutNanos, long requestTimeoutNanos, boolean checkpointsWithEtcd) {}
 
     // ---- notifications from the member
 
@@ -258,6 +269,7 @@ public final class Lessor implements EventLoop {
     void stop() {
         closed = true;
         demote();
+        checkpointer.stop();
         mailbox.post(Event.Signal.STOP);
         failWaiters(waiter -> true, EtcdError.STOPPED);
     }
@@ -311,6 +323,13 @@ public final class Lessor implements EventLoop {
         return timer != null && timer.isDue(nanoTime.getAsLong());
     }
 
+    /** Returns whether the renewals of a lease wait for the entry that clears its checkpoint. */
+    boolean isClearingCheckpoint(long id) {
+        LeaseExpiryQueue queue = servingQueue;
+        LeaseTimer timer = queue == null ? null : queue.timer(id);
+        return timer != null && timer.isClearing();
+    }
+
     private CompletableFuture<Long> renew(LeaseExpiryQueue queue, long id, long deadline) {
         // In this order, because a revocation is forgotten only after it has removed the timer. A
         // missing timer may mean that the grant is committed but not yet applied.
@@ -336,32 +355,18 @@ public final class Lessor implements EventLoop {
         Lease lease = state.leases().get(timer.id()).orElse(null);
         // The holder is told that the lease is gone. Its keys stay until it expires.
         if (lease != null && !lease.renewable()) return CompletableFuture.completedFuture(0L);
-        boolean checkpointed =
-                lease != null && lease.remainingTtl() > 0 && !timer.isDue(nanoTime.getAsLong());
-        if (!checkpointed) {
-            return renewNow(queue, timer, deadline);
-        }
-        // Clear the checkpoint first, or the next leader would resume from the TTL before the
-        // renewal.
-        var clearCheckpoint =
-                new Command.LeaseCheckpoint(
-                        List.of(LeaseCheckpoint.newBuilder().setID(timer.id()).build()));
-        return host.propose(clearCheckpoint, queue.term())
-                .thenCompose(done -> renewNow(queue, timer, deadline));
-    }
-
-    private CompletableFuture<Long> renewNow(
-            LeaseExpiryQueue queue, LeaseTimer timer, long deadline) {
         long now = nanoTime.getAsLong();
         // Only the acknowledgement waits, so that a slow quorum cannot let the lease expire.
         if (timer.tryRenew(now)) {
-            return confirmation
-                    .covering(now)
-                    .thenCompose(ignored -> {
-                        if (queue.isClosed()) return renew(timer.id(), deadline);
-                        metrics.renewedCounter.increment();
-                        return CompletableFuture.completedFuture(timer.ttl());
-                    });
+            CompletableFuture<Void> confirmed = confirmation.covering(now);
+            // Otherwise, the next leader would resume from the TTL before this renewal.
+            CompletableFuture<Void> cleared = checkpointer.clear(timer, queue.term());
+            if (cleared != null) confirmed = CompletableFuture.allOf(confirmed, cleared);
+            return confirmed.thenCompose(ignored -> {
+                if (queue.isClosed()) return renew(timer.id(), deadline);
+                metrics.renewedCounter.increment();
+                return CompletableFuture.completedFuture(timer.ttl());
+            });
         }
         return CompletableFuture.anyOf(timer.whenRevoked(), queue.whenClosed())
                 .thenCompose(ignored ->
@@ -466,6 +471,7 @@ public final class Lessor implements EventLoop {
             for (Event event = events.poll(); event != null; event = events.poll()) {
                 handle(event);
             }
+            checkpointer.proposeClears();
             revokeExpiredLeases();
             return !closed;
         } catch (Throwable t) {
@@ -479,12 +485,12 @@ public final class Lessor implements EventLoop {
             case Event.Promoted(long term) -> activateExpiryQueue(term);
             case Event.RevocationCompleted revoked -> onRevocationCompleted(revoked);
             case Event.Signal.TICK -> onTick();
-            case Event.Signal.STOP -> {}
+            case Event.Signal.CLEAR, Event.Signal.STOP -> {}
         }
     }
 
     private void activateExpiryQueue(long term) {
-        LeaseExpiryQueue queue = new LeaseExpiryQueue(term, state, timing.checkpointIntervalNanos);
+        LeaseExpiryQueue queue = new LeaseExpiryQueue(term, state);
         synchronized (this) {
             if (leaderTerm != term) {
                 return;
@@ -516,8 +522,19 @@ public final class Lessor implements EventLoop {
                         state.protocol().isEtcdCompatible()
                                 ? ETCD_REVOCATIONS_PER_SCAN
                                 : Long.MAX_VALUE;
-                proposeCheckpoints(queue, now);
+                updateCheckpoints(queue, now);
             }
+        }
+    }
+
+    private void updateCheckpoints(LeaseExpiryQueue queue, long now) {
+        // Without space, a renewal could not clear its checkpoint.
+        if (host.isOutOfSpace()) return;
+        if (state.protocol().isEtcdCompatible() && !timing.checkpointsWithEtcd) {
+            // An etcd leader would renew a lease only for the TTL in its checkpoint.
+            checkpointer.clearAll(queue);
+        } else {
+            checkpointer.proposeCheckpoints(queue, now);
         }
     }
 
@@ -534,7 +551,7 @@ public final class Lessor implements EventLoop {
             int weight = Math.clamp(state.leases().keys(timer.id()).size(), 1, MAX_LEASE_WEIGHT);
             weightInFlight += weight;
             revocationsLeftInScan--;
-            host.propose(new Command.LeaseRevoke(timer.id()), queue.term())
+            host.propose(new Command.LeaseRevoke(timer.id()), queue.term(), () -> false)
                     .whenComplete((done, thrown) ->
                             mailbox.post(
                                     new Event.RevocationCompleted(queue, timer, weight, thrown)));
@@ -570,21 +587,6 @@ public final class Lessor implements EventLoop {
         };
     }
 
-    /**
-     * Proposes the due checkpoints. A failed checkpoint is not retried, because the next checkpoint
-     * supersedes it.
-     */
-    private void proposeCheckpoints(LeaseExpiryQueue queue, long now) {
-        for (int batch = 0; batch < MAX_CHECKPOINT_BATCHES_PER_SCAN; batch++) {
-            List<LeaseCheckpoint> dueCheckpoints =
-                    queue.pollCheckpoints(now, MAX_CHECKPOINT_BATCH_SIZE);
-            if (dueCheckpoints.isEmpty()) {
-                return;
-            }
-            var unused = host.propose(new Command.LeaseCheckpoint(dueCheckpoints), queue.term());
-        }
-    }
-
     /** A request that is waiting for this member to become the leader. */
     private record Waiter(CompletableFuture<LeaseExpiryQueue> future, long deadline) {}
 
@@ -598,6 +600,7 @@ public final class Lessor implements EventLoop {
 
         enum Signal implements Event {
             TICK,
+            CLEAR,
             STOP
         }
     }

@@ -4,41 +4,38 @@ import io.quorate.api.common.LogFields;
 import io.quorate.engine.settings.AutoCompaction;
 
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.function.LongSupplier;
 
 /**
  * Retains the history of a time period. The revision is sampled ten times per period, or per hour
  * if the period is longer. After the first period, the state store is compacted to the revision of
  * one period ago; this repeats every period, or every hour. A failed compaction is retried at the
- * next sample.
+ * next sample. The period is one of {@link RunningTime}, which keeps the samples across restarts.
  */
 final class PeriodicCompactor extends AutoCompactor {
     private static final Duration HOUR = Duration.ofHours(1);
     private static final int SAMPLES_PER_COMPACTION = 10;
 
     private final Duration sampleInterval;
-    private final int maxSamples;
-    private final Deque<Long> revisionSamples = new ArrayDeque<>();
+    private final long periodNanos;
+    private final RunningTime time;
+    private final Deque<RunningTime.Sample> samples;
     private long lastCompactedRevision;
-    private long lastCompactionTick;
+    private long nextCompactionTick;
 
-    private long ticksBetweenCompactions;
-
-    PeriodicCompactor(AutoCompaction.Periodic setting, Host host, LongSupplier nanoTime) {
+    PeriodicCompactor(AutoCompaction.Periodic setting, Host host, RunningTime time) {
         super(
                 host,
-                nanoTime,
+                time::nanos,
                 "periodic",
                 LogFields.of("compact-period", setting.period().toString()));
         Duration period = setting.period();
         Duration compactionInterval = period.compareTo(HOUR) > 0 ? HOUR : period;
         sampleInterval = compactionInterval.dividedBy(SAMPLES_PER_COMPACTION);
-        long intervalNanos = sampleInterval.toNanos();
-        maxSamples = Math.toIntExact(period.toNanos() / intervalNanos) + 1;
-        ticksBetweenCompactions = (period.toNanos() + intervalNanos - 1) / intervalNanos;
-        recordSample(host.revision().getAsLong());
+        periodNanos = period.toNanos();
+        this.time = time;
+        samples = time.samples();
+        if (samples.isEmpty()) recordSample(host.revision().getAsLong());
     }
 
     @Override
@@ -48,19 +45,16 @@ final class PeriodicCompactor extends AutoCompactor {
 
     @Override
     long dueRevision(long currentRevision) {
-        long oldestRevision = revisionSamples.getFirst();
-        if (ticks() - lastCompactionTick < ticksBetweenCompactions
-                || oldestRevision == lastCompactedRevision) {
-            return NONE;
-        }
-        ticksBetweenCompactions = SAMPLES_PER_COMPACTION;
-        return oldestRevision;
+        RunningTime.Sample oldest = samples.getFirst();
+        boolean isDue =
+                ticks() >= nextCompactionTick && time.nanos() - oldest.nanos() >= periodNanos;
+        return isDue && oldest.revision() != lastCompactedRevision ? oldest.revision() : NONE;
     }
 
     @Override
     void onCompacted(long revision) {
         lastCompactedRevision = revision;
-        lastCompactionTick = ticks();
+        nextCompactionTick = ticks() + SAMPLES_PER_COMPACTION;
     }
 
     @Override
@@ -68,10 +62,13 @@ final class PeriodicCompactor extends AutoCompactor {
         recordSample(currentRevision);
     }
 
+    /** Adds a sample, and drops those that a newer one will have replaced at the next tick. */
     private void recordSample(long revision) {
-        revisionSamples.addLast(revision);
-        if (revisionSamples.size() > maxSamples) {
-            revisionSamples.removeFirst();
+        long now = time.nanos();
+        samples.addLast(new RunningTime.Sample(now, revision));
+        long cutoff = now + sampleInterval.toNanos() - periodNanos;
+        while (samples.stream().skip(1).limit(1).anyMatch(second -> second.nanos() < cutoff)) {
+            samples.removeFirst();
         }
     }
 }

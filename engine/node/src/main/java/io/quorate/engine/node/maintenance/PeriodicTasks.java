@@ -11,14 +11,19 @@ import io.quorate.engine.settings.AutoCompaction;
 import io.quorate.engine.settings.Configuration;
 import io.quorate.spi.storage.StorageException;
 
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
-/** Schedules automatic compaction and the periodic corruption checks, each on its own ticker. */
+/**
+ * Schedules automatic compaction and the periodic corruption checks, each on its own ticker. Their
+ * periods are those of the {@link RunningTime}.
+ */
 public final class PeriodicTasks implements AutoCloseable {
     private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
@@ -27,6 +32,7 @@ public final class PeriodicTasks implements AutoCloseable {
     /**
      * Starts the configured tasks.
      *
+     * @param timeFile keeps the running time across restarts
      * @param hasLeader whether this member knows a leader
      * @param isLeader whether this member is the leader; only the leader checks the voters
      * @param isReplica whether this member is a replica, which checks itself
@@ -34,6 +40,7 @@ public final class PeriodicTasks implements AutoCloseable {
      */
     public PeriodicTasks(
             Configuration config,
+            Optional<Path> timeFile,
             AutoCompactor.Host compactionHost,
             BackendQuota quota,
             StateMemoryLimit memory,
@@ -43,45 +50,52 @@ public final class PeriodicTasks implements AutoCloseable {
             BooleanSupplier isReplica,
             Consumer<Throwable> onCorruptReplica,
             LongSupplier nanoTime,
-            Ticker ticker) {
+            Ticker systemTicker) {
+        var time =
+                new RunningTime(
+                        timeFile, compactionHost.revision().getAsLong(), nanoTime, systemTicker);
         switch (config.get(AUTO_COMPACTION_RETENTION)) {
             case AutoCompaction.Off off -> {}
             case AutoCompaction.Periodic periodic ->
-                    start(ticker, new PeriodicCompactor(periodic, compactionHost, nanoTime));
+                    start(time, new PeriodicCompactor(periodic, compactionHost, time));
             case AutoCompaction.Revisions revisions ->
-                    start(ticker, new RevisionCompactor(revisions, compactionHost, nanoTime));
+                    start(time, new RevisionCompactor(revisions, compactionHost, nanoTime));
             case AutoCompaction.Bounded(AutoCompaction.Periodic periodic) -> {
-                start(ticker, new PeriodicCompactor(periodic, compactionHost, nanoTime));
+                start(time, new PeriodicCompactor(periodic, compactionHost, time));
                 // A follower can have less space than the leader. A replica raises no alarm.
                 var host =
                         new AutoCompactor.Host(
                                 compactionHost.revision(),
                                 () -> hasLeader.getAsBoolean() && !isReplica.getAsBoolean(),
                                 compactionHost.compact());
-                start(ticker, new SpaceCompactor(memory.space(), host, nanoTime));
+                start(time, new SpaceCompactor(memory.space(), host, nanoTime));
                 if (quota.maxBytes() >= 0) {
-                    start(ticker, new SpaceCompactor(quota.space(), host, nanoTime));
+                    start(time, new SpaceCompactor(quota.space(), host, nanoTime));
                 }
             }
         }
         CorruptCheck corruptionCheck = CorruptCheck.of(config);
-        start(ticker, corruptionCheck.period(), isLeader, checker::periodicCheck);
-        start(ticker, corruptionCheck.compactionPeriod(), isLeader, checker::compactionCheck);
-        if (!config.get(REPLICA)) return;
-        Consumer<Boolean> replicaCheck =
-                compactionHash -> {
-                    try {
-                        checker.replicaCheck(compactionHash);
-                    } catch (StorageException.CorruptionException e) {
-                        onCorruptReplica.accept(e);
-                    }
-                };
-        start(ticker, corruptionCheck.period(), isReplica, () -> replicaCheck.accept(false));
-        start(
-                ticker,
-                corruptionCheck.compactionPeriod(),
-                isReplica,
-                () -> replicaCheck.accept(true));
+        start(time, corruptionCheck.period(), isLeader, checker::periodicCheck);
+        start(time, corruptionCheck.compactionPeriod(), isLeader, checker::compactionCheck);
+        if (config.get(REPLICA)) {
+            Consumer<Boolean> replicaCheck =
+                    compactionHash -> {
+                        try {
+                            checker.replicaCheck(compactionHash);
+                        } catch (StorageException.CorruptionException e) {
+                            onCorruptReplica.accept(e);
+                        }
+                    };
+            start(time, corruptionCheck.period(), isReplica, () -> replicaCheck.accept(false));
+            start(
+                    time,
+                    corruptionCheck.compactionPeriod(),
+                    isReplica,
+                    () -> replicaCheck.accept(true));
+        }
+        if (tickHandles.isEmpty() || timeFile.isEmpty()) return;
+        tickHandles.add(systemTicker.start(RunningTime.RESOLUTION, time::saveIfDue));
+        tickHandles.add(time::close);
     }
 
     private void start(Ticker ticker, AutoCompactor compactor) {

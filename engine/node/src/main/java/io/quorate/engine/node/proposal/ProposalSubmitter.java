@@ -83,7 +83,9 @@ public final class ProposalSubmitter {
         long id = requestIds.next();
         Command command = proposal.command();
         byte[] data = encode(id, proposal, nativeOnly);
-        if (data.length > maxRequestBytes && !fitsWithoutCondition(id, proposal, data.length)) {
+        if (data.length > maxRequestBytes
+                && !(command instanceof Command.LeaseCheckpoint)
+                && !fitsWithoutCondition(id, proposal, data.length)) {
             return CompletableFuture.failedFuture(EtcdError.REQUEST_TOO_LARGE.exception());
         }
         // A physical compaction stays pending for minutes, and would block the window.

@@ -116,6 +116,11 @@ public final class Proposer {
      * leader of the given term.
      */
     public CompletableFuture<Result> propose(Command command, long term) {
+        return propose(command, term, Requester.INTERNAL);
+    }
+
+    /** Like {@link #propose(Command, long)}, for a requester that can cancel the proposal. */
+    public CompletableFuture<Result> propose(Command command, long term, Requester requester) {
         return ProposalValidator.ifValid(
                 command,
                 valid ->
@@ -125,7 +130,7 @@ public final class Proposer {
                                         state.auth().root(),
                                         term,
                                         false,
-                                        Requester.INTERNAL)));
+                                        requester)));
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.quorate.engine.node.raft;
 
+import io.quorate.engine.node.codec.CommandCodec;
 import io.quorate.engine.node.codec.MembershipChangeCodec;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.runtime.NodeRuntime;
@@ -14,7 +15,9 @@ import io.quorate.engine.state.model.EtcdError;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -145,6 +148,11 @@ public final class ProposalQueue {
             } else if (proposal.command() instanceof Command.LeaseRevoke
                     && !mayRevokeLeases(raft)) {
                 retries.postpone(proposal);
+            } else if (proposal.command() instanceof Command.LeaseCheckpoint checkpoint
+                    && (revokesAny(raft.nextEntries(), checkpoint)
+                            || revokesAny(entries, checkpoint))) {
+                // The lessor has not seen these entries, so it could not cancel the proposal.
+                proposals.fail(proposal, EtcdError.CANCELED);
             } else {
                 batch.add(proposal);
                 EntryType type =
@@ -170,6 +178,15 @@ public final class ProposalQueue {
             batch.reversed().forEach(waitingProposals::addFirst);
             proposalsPaused = true;
         }
+    }
+
+    /** Returns whether an entry revokes a lease whose TTL a checkpoint would shorten. */
+    private static boolean revokesAny(List<Entry> entries, Command.LeaseCheckpoint checkpoint) {
+        Set<Long> revokedIds = new HashSet<>();
+        for (Entry entry : entries) revokedIds.add(CommandCodec.revokedLeaseId(entry.data()));
+        return checkpoint.request().getCheckpointsList().stream()
+                .anyMatch(
+                        lease -> lease.getRemainingTTL() > 0 && revokedIds.contains(lease.getID()));
     }
 
     /** Returns whether the leaders of earlier terms have certainly stopped renewing leases. */

@@ -19,7 +19,7 @@ class LeaseExpiryQueueTest {
         try (StateWriter state = StateWriter.open(new SimulatedStore())) {
             state.apply(new Command.LeaseGrant(1, 60), new LogPosition(1, 1));
             state.apply(new Command.LeaseGrant(2, 60), new LogPosition(2, 1));
-            var queue = new LeaseExpiryQueue(1, state, 1);
+            var queue = new LeaseExpiryQueue(1, state);
             queue.track(new Lease(1, 60, 0), 100, 0);
 
             for (int i = 0; i < 10_000; i++) {

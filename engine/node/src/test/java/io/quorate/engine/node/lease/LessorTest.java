@@ -31,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 
 /**
  * Tests the lessors of two members. Raft is replaced by a fake in which both members apply each
@@ -38,7 +39,8 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 class LessorTest {
     private static final Lessor.Timing TIMING =
-            new Lessor.Timing(Duration.ofSeconds(1).toNanos(), Duration.ofSeconds(7).toNanos(), 0);
+            new Lessor.Timing(
+                    Duration.ofSeconds(1).toNanos(), Duration.ofSeconds(7).toNanos(), false);
 
     /** Starts just before the monotonic clock wraps around. */
     private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 1);
@@ -226,7 +228,7 @@ class LessorTest {
     }
 
     private void grant(long id, long ttl) {
-        leader.propose(new Command.LeaseGrant(id, ttl), term).join();
+        leader.propose(new Command.LeaseGrant(id, ttl), term, () -> false).join();
         leader.acceptedProposals.clear();
     }
 
@@ -258,7 +260,13 @@ class LessorTest {
         volatile boolean lagging;
 
         @Override
-        public CompletableFuture<Result> propose(Command command, long proposalTerm) {
+        public boolean isOutOfSpace() {
+            return false;
+        }
+
+        @Override
+        public CompletableFuture<Result> propose(
+                Command command, long proposalTerm, BooleanSupplier isCancelled) {
             synchronized (LessorTest.this) {
                 boolean isLeader = leader == this && term == proposalTerm;
                 EtcdError error = isLeader ? injectedError : EtcdError.NOT_LEADER;

@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /** Tests the expiry of many leases. The test thread runs the lessor and completes its proposals. */
@@ -43,7 +44,7 @@ class MassExpiryTest implements Lessor.Host {
                     this,
                     new LeaseMetrics(new MetricRegistry()),
                     () -> nanos,
-                    new Lessor.Timing(ELECTION_TIMEOUT.toNanos(), RETRY_DELAY.toNanos(), 0),
+                    new Lessor.Timing(ELECTION_TIMEOUT.toNanos(), RETRY_DELAY.toNanos(), false),
                     Assertions::fail);
 
     private record Proposal(Command command, long term, CompletableFuture<Result> future) {}
@@ -203,7 +204,13 @@ class MassExpiryTest implements Lessor.Host {
     }
 
     @Override
-    public CompletableFuture<Result> propose(Command command, long term) {
+    public boolean isOutOfSpace() {
+        return false;
+    }
+
+    @Override
+    public CompletableFuture<Result> propose(
+            Command command, long term, BooleanSupplier isCancelled) {
         var proposal = new Proposal(command, term, new CompletableFuture<>());
         inFlight.add(proposal);
         return proposal.future;

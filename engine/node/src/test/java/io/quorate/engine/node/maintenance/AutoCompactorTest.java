@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -22,6 +23,7 @@ class AutoCompactorTest {
     private final List<String> compactions = new ArrayList<>();
     private long revision = 1;
     private long tickCount;
+    private long nanos;
     private boolean isLeader = true;
     private CompletableFuture<Object> compactionResult = CompletableFuture.completedFuture(null);
 
@@ -35,13 +37,15 @@ class AutoCompactorTest {
                     });
 
     private AutoCompactor newPeriodicCompactor(Duration period) {
-        return new PeriodicCompactor(new AutoCompaction.Periodic(period), host, () -> 0);
+        var time = new RunningTime(Optional.empty(), revision, () -> nanos, null);
+        return new PeriodicCompactor(new AutoCompaction.Periodic(period), host, time);
     }
 
     /** At tick n the revision is n * 100 + 1. */
     private void advanceTicks(AutoCompactor compactor, int count) {
         for (int i = 0; i < count; i++) {
             tickCount++;
+            nanos += compactor.interval().toNanos();
             revision = tickCount * 100 + 1;
             compactor.tick();
         }
@@ -81,6 +85,7 @@ class AutoCompactorTest {
     void sameRevisionIsNotCompactedTwice() {
         AutoCompactor compactor = newPeriodicCompactor(Duration.ofMinutes(5));
         for (int i = 0; i < 40; i++) {
+            nanos += compactor.interval().toNanos();
             compactor.tick();
         }
         assertEquals(List.of("0:1"), compactions);

@@ -25,6 +25,7 @@ import java.util.regex.Pattern;
  * member/timeline             Quorate: the same, once a witness has been used
  * member/forced               Quorate: the same, once --force-new-cluster has been used
  * member/member.lock          Quorate: {@link MemberLock}
+ * member/running-time         Quorate: the clock of automatic compaction, once that has been used
  * member/state/               Quorate: the state store
  * member/index/               Quorate: {@link IndexCheckpoints}
  * member/log/                 Quorate: the Raft log, unless it is in the WAL directory
@@ -124,6 +125,10 @@ public record MemberLayout(Path dataDir, Optional<Path> configuredWalDir) {
 
     public Path identityFile() {
         return memberDir().resolve(IDENTITY_FILE);
+    }
+
+    public Path runningTimeFile() {
+        return memberDir().resolve("running-time");
     }
 
     Path lockFile() {

@@ -22,6 +22,11 @@ public record Lease(long id, long ttl, long remainingTtl, boolean renewable) {
         this(id, ttl, remainingTtl, true);
     }
 
+    /** Returns a copy from which a new leader counts down the granted TTL. */
+    Lease withoutCheckpoint() {
+        return new Lease(id, ttl, 0, renewable);
+    }
+
     /**
      * Returns the TTL in seconds from which a new leader starts counting down: the checkpointed
      * remaining TTL if there is one, and otherwise the granted TTL.

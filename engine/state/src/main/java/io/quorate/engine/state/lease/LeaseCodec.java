@@ -65,6 +65,16 @@ public final class LeaseCodec {
         }
     }
 
+    /**
+     * Returns a record without its checkpoint, for a copy of the state that misses later renewals.
+     *
+     * @throws StorageException.CorruptionException as {@link #decode} does
+     */
+    public static byte[] withoutCheckpoint(byte[] key, byte[] record) {
+        Lease lease = decode(key, record);
+        return lease.remainingTtl() == 0 ? record : encode(lease.withoutCheckpoint());
+    }
+
     private static StorageException malformedRecordException(byte[] key) {
         return new StorageException.CorruptionException(
                 "keyspace lease, record "

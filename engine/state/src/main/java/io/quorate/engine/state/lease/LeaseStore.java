@@ -122,6 +122,14 @@ public final class LeaseStore {
         }
     }
 
+    /** Removes the checkpoint of a lease, if it has one. */
+    public void clearCheckpoint(Lease oldLease, WriteBatch batch) {
+        if (oldLease.remainingTtl() == 0) return;
+        Lease lease = oldLease.withoutCheckpoint();
+        LeaseCodec.put(lease, batch);
+        add(lease);
+    }
+
     /** Makes a lease non-renewable. */
     public void endRenewals(Lease oldLease, WriteBatch batch) {
         var lease =

@@ -213,6 +213,11 @@ enum InjectedBug {
             "node/src/main/java/io/quorate/engine/node/lease/Lessor.java",
             "appendedRevocations.containsKey(id) ? null : queue.timer(id);",
             "queue.timer(id);"),
+    RENEWAL_KEEPS_ITS_CHECKPOINT(
+            1,
+            "node/src/main/java/io/quorate/engine/node/lease/LeaseTimer.java",
+            "if (checkpointed && clearFuture == null) {",
+            "if (false) {"),
     RENEWAL_NEVER_SERVED(
             6,
             "node/src/main/java/io/quorate/engine/node/lease/Lessor.java",

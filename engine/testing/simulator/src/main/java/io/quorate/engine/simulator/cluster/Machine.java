@@ -255,7 +255,8 @@ sealed class Machine permits CopyMachine, ManagedMachine {
                         urls,
                         isFirstStart ? initialCluster().peerUrls() : Map.of(name(), urls),
                         initialCluster().token(),
-                        new NodeConfig.Storage(0, maxLogBytes, false, Optional.of(checkpoints)),
+                        new NodeConfig.Storage(
+                                0, maxLogBytes, false, Optional.of(checkpoints), Optional.empty()),
                         heapBytes == 0 ? MemoryBudget.ofMaxHeap() : MemoryBudget.ofHeap(heapBytes));
         var environment =
                 new ClusterEnvironment(
