@@ -14,11 +14,16 @@ import org.objectweb.asm.commons.Remapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
@@ -49,15 +54,27 @@ final class Repackage {
     }
 
     private void copy(List<String> jars, Path output) throws IOException {
-        Set<Path> expected = new HashSet<>();
+        Map<String, byte[]> classes = new HashMap<>();
         for (String jar : jars) {
             try (ZipFile zip = new ZipFile(jar)) {
                 for (ZipEntry entry : zip.stream().filter(this::isCopied).toList()) {
-                    Path file = output.resolve(new Relocator().map(entry.getName()));
-                    writeIfChanged(file, transform(zip.getInputStream(entry).readAllBytes()));
-                    expected.add(file);
+                    String name = entry.getName().replaceFirst("\\.class$", "");
+                    classes.put(name, zip.getInputStream(entry).readAllBytes());
                 }
             }
+        }
+        List<String> roots = rule("root.classes");
+        Deque<String> pending = new ArrayDeque<>(classes.keySet());
+        if (!roots.isEmpty()) pending.removeIf(name -> roots.stream().noneMatch(name::matches));
+        var relocator = new Relocator(pending::add);
+        Set<Path> expected = new HashSet<>();
+        while (!pending.isEmpty()) {
+            String name = pending.remove();
+            byte[] original = classes.remove(name);
+            if (original == null) continue;
+            Path file = output.resolve(relocator.map(name) + ".class");
+            writeIfChanged(file, transform(original, relocator));
+            expected.add(file);
         }
         deleteOtherFiles(output.resolve(PREFIX.replace('.', '/')), expected);
     }
@@ -78,11 +95,10 @@ final class Repackage {
                 .anyMatch(prefix -> className.matches(prefix + ".*"));
     }
 
-    private byte[] transform(byte[] original) {
+    private byte[] transform(byte[] original, Relocator relocator) {
         var reader = new ClassReader(original);
         var writer = new ClassWriter(ClassWriter.COMPUTE_MAXS);
-        var relocator = new ClassRemapper(writer, new Relocator());
-        reader.accept(new Patcher(reader.getClassName(), relocator), 0);
+        reader.accept(new Patcher(reader.getClassName(), new ClassRemapper(writer, relocator)), 0);
         return writer.toByteArray();
     }
 
@@ -107,12 +123,16 @@ final class Repackage {
         private final List<String> strings = rule("relocated.strings");
         private final List<String> keptStrings = rule("kept.strings");
 
-        Relocator() {
+        private final Consumer<String> onReference;
+
+        Relocator(Consumer<String> onReference) {
             super(Opcodes.ASM9);
+            this.onReference = onReference;
         }
 
         @Override
         public String map(String name) {
+            onReference.accept(name);
             boolean relocated = classes.stream().anyMatch(name::startsWith);
             return relocated ? PREFIX.replace('.', '/') + name : name;
         }

@@ -38,10 +38,6 @@
       <artifactId>quorate-api-client</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.apache.httpcomponents.core5</groupId>
-      <artifactId>httpcore5</artifactId>
-    </dependency>
-    <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-spi-tck</artifactId>
       <scope>test</scope>

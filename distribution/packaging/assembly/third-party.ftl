@@ -75,6 +75,12 @@ Contained in eu.maveniverse.maven.mima.runtime:standalone-static-uber
     v. 2.0, which you can obtain at https://mozilla.org/MPL/2.0/.
 
 </#if>
+<#if bundles("io.quorate:quorate-api-net")>
+Relocated in io.quorate:quorate-api-net
+    Apache HttpComponents Core Copyright 2005-2021 The Apache Software Foundation
+    This product includes software developed at The Apache Software Foundation (https://www.apache.org/).
+
+</#if>
 <#if bundles("org.apache.maven.resolver:")>
 org.apache.maven.resolver:*
     Maven Artifact Resolver    Copyright 2010-2025 The Apache Software Foundation

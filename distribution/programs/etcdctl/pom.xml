@@ -38,10 +38,6 @@
       <artifactId>quorate-api-json</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.apache.httpcomponents.core5</groupId>
-      <artifactId>httpcore5</artifactId>
-    </dependency>
-    <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-distribution-fuzz</artifactId>
       <scope>test</scope>

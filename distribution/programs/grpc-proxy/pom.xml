@@ -38,10 +38,6 @@
       <artifactId>quorate-distribution-cli-core</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.apache.httpcomponents.core5</groupId>
-      <artifactId>httpcore5</artifactId>
-    </dependency>
-    <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-api-dns</artifactId>
       <type>test-jar</type>

@@ -42,10 +42,6 @@
       <artifactId>quorate-api-net</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.apache.httpcomponents.core5</groupId>
-      <artifactId>httpcore5</artifactId>
-    </dependency>
-    <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-spi-extension</artifactId>
     </dependency>

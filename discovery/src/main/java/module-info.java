@@ -12,8 +12,6 @@ module io.quorate.discovery {
     requires io.quorate.api.dns;
     requires io.quorate.api.client;
     requires io.quorate.api.net;
-    // For HttpClient.
-    requires org.apache.httpcomponents.core5.httpcore5;
 
     provides io.quorate.spi.discovery.DiscoveryProvider with
             io.quorate.discovery.fixed.StaticDiscoveryProvider,

@@ -11,7 +11,6 @@ module io.quorate.transport.rafthttp {
     requires io.quorate.api.net;
     requires io.quorate.spi.transport;
     requires io.quorate.transport.common;
-    requires org.apache.httpcomponents.core5.httpcore5;
 
     provides io.quorate.spi.transport.TransportProvider with
             io.quorate.transport.rafthttp.RaftHttpTransportProvider;

@@ -2,12 +2,11 @@ import org.jspecify.annotations.NullMarked;
 
 /** HTTP/2, gRPC and TLS for servers and clients, the HTTP server API, and an HTTP/1.1 client. */
 @NullMarked
+@SuppressWarnings("module") // The target of the qualified exports is built later.
 module io.quorate.api.net {
     requires static transitive org.jspecify;
     requires transitive io.grpc;
     requires transitive io.quorate.api.common;
-    // Modules that use HttpClient must require HttpCore.
-    requires static org.apache.httpcomponents.core5.httpcore5;
 
     exports io.quorate.api.http;
     exports io.quorate.api.http.grpc.client;
@@ -20,4 +19,18 @@ module io.quorate.api.net {
     exports io.quorate.api.tls.pem;
     exports io.quorate.api.tls.x509;
     exports io.quorate.api.http.client;
+    exports quorate.shaded.org.apache.hc.core5.http to
+            io.quorate.transport.rafthttp;
+    exports quorate.shaded.org.apache.hc.core5.http.config to
+            io.quorate.transport.rafthttp;
+    exports quorate.shaded.org.apache.hc.core5.http.impl to
+            io.quorate.transport.rafthttp;
+    exports quorate.shaded.org.apache.hc.core5.http.impl.io to
+            io.quorate.transport.rafthttp;
+    exports quorate.shaded.org.apache.hc.core5.http.io to
+            io.quorate.transport.rafthttp;
+    exports quorate.shaded.org.apache.hc.core5.http.message to
+            io.quorate.transport.rafthttp;
+    exports quorate.shaded.org.apache.hc.core5.util to
+            io.quorate.transport.rafthttp;
 }

@@ -10,6 +10,4 @@ module io.quorate.etcdctl {
     requires io.quorate.api.net;
     requires io.quorate.api.json;
     requires io.quorate.cli;
-    // For HttpClient.
-    requires org.apache.httpcomponents.core5.httpcore5;
 }

@@ -13,8 +13,6 @@ module io.quorate.proxy {
     requires io.quorate.api.common;
     requires io.quorate.api.dns;
     requires io.quorate.api.net;
-    // For HttpClient.
-    requires org.apache.httpcomponents.core5.httpcore5;
 
     exports io.quorate.proxy;
 

@@ -18,8 +18,6 @@ module io.quorate.engine.service {
     requires io.helidon.http;
     requires java.management;
     requires jdk.management;
-    // For HttpClient.
-    requires org.apache.httpcomponents.core5.httpcore5;
 
     exports io.quorate.engine.service.v3;
     exports io.quorate.engine.service.pipeline;

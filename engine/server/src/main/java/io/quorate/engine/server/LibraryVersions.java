@@ -35,8 +35,7 @@ public final class LibraryVersions {
                     new Library("grpc-api", "io.grpc.Status", GRPC),
                     new Library("grpc-stub", "io.grpc.stub.ClientCalls", GRPC),
                     new Library("grpc-protobuf", "io.grpc.protobuf.ProtoUtils", GRPC),
-                    new Library("jackson-core", "tools.jackson.core.JsonParser", "[3.0,4)"),
-                    new Library("httpcore5", "org.apache.hc.core5.http.Header", "[5.3,6)"));
+                    new Library("jackson-core", "tools.jackson.core.JsonParser", "[3.0,4)"));
     private static final Library TRACING =
             new Library(
                     "opentelemetry-sdk-common", "io.opentelemetry.sdk.common.Clock", "[1.59,2)");

@@ -2,11 +2,11 @@ package io.quorate.transport.rafthttp;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import org.apache.hc.core5.http.MalformedChunkCodingException;
-import org.apache.hc.core5.http.MessageConstraintException;
-import org.apache.hc.core5.http.config.Http1Config;
-import org.apache.hc.core5.http.impl.io.ChunkedInputStream;
-import org.apache.hc.core5.http.impl.io.ContentLengthInputStream;
+import quorate.shaded.org.apache.hc.core5.http.MalformedChunkCodingException;
+import quorate.shaded.org.apache.hc.core5.http.MessageConstraintException;
+import quorate.shaded.org.apache.hc.core5.http.config.Http1Config;
+import quorate.shaded.org.apache.hc.core5.http.impl.io.ChunkedInputStream;
+import quorate.shaded.org.apache.hc.core5.http.impl.io.ContentLengthInputStream;
 
 import java.io.EOFException;
 import java.io.FilterInputStream;

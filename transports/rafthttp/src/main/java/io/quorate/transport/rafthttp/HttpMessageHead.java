@@ -4,18 +4,18 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.quorate.api.common.MemberUrl;
 
-import org.apache.hc.core5.http.Header;
-import org.apache.hc.core5.http.HttpException;
-import org.apache.hc.core5.http.MessageConstraintException;
-import org.apache.hc.core5.http.ParseException;
-import org.apache.hc.core5.http.impl.BasicHttpTransportMetrics;
-import org.apache.hc.core5.http.impl.io.AbstractMessageParser;
-import org.apache.hc.core5.http.impl.io.ChunkedOutputStream;
-import org.apache.hc.core5.http.impl.io.SessionInputBufferImpl;
-import org.apache.hc.core5.http.impl.io.SessionOutputBufferImpl;
-import org.apache.hc.core5.http.io.SessionInputBuffer;
-import org.apache.hc.core5.http.message.LazyLineParser;
-import org.apache.hc.core5.util.CharArrayBuffer;
+import quorate.shaded.org.apache.hc.core5.http.Header;
+import quorate.shaded.org.apache.hc.core5.http.HttpException;
+import quorate.shaded.org.apache.hc.core5.http.MessageConstraintException;
+import quorate.shaded.org.apache.hc.core5.http.ParseException;
+import quorate.shaded.org.apache.hc.core5.http.impl.BasicHttpTransportMetrics;
+import quorate.shaded.org.apache.hc.core5.http.impl.io.AbstractMessageParser;
+import quorate.shaded.org.apache.hc.core5.http.impl.io.ChunkedOutputStream;
+import quorate.shaded.org.apache.hc.core5.http.impl.io.SessionInputBufferImpl;
+import quorate.shaded.org.apache.hc.core5.http.impl.io.SessionOutputBufferImpl;
+import quorate.shaded.org.apache.hc.core5.http.io.SessionInputBuffer;
+import quorate.shaded.org.apache.hc.core5.http.message.LazyLineParser;
+import quorate.shaded.org.apache.hc.core5.util.CharArrayBuffer;
 
 import java.io.EOFException;
 import java.io.FilterInputStream;

@@ -9,8 +9,9 @@ import io.quorate.spi.transport.SnapshotBody;
 import io.quorate.spi.transport.TransportException;
 import io.quorate.transport.common.PeerUrls;
 
-import org.apache.hc.core5.http.impl.io.ChunkedOutputStream;
 import org.jspecify.annotations.Nullable;
+
+import quorate.shaded.org.apache.hc.core5.http.impl.io.ChunkedOutputStream;
 
 import java.io.BufferedOutputStream;
 import java.io.DataOutputStream;

@@ -78,7 +78,7 @@ final class PackageRulesIT {
                 .resideInAnyPackage(
                         "io.quorate.api.http..",
                         "java.net.http..",
-                        "org.apache.hc..",
+                        "quorate.shaded.org.apache.hc..",
                         "io.helidon..")
                 .orShould()
                 .dependOnClassesThat()

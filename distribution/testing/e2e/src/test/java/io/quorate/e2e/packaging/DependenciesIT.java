@@ -173,7 +173,7 @@ class DependenciesIT {
         String versions =
                 """
                 com.google.protobuf:protobuf-bom:4.28.2 io.grpc:grpc-bom:1.66.0 tools.jackson:jackson-bom:3.0.0
-                org.apache.httpcomponents.core5:httpcore5:5.3 io.opentelemetry:opentelemetry-bom:1.59.0
+                io.opentelemetry:opentelemetry-bom:1.59.0
                 com.google.guava:guava:32.1.3-jre com.nimbusds:nimbus-jose-jwt:9.37.3
                 """;
         build(FULL + " engine-tracing", versions, "");

@@ -2,11 +2,11 @@ package io.quorate.api.http.client;
 
 import io.quorate.api.common.MemberUrl;
 
-import org.apache.hc.core5.io.CloseMode;
-import org.apache.hc.core5.pool.PoolEntry;
-import org.apache.hc.core5.pool.PoolReusePolicy;
-import org.apache.hc.core5.pool.StrictConnPool;
-import org.apache.hc.core5.util.TimeValue;
+import quorate.shaded.org.apache.hc.core5.io.CloseMode;
+import quorate.shaded.org.apache.hc.core5.pool.PoolEntry;
+import quorate.shaded.org.apache.hc.core5.pool.PoolReusePolicy;
+import quorate.shaded.org.apache.hc.core5.pool.StrictConnPool;
+import quorate.shaded.org.apache.hc.core5.util.TimeValue;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
