@@ -87,26 +87,33 @@ public final class ServerNames {
      */
     public static String fromClientHello(ByteBuffer record) {
         try {
-            ByteBuffer in = record.slice();
-            if (readSlice(in, 3).get() != CONTENT_TYPE_HANDSHAKE) return "";
-            ByteBuffer hello = readSlice(in, in.getChar());
-            if (hello.get() != CLIENT_HELLO) return "";
-            readSlice(hello, FIXED_FIELDS_BYTES);
-            // Skips the session ID, the cipher suites and the compression methods.
-            readSlice(hello, hello.get() & 0xff);
-            readSlice(hello, hello.getChar());
-            readSlice(hello, hello.get() & 0xff);
-            ByteBuffer extensions = readSlice(hello, hello.getChar());
-            while (extensions.hasRemaining()) {
-                int type = extensions.getChar();
-                ByteBuffer data = readSlice(extensions, extensions.getChar());
-                if (type == SERVER_NAME_EXTENSION) {
-                    return readFirstHostName(readSlice(data, data.getChar()));
-                }
-            }
-            return "";
+            ByteBuffer data = findExtension(record, SERVER_NAME_EXTENSION);
+            return readFirstHostName(readSlice(data, data.getChar()));
         } catch (BufferUnderflowException e) {
             return "";
+        }
+    }
+
+    /**
+     * Returns the data of an extension of a ClientHello.
+     *
+     * @throws BufferUnderflowException if there is none, or the record is malformed or incomplete
+     */
+    static ByteBuffer findExtension(ByteBuffer record, int extensionType) {
+        ByteBuffer in = record.slice();
+        if (readSlice(in, 3).get() != CONTENT_TYPE_HANDSHAKE) throw new BufferUnderflowException();
+        ByteBuffer hello = readSlice(in, in.getChar());
+        if (hello.get() != CLIENT_HELLO) throw new BufferUnderflowException();
+        readSlice(hello, FIXED_FIELDS_BYTES);
+        // Skips the session ID, the cipher suites and the compression methods.
+        readSlice(hello, hello.get() & 0xff);
+        readSlice(hello, hello.getChar());
+        readSlice(hello, hello.get() & 0xff);
+        ByteBuffer extensions = readSlice(hello, hello.getChar());
+        while (true) {
+            int type = extensions.getChar();
+            ByteBuffer data = readSlice(extensions, extensions.getChar());
+            if (type == extensionType) return data;
         }
     }
 

@@ -92,7 +92,11 @@ final class ServerSslEngine extends SSLEngine {
     public SSLEngineResult unwrap(ByteBuffer source, ByteBuffer[] target, int offset, int length)
             throws SSLException {
         try {
-            if (!clientHelloConsumed) serverName = ServerNames.fromClientHello(source);
+            if (!clientHelloConsumed) {
+                serverName = ServerNames.fromClientHello(source);
+                if (TlsProvider.isJdk(TlsProvider.current()))
+                    KeyExchangeGroups.preferCheap(delegate, source);
+            }
             SSLEngineResult result =
                     established
                             ? delegate.unwrap(source, target, offset, length)

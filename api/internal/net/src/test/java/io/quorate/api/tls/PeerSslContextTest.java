@@ -224,6 +224,11 @@ final class PeerSslContextTest {
     static void connect(SSLEngine clientEnd, SSLEngine serverEnd) throws SSLException {
         clientEnd.setUseClientMode(true);
         serverEnd.setUseClientMode(false);
+        finish(clientEnd, serverEnd);
+    }
+
+    /** Completes a handshake, and exchanges some data. */
+    static void finish(SSLEngine clientEnd, SSLEngine serverEnd) throws SSLException {
         ByteBuffer toServer = ByteBuffer.allocate(1 << 16);
         ByteBuffer toClient = ByteBuffer.allocate(1 << 16);
         int received = 0;
