@@ -35,7 +35,7 @@
     </dependency>
     <dependency>
       <groupId>io.github.microutils</groupId>
-      <artifactId>kotlin-logging</artifactId>
+      <artifactId>kotlin-logging-jvm</artifactId>
       <scope>provided</scope>
     </dependency>
     <dependency>
@@ -92,7 +92,7 @@
                 <argument>${org.jetbrains.xodus:xodus-environment:jar}</argument>
                 <argument>${org.jetbrains.xodus:xodus-openAPI:jar}</argument>
                 <argument>${org.jetbrains.xodus:xodus-utils:jar}</argument>
-                <argument>${io.github.microutils:kotlin-logging:jar}</argument>
+                <argument>${io.github.microutils:kotlin-logging-jvm:jar}</argument>
                 <argument>${org.jetbrains.kotlin:kotlin-stdlib:jar}</argument>
               </arguments>
             </configuration>
@@ -106,7 +106,7 @@
           <archive>
             <manifestEntries>
               <!-- For the SBOM, because Maven's dependency graph does not show shaded content. -->
-              <Merged-Artifacts>org.jetbrains.xodus:xodus-environment:${xodus.version} org.jetbrains.xodus:xodus-openAPI:${xodus.version} org.jetbrains.xodus:xodus-utils:${xodus.version} io.github.microutils:kotlin-logging:${kotlin-logging.version} org.jetbrains.kotlin:kotlin-stdlib:${kotlin.version}</Merged-Artifacts>
+              <Merged-Artifacts>org.jetbrains.xodus:xodus-environment:${xodus.version} org.jetbrains.xodus:xodus-openAPI:${xodus.version} org.jetbrains.xodus:xodus-utils:${xodus.version} io.github.microutils:kotlin-logging-jvm:${kotlin-logging.version} org.jetbrains.kotlin:kotlin-stdlib:${kotlin.version}</Merged-Artifacts>
             </manifestEntries>
           </archive>
         </configuration>

@@ -10,7 +10,7 @@
 
   <properties>
     <quorate.version>0.1.0-SNAPSHOT</quorate.version>
-    <rocksdb.version>10.2.1</rocksdb.version>
+    <rocksdb.version>11.14.0</rocksdb.version>
     <junit.version>6.1.3</junit.version>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
