@@ -155,7 +155,7 @@ public final class DnsResolver {
                             records.isEmpty()
                                     ? "no such host"
                                     : "its target is \".\", which means that the service is not available";
-                    case Answer.Refused _ -> "the name server refused the query";
+                    case Answer.Refused refused -> refused.reason();
                     case Answer.Failed failed -> failed.reason();
                 };
         return "lookup " + name + ": " + reason;

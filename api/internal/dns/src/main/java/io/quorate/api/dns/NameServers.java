@@ -1,6 +1,7 @@
 package io.quorate.api.dns;
 
 import quorate.shaded.org.xbill.DNS.DClass;
+import quorate.shaded.org.xbill.DNS.Flags;
 import quorate.shaded.org.xbill.DNS.Message;
 import quorate.shaded.org.xbill.DNS.Name;
 import quorate.shaded.org.xbill.DNS.NameTooLongException;
@@ -31,14 +32,15 @@ import java.util.Objects;
 record NameServers(List<InetSocketAddress> servers, List<Name> searchList, int ndots) {
     private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(3);
     private static final int ATTEMPTS = 2;
+    private static final Answer REFUSED = new Answer.Refused("the name server refused the query");
 
     /** The result of a query. */
     sealed interface Answer {
         /** All records of the name and type; empty if there are none. */
         record Records(List<Record> records) implements Answer {}
 
-        /** Every server has refused the query, as some do for names that they do not know. */
-        record Refused() implements Answer {}
+        /** Every server has declined to answer, as some do for names that they do not know. */
+        record Refused(String reason) implements Answer {}
 
         /** It is unknown whether there are records. */
         record Failed(String reason) implements Answer {}
@@ -74,7 +76,7 @@ record NameServers(List<InetSocketAddress> servers, List<Name> searchList, int n
 
     /** Asks the servers in turn until one answers. Blocks for up to 6 seconds for each server. */
     Answer query(Name name, int type) {
-        Answer answer = new Answer.Refused();
+        Answer answer = REFUSED;
         for (List<InetSocketAddress> attempt : Collections.nCopies(ATTEMPTS, servers)) {
             for (InetSocketAddress server : attempt) {
                 switch (query(server, name, type)) {
@@ -82,7 +84,9 @@ record NameServers(List<InetSocketAddress> servers, List<Name> searchList, int n
                         return records;
                     }
                     case Answer.Failed failure -> answer = failure;
-                    case Answer.Refused _ -> {}
+                    case Answer.Refused refusal -> {
+                        if (answer instanceof Answer.Refused) answer = refusal;
+                    }
                 }
             }
         }
@@ -103,17 +107,29 @@ record NameServers(List<InetSocketAddress> servers, List<Name> searchList, int n
                                     Objects.requireNonNullElse(
                                             e.getMessage(), e.getClass().getSimpleName())));
         }
+        if (isLameReferral(response)) {
+            return new Answer.Refused(
+                    serverName + " is not authoritative for the name, and does not recurse");
+        }
         return switch (response.getRcode()) {
             case Rcode.NOERROR, Rcode.NXDOMAIN ->
                     new Answer.Records(
                             response.getSection(Section.ANSWER).stream()
                                     .filter(record -> record.getType() == type)
                                     .toList());
-            case Rcode.REFUSED -> new Answer.Refused();
+            case Rcode.REFUSED -> REFUSED;
             default ->
                     new Answer.Failed(
                             serverName + " answered " + Rcode.string(response.getRcode()));
         };
+    }
+
+    /** Such an empty answer does not show that the name has no records (RFC 2308, section 2.2). */
+    private static boolean isLameReferral(Message response) {
+        return response.getRcode() == Rcode.NOERROR
+                && response.getSection(Section.ANSWER).isEmpty()
+                && !response.getHeader().getFlag(Flags.AA)
+                && !response.getHeader().getFlag(Flags.RA);
     }
 
     /**

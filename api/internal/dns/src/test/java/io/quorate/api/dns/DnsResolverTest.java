@@ -29,6 +29,7 @@ import java.util.Optional;
 
 @Timeout(60)
 class DnsResolverTest {
+    private static final int NOERROR = 0;
     private static final int SERVFAIL = 2;
     private static final int REFUSED = 5;
 
@@ -163,6 +164,41 @@ class DnsResolverTest {
             assertEquals(
                     List.of("a."), members(new DnsResolver(Optional.of(servers)), "example.com"));
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "false, false, a.",
+        "true, false, no such host",
+        "false, true, no such host",
+    })
+    void emptyAnswerIsFinalOnlyIfItsServerKnowsOrRecurses(
+            boolean authoritative, boolean recursive, String expected) throws Exception {
+        String name = "_etcd-server._tcp.example.com";
+        try (var second = new FakeNameServer(Map.of(name, List.of(target("a"))))) {
+            nameServer.actAs(authoritative, recursive).fail(name, NOERROR);
+            var servers =
+                    new NameServers(List.of(address(nameServer), address(second)), List.of(), 1);
+            String outcome;
+            try {
+                outcome = members(new DnsResolver(Optional.of(servers)), "example.com").getFirst();
+            } catch (DnsException e) {
+                outcome = e.getMessage();
+            }
+
+            assertTrue(outcome.endsWith(expected), outcome);
+        }
+    }
+
+    @Test
+    void referralWithoutAnotherServerCountsAsARefusal() throws Exception {
+        nameServer.actAs(false, false).fail("_etcd-server-ssl._tcp.example.com", NOERROR);
+        DnsException failure =
+                assertThrows(DnsException.class, () -> members(resolver, "example.com"));
+        assertTrue(failure.getMessage().contains("does not recurse"), failure::getMessage);
+
+        nameServer.serve("_etcd-server._tcp.example.com", target("a"));
+        assertEquals(List.of("a."), members(resolver, "example.com"));
     }
 
     @Test

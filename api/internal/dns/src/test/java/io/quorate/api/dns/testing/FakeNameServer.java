@@ -24,7 +24,9 @@ public final class FakeNameServer implements AutoCloseable {
     private static final int TYPE_NS = 2;
     private static final int TYPE_SRV = 33;
     private static final int CLASS_IN = 1;
-    private static final int RESPONSE_FLAGS = 0x8580;
+    private static final int RESPONSE_FLAGS = 0x8100;
+    private static final int AUTHORITATIVE = 0x0400;
+    private static final int RECURSION_AVAILABLE = 0x0080;
     private static final int TRUNCATED = 0x0200;
     private static final int NXDOMAIN = 3;
     private static final int TTL_SECONDS = 60;
@@ -33,6 +35,7 @@ public final class FakeNameServer implements AutoCloseable {
     private final Map<String, List<Service>> services = new ConcurrentHashMap<>();
     private final Map<String, List<String>> addresses = new ConcurrentHashMap<>();
     private final Map<String, Integer> errors = new ConcurrentHashMap<>();
+    private volatile int roleFlags = AUTHORITATIVE | RECURSION_AVAILABLE;
     private volatile boolean truncating;
     private volatile boolean rotating;
     private int responseCount;
@@ -83,6 +86,12 @@ public final class FakeNameServer implements AutoCloseable {
     /** Answers the queries for a name with an error code (RFC 1035, section 4.1.1). */
     public FakeNameServer fail(String name, int code) {
         errors.put(name, code);
+        return this;
+    }
+
+    /** Sets the flags AA and RA of each subsequent response. */
+    public FakeNameServer actAs(boolean authoritative, boolean recursive) {
+        roleFlags = (authoritative ? AUTHORITATIVE : 0) | (recursive ? RECURSION_AVAILABLE : 0);
         return this;
     }
 
@@ -139,7 +148,7 @@ public final class FakeNameServer implements AutoCloseable {
         boolean truncated = truncating && records.size() > 1;
         if (truncated) records = records.subList(0, 1);
         int code = errors.getOrDefault(name, nameExists ? 0 : NXDOMAIN);
-        out.writeShort(RESPONSE_FLAGS | (truncated ? TRUNCATED : 0) | code);
+        out.writeShort(RESPONSE_FLAGS | roleFlags | (truncated ? TRUNCATED : 0) | code);
         for (int count : List.of(1, records.size(), 1, 0)) out.writeShort(count);
         writeName(out, name);
         out.writeShort(type);
