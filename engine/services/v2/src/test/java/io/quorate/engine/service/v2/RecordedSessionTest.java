@@ -22,7 +22,7 @@ class RecordedSessionTest {
     private static final Pattern FIRST_KEY_CHARACTER = Pattern.compile("(?<= /v2/keys/)\\w");
 
     @ParameterizedTest
-    @ValueSource(strings = {"keys.session", "auth.session"})
+    @ValueSource(strings = {"keys.session", "auth.session", "empty-lists.session"})
     void responsesMatchEtcd(String file) throws IOException {
         replay(file, UnaryOperator.identity());
     }

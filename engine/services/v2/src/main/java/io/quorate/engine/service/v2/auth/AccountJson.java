@@ -4,6 +4,8 @@ import io.quorate.api.common.JsonReader;
 import io.quorate.api.common.JsonWriter;
 import io.quorate.engine.state.model.Caller;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -11,27 +13,28 @@ import java.util.stream.Stream;
 
 /**
  * Reads and writes users and roles in etcd's JSON formats, both for the v2 store and for clients.
+ * etcd writes a list that a client has omitted as {@code null}, and an empty one as {@code []}.
  */
 public final class AccountJson {
     /**
      * The JSON suffix of an account written while v3 auth is enabled. A client cannot forge the
-     * suffix, because the last field of an unmarked account is always an array or an object.
+     * suffix, because the last field of an unmarked account is never a boolean.
      */
     private static final String V3_AUTH_MARKER = ",\"v3Auth\":true}";
 
     private AccountJson() {}
 
     /**
-     * The body of a user request. Missing fields are empty.
+     * The body of a user request. Missing fields other than the roles are empty.
      *
-     * @param roles the roles of a new user
+     * @param roles the roles of a new user; null if omitted
      * @param grant the roles to grant
      * @param revoke the roles to revoke
      */
     record UserChange(
             String name,
             String password,
-            List<String> roles,
+            @Nullable List<String> roles,
             List<String> grant,
             List<String> revoke) {}
 
@@ -39,12 +42,17 @@ public final class AccountJson {
     record RoleChange(
             String name, KeyPatterns permissions, KeyPatterns grant, KeyPatterns revoke) {}
 
-    record KeyPatterns(List<String> read, List<String> write) {
-        static final KeyPatterns NONE = new KeyPatterns(List.of(), List.of());
+    record KeyPatterns(@Nullable List<String> read, @Nullable List<String> write) {
+        static final KeyPatterns NONE = new KeyPatterns(null, null);
 
         boolean isEmpty() {
-            return read.isEmpty() && write.isEmpty();
+            return orEmpty(read).isEmpty() && orEmpty(write).isEmpty();
         }
+    }
+
+    /** Returns the elements of a list that may have been omitted. */
+    static List<String> orEmpty(@Nullable List<String> values) {
+        return values == null ? List.of() : values;
     }
 
     /**
@@ -56,7 +64,7 @@ public final class AccountJson {
         JsonReader json = new JsonReader(text);
         String name = "";
         String password = "";
-        List<String> roles = List.of();
+        List<String> roles = null;
         List<String> grant = List.of();
         List<String> revoke = List.of();
         for (boolean more = json.beginObject(); more; more = json.moreFields()) {
@@ -64,8 +72,8 @@ public final class AccountJson {
                 case "user" -> name = json.string();
                 case "password" -> password = json.string();
                 case "roles" -> roles = strings(json);
-                case "grant" -> grant = strings(json);
-                case "revoke" -> revoke = strings(json);
+                case "grant" -> grant = orEmpty(strings(json));
+                case "revoke" -> revoke = orEmpty(strings(json));
                 default -> json.skip();
             }
         }
@@ -111,8 +119,11 @@ public final class AccountJson {
     }
 
     private static KeyPatterns parsePatterns(JsonReader json) {
-        List<String> read = List.of();
-        List<String> write = List.of();
+        if (consumeNull(json)) {
+            return KeyPatterns.NONE;
+        }
+        List<String> read = null;
+        List<String> write = null;
         for (boolean more = json.beginObject(); more; more = json.moreFields()) {
             switch (json.name()) {
                 case "read" -> read = strings(json);
@@ -123,9 +134,9 @@ public final class AccountJson {
         return new KeyPatterns(read, write);
     }
 
-    private static List<String> strings(JsonReader json) {
+    private static @Nullable List<String> strings(JsonReader json) {
         if (consumeNull(json)) {
-            return List.of();
+            return null;
         }
         List<String> values = new ArrayList<>();
         for (boolean more = json.beginArray(); more; more = json.moreElements()) {
@@ -189,14 +200,10 @@ public final class AccountJson {
     }
 
     /** Returns the response to a user change, which lists roles by name only. */
-    static String toChangeResponseJson(V2User user, boolean created) {
+    static String toChangeResponseJson(V2User user) {
         JsonWriter json = JsonWriter.goCompatible().beginObject().name("user").value(user.name());
         json.name("roles");
-        if (created && user.roles().isEmpty()) {
-            json.nullValue();
-        } else {
-            strings(user.roles(), json);
-        }
+        strings(user.roles(), json);
         return json.endObject().toString();
     }
 
@@ -221,7 +228,11 @@ public final class AccountJson {
         json.endObject().endObject().endObject();
     }
 
-    private static void strings(List<String> values, JsonWriter json) {
+    private static void strings(@Nullable List<String> values, JsonWriter json) {
+        if (values == null) {
+            json.nullValue();
+            return;
+        }
         json.beginArray();
         values.forEach(json::value);
         json.endArray();

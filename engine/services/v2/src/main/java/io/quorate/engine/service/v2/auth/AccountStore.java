@@ -1,5 +1,7 @@
 package io.quorate.engine.service.v2.auth;
 
+import static io.quorate.engine.service.v2.auth.AccountJson.orEmpty;
+
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.node.Auth;
 import io.quorate.engine.service.pipeline.RequestContext;
@@ -111,7 +113,7 @@ public final class AccountStore {
 
     private boolean testActiveRoles(V2User user, Predicate<Stream<V2Role>> check) {
         return read(
-                user.roles().stream().anyMatch(role -> isLarge(ROLES_DIRECTORY, role)),
+                orEmpty(user.roles()).stream().anyMatch(role -> isLarge(ROLES_DIRECTORY, role)),
                 () -> check.test(activeRoles(user)));
     }
 
@@ -156,7 +158,7 @@ public final class AccountStore {
 
     /** Returns the roles of a user, without missing and inactive ones. They are parsed lazily. */
     private Stream<V2Role> activeRoles(V2User user) {
-        return user.roles().stream()
+        return orEmpty(user.roles()).stream()
                 .map(name -> grantingRole(name, this::isActive))
                 .flatMap(Optional::stream);
     }
@@ -261,7 +263,7 @@ public final class AccountStore {
 
     /** Returns the roles of a user, omitting any that do not exist. They are parsed lazily. */
     Stream<V2Role> roles(V2User user) {
-        return user.roles().stream().map(this::role).flatMap(Optional::stream);
+        return orEmpty(user.roles()).stream().map(this::role).flatMap(Optional::stream);
     }
 
     private Optional<V2Node.File> findKey(String path) {

@@ -1,5 +1,7 @@
 package io.quorate.engine.service.v2.auth;
 
+import static io.quorate.engine.service.v2.auth.AccountJson.orEmpty;
+
 import io.quorate.api.common.JsonWriter;
 import io.quorate.engine.auth.Passwords;
 import io.quorate.engine.service.v2.auth.AccountJson.RoleChange;
@@ -123,15 +125,15 @@ public final class AuthResource {
             throw new HttpStatusException(400, "User JSON name does not match the name in the URL");
         }
         boolean hasGrantOrRevoke = !change.grant().isEmpty() || !change.revoke().isEmpty();
-        if (hasGrantOrRevoke && !change.roles().isEmpty()) {
+        boolean hasRoles = !orEmpty(change.roles()).isEmpty();
+        if (hasGrantOrRevoke && hasRoles) {
             throw new HttpStatusException(400, "User JSON contains both roles and grant/revoke");
         }
-        boolean isCreate =
-                !hasGrantOrRevoke && (!change.roles().isEmpty() || !accounts.hasUser(name));
+        boolean isCreate = !hasGrantOrRevoke && (hasRoles || !accounts.hasUser(name));
         V2User user = isCreate ? createUser(change, admin) : updateUser(change, admin);
         // etcd responds with 200 instead of 201 if a new user is created with roles.
-        int status = isCreate && change.roles().isEmpty() ? 201 : 200;
-        return responses.jsonLine(status, AccountJson.toChangeResponseJson(user, isCreate));
+        int status = isCreate && !hasRoles ? 201 : 200;
+        return responses.jsonLine(status, AccountJson.toChangeResponseJson(user));
     }
 
     private V2User createUser(UserChange change, Admin admin) {

@@ -1,8 +1,12 @@
 package io.quorate.engine.service.v2.auth;
 
+import static io.quorate.engine.service.v2.auth.AccountJson.orEmpty;
+
 import io.quorate.engine.service.v2.auth.AccountJson.RoleChange;
 import io.quorate.engine.service.v2.auth.AccountJson.UserChange;
 import io.quorate.engine.service.v2.protocol.HttpStatusException;
+
+import org.jspecify.annotations.Nullable;
 
 import java.util.List;
 import java.util.TreeSet;
@@ -17,7 +21,7 @@ final class Grants {
      * @throws HttpStatusException if a granted role is already held, or a revoked one is not
      */
     static List<String> applyToUser(V2User user, UserChange change) {
-        TreeSet<String> roles = new TreeSet<>(user.roles());
+        TreeSet<String> roles = new TreeSet<>(orEmpty(user.roles()));
         for (String role : change.grant()) {
             if (!roles.add(role)) {
                 throw conflict("Granting duplicate role " + role + " for user " + user.name());
@@ -56,16 +60,16 @@ final class Grants {
 
     private static List<String> applyToPatterns(
             String permissionType,
-            List<String> currentPatterns,
-            List<String> grantedPatterns,
-            List<String> revokedPatterns) {
-        TreeSet<String> patterns = new TreeSet<>(currentPatterns);
-        for (String pattern : grantedPatterns) {
+            @Nullable List<String> currentPatterns,
+            @Nullable List<String> grantedPatterns,
+            @Nullable List<String> revokedPatterns) {
+        TreeSet<String> patterns = new TreeSet<>(orEmpty(currentPatterns));
+        for (String pattern : orEmpty(grantedPatterns)) {
             if (!patterns.add(pattern)) {
                 throw conflict("Granting duplicate " + permissionType + " permission " + pattern);
             }
         }
-        revokedPatterns.forEach(patterns::remove);
+        orEmpty(revokedPatterns).forEach(patterns::remove);
         return List.copyOf(patterns);
     }
 

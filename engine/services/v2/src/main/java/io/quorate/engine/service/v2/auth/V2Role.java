@@ -1,15 +1,19 @@
 package io.quorate.engine.service.v2.auth;
 
+import static io.quorate.engine.service.v2.auth.AccountJson.orEmpty;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 
 /**
  * A v2 role and its key permissions. A pattern is either a key or, if it ends with {@code *}, a
  * prefix.
  *
- * @param read the readable patterns, sorted
- * @param write the writable patterns, sorted
+ * @param read the readable patterns, sorted; null if the role was created without them
+ * @param write the writable patterns, likewise
  */
-public record V2Role(String name, List<String> read, List<String> write) {
+public record V2Role(String name, @Nullable List<String> read, @Nullable List<String> write) {
     static final String ROOT_NAME = "root";
     static final String GUEST_NAME = "guest";
 
@@ -28,8 +32,8 @@ public record V2Role(String name, List<String> read, List<String> write) {
      */
     boolean allows(String key, boolean isWrite, boolean recursive) {
         return name.equals(ROOT_NAME)
-                || (isWrite ? write : read)
-                        .stream().anyMatch(pattern -> matches(pattern, key, recursive));
+                || orEmpty(isWrite ? write : read).stream()
+                        .anyMatch(pattern -> matches(pattern, key, recursive));
     }
 
     private static boolean matches(String pattern, String key, boolean recursive) {
