@@ -12,6 +12,8 @@ import io.quorate.api.client.FencedLock;
 import io.quorate.api.client.Watch;
 import io.quorate.api.client.internal.Clients;
 import io.quorate.api.client.rpc.RpcClient;
+import io.quorate.api.proto.RequestOp;
+import io.quorate.api.proto.TxnRequest;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.server.ManagedServer;
 import io.quorate.engine.server.Server;
@@ -174,6 +176,27 @@ class QuorateServerIT extends MemberTestBase {
         put(start(builder), "value");
         servers.getFirst().close();
         assertEquals("value", get(start(builder)));
+    }
+
+    @Test
+    @Tag("ci")
+    void smallTransactionThatIsNestedTooDeeplyGetsTheLimit() throws IOException {
+        resize(1);
+        try (Client client = start(automaticMember(0)).client()) {
+            TxnRequest txn = TxnRequest.getDefaultInstance();
+            for (int i = 0; i < 60; i++) {
+                txn =
+                        TxnRequest.newBuilder()
+                                .addSuccess(RequestOp.newBuilder().setRequestTxn(txn))
+                                .build();
+            }
+            TxnRequest nested = txn;
+
+            assertFails(
+                    StatusRuntimeException.class,
+                    "the limit is 50 levels",
+                    () -> client.kv().txn(nested));
+        }
     }
 
     @Test

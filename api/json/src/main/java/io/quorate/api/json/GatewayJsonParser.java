@@ -2,6 +2,8 @@ package io.quorate.api.json;
 
 import com.google.protobuf.UnsafeByteOperations;
 
+import io.quorate.api.proto.memory.ParsedSize;
+
 import org.jspecify.annotations.Nullable;
 
 import java.math.BigDecimal;
@@ -20,9 +22,6 @@ import java.util.regex.Pattern;
  * verified.
  */
 final class GatewayJsonParser {
-    /** The recursion limit of protobuf's own parser. */
-    private static final int MAX_DEPTH = 100;
-
     /** Enough for the digits of a 64-bit integer, also in exponent notation. */
     private static final int MAX_NUMBER_CHARS = 64;
 
@@ -52,13 +51,13 @@ final class GatewayJsonParser {
     }
 
     byte[] parse(MessageSchema schema) throws JsonException {
-        parseMessage(schema, 1);
+        parseMessage(schema, 0);
         return output.toByteArray();
     }
 
     private void parseMessage(MessageSchema schema, int depth) throws JsonException {
-        if (depth > MAX_DEPTH) {
-            throw new JsonException("proto: exceeded max recursion depth");
+        if (depth > ParsedSize.MAX_DEPTH) {
+            throw new JsonException(ParsedSize.TOO_DEEP);
         }
         if (input[position] != '{') {
             throw unexpectedToken();

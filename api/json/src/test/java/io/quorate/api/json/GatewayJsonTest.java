@@ -236,7 +236,9 @@ final class GatewayJsonTest {
                 assertThrows(
                         JsonException.class,
                         () -> parse(deeplyNestedJson, TxnRequest.newBuilder()));
-        assertEquals("proto: exceeded max recursion depth", error.getMessage());
+        assertEquals(
+                "etcdserver: txn request is nested too deeply; the limit is 50 levels, so split the transaction",
+                error.getMessage());
     }
 
     /** To reproduce a failure, run with {@code -Dseed=N}. */

@@ -48,6 +48,6 @@ final class ProxyRequestClassifier implements ServerMemory.RequestClassifier {
     @Override
     public long parsedBytes(MethodDescriptor<?, ?> method, byte[] message) {
         Descriptor type = requestTypes.get(method.getFullMethodName());
-        return type == null ? message.length : ParsedSize.estimate(type, message);
+        return type == null ? message.length : ParsedSize.estimateRequest(type, message);
     }
 }

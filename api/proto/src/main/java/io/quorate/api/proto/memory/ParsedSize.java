@@ -5,6 +5,7 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.WireFormat;
 
+import io.grpc.Status;
 import io.quorate.api.proto.RequestOp;
 
 import java.io.IOException;
@@ -28,12 +29,19 @@ public final class ParsedSize {
     /** A byte of a packed field can become an element of a list that has room to grow. */
     private static final int PACKED_BYTE_BYTES = 12;
 
-    /** The parser rejects a message that is nested more deeply. */
-    private static final int MAX_DEPTH = 100;
+    /** The parser rejects a message that is nested more deeply. The outermost has depth 0. */
+    public static final int MAX_DEPTH = 100;
+
+    /** Only transactions can nest without bound. Each of their levels consists of two messages. */
+    public static final String TOO_DEEP =
+            "etcdserver: txn request is nested too deeply; the limit is "
+                    + MAX_DEPTH / 2
+                    + " levels, so split the transaction";
 
     private final CodedInputStream in;
     private final int length;
     private long bytes;
+    private boolean isTooDeep;
 
     private ParsedSize(byte[] message) {
         this.in = CodedInputStream.newInstance(message);
@@ -46,13 +54,31 @@ public final class ParsedSize {
      * it covers what the parser builds before it fails.
      */
     public static long estimate(Descriptor type, byte[] message) {
+        return measure(type, message).bytes;
+    }
+
+    /**
+     * Like {@link #estimate}, for a client's request.
+     *
+     * @throws io.grpc.StatusRuntimeException INVALID_ARGUMENT if it exceeds {@link #MAX_DEPTH},
+     *     which the parser would report as a malformed message
+     */
+    public static long estimateRequest(Descriptor type, byte[] message) {
+        ParsedSize size = measure(type, message);
+        if (size.isTooDeep) {
+            throw Status.INVALID_ARGUMENT.withDescription(TOO_DEEP).asRuntimeException();
+        }
+        return size.bytes;
+    }
+
+    private static ParsedSize measure(Descriptor type, byte[] message) {
         ParsedSize size = new ParsedSize(message);
         try {
             size.addFields(type, 0);
         } catch (IOException e) {
             // The parser reports the error.
         }
-        return size.bytes;
+        return size;
     }
 
     /** A parser that reads from a stream notices a truncated field only at its end. */
@@ -92,6 +118,7 @@ public final class ParsedSize {
                 addFields(field.getMessageType(), depth + 1);
                 in.popLimit(outerLimit);
             } else {
+                isTooDeep |= field.getType() == FieldDescriptor.Type.MESSAGE;
                 if (delimited || field.isRepeated()) bytes += FIELD_BYTES;
                 in.skipField(tag);
             }

@@ -75,7 +75,7 @@ final class EtcdRequestClassifier implements ServerMemory.RequestClassifier {
         return method.getRequestMarshaller()
                                 instanceof MethodDescriptor.PrototypeMarshaller<?> marshaller
                         && marshaller.getMessagePrototype() instanceof Message prototype
-                ? ParsedSize.estimate(prototype.getDescriptorForType(), message)
+                ? ParsedSize.estimateRequest(prototype.getDescriptorForType(), message)
                 : message.length;
     }
 

@@ -81,7 +81,11 @@ public final class ServerMemory {
             return false;
         }
 
-        /** Estimates the heap, in bytes, that a serialized request occupies once it is parsed. */
+        /**
+         * Estimates the heap, in bytes, that a serialized request occupies once it is parsed.
+         *
+         * @throws io.grpc.StatusRuntimeException if the request exceeds a limit of its parser
+         */
         default long parsedBytes(MethodDescriptor<?, ?> method, byte[] message) {
             return message.length;
         }

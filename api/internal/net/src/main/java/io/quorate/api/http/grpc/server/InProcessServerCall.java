@@ -9,6 +9,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
 import io.grpc.StatusException;
+import io.grpc.StatusRuntimeException;
 import io.quorate.api.http.ConnectionAttributes;
 import io.quorate.api.http.memory.RequestMemory;
 import io.quorate.api.http.memory.ServerMemory;
@@ -129,8 +130,16 @@ final class InProcessServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
                 bytes.length <= MAX_UNMEASURED_BYTES
                         ? bytes.length
                         : serverMemory.classifier().parsedBytes(method, bytes);
-        ReqT request =
-                GrpcServerCall.reserveAndParse(method, bytes, parsedBytes, memory, serverMemory);
+        ReqT request;
+        try {
+            request =
+                    GrpcServerCall.reserveAndParse(
+                            method, bytes, parsedBytes, memory, serverMemory);
+        } catch (StatusRuntimeException unparsable) {
+            // Unlike the parser, the measurement names a limit that the request exceeds.
+            serverMemory.classifier().parsedBytes(method, bytes);
+            throw unparsable;
+        }
         if (isSingle && !memory.retain()) throw GrpcServerConnection.OVERLOADED.asException();
         listener.onMessage(request);
         if (!isSingle) memory.reserve(0);
