@@ -21,6 +21,8 @@ final class MemberMeters implements MeterBinder, AutoCloseable {
             Map.of(
                     "leader.known",
                     "etcd_server_has_leader",
+                    "proposals.applied",
+                    "etcd_server_proposals_applied_total",
                     "proposals.pending",
                     "etcd_server_proposals_pending",
                     "db.size",
@@ -38,7 +40,6 @@ final class MemberMeters implements MeterBinder, AutoCloseable {
     static final Map<String, String> COUNTERS =
             Map.of(
                     "leader.changes", "etcd_server_leader_changes_seen_total",
-                    "proposals.applied", "etcd_server_proposals_applied_total",
                     "proposals.failed", "etcd_server_proposals_failed_total",
                     "slow.applies", "etcd_server_slow_apply_total",
                     "slow.requests", "quorate_server_slow_requests_total");

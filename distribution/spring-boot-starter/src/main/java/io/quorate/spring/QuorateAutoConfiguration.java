@@ -117,8 +117,10 @@ final class QuorateAutoConfiguration {
     static final class ShedLock {
         @Bean
         @ConditionalOnMissingBean(LockProvider.class)
-        QuorateLockProvider quorateLockProvider(Client client) {
-            return new QuorateLockProvider(client);
+        QuorateLockProvider quorateLockProvider(Client client, LastToClose closer) {
+            var provider = new QuorateLockProvider(client);
+            closer.add(provider::awaitTasks);
+            return provider;
         }
     }
 }

@@ -27,6 +27,9 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -45,7 +48,13 @@ public final class QuorateLockProvider implements ExtensibleLockProvider {
     /** Lets a very short {@code lockAtLeastFor} take its lock. */
     private static final Duration MIN_ACQUIRE_TIMEOUT = Duration.ofSeconds(1);
 
+    /** How long a shutdown waits for tasks to end. */
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(5);
+
     private final Client client;
+
+    /** Those that are neither unlocked nor expired. */
+    private final Set<Hold> running = ConcurrentHashMap.newKeySet();
 
     /** Has one task for each held lock. Its thread exits while there is none. */
     private final ScheduledThreadPoolExecutor timer =
@@ -76,6 +85,8 @@ public final class QuorateLockProvider implements ExtensibleLockProvider {
                     hold.whileFree().commit().getSucceeded()
                             && hold.moveToNewLease(hold.whileFree(), end);
             if (isTaken && !isTooLate(configuration)) {
+                running.add(hold);
+                hold.ended.thenRun(() -> running.remove(hold));
                 return Optional.of(new Lock(configuration, hold));
             }
             hold.release();
@@ -90,6 +101,23 @@ public final class QuorateLockProvider implements ExtensibleLockProvider {
                     "cannot take the lock \"" + configuration.getName() + "\": " + e.getMessage(),
                     e);
         }
+    }
+
+    /**
+     * Waits briefly for the running tasks to unlock. A closing scheduler interrupts its tasks but
+     * does not wait for them, so they would otherwise find the client closed.
+     */
+    void awaitTasks() {
+        CompletableFuture.allOf(
+                        running.stream()
+                                .map(hold -> hold.ended)
+                                .toArray(CompletableFuture<?>[]::new))
+                .completeOnTimeout(null, SHUTDOWN_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)
+                .join();
+    }
+
+    private static void startThread(Runnable task) {
+        Thread.ofPlatform().daemon().name("quorate-shedlock").start(task);
     }
 
     /**
@@ -112,6 +140,9 @@ public final class QuorateLockProvider implements ExtensibleLockProvider {
     private final class Hold {
         private final String prefix;
         private final String label;
+
+        /** Completes once the lock is unlocked or has expired. */
+        private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
         // Guarded by this.
         /** Those that may have the key. There are several after a write with an unknown outcome. */
@@ -177,11 +208,7 @@ public final class QuorateLockProvider implements ExtensibleLockProvider {
             Runnable release = () -> releaseUnlessReplaced(generation);
             expiry =
                     timer.schedule(
-                            () ->
-                                    Thread.ofPlatform()
-                                            .daemon()
-                                            .name("quorate-shedlock")
-                                            .start(release),
+                            () -> startThread(release),
                             TimeUnit.NANOSECONDS.convert(timeUntil(time)),
                             TimeUnit.NANOSECONDS);
         }
@@ -194,6 +221,7 @@ public final class QuorateLockProvider implements ExtensibleLockProvider {
         synchronized void release() {
             if (expiry != null) expiry.cancel(false);
             while (!leases.isEmpty()) revoke(leases.removeLast());
+            ended.complete(null);
         }
 
         private void revoke(long lease) {
@@ -234,11 +262,19 @@ public final class QuorateLockProvider implements ExtensibleLockProvider {
                 hold.release();
                 return;
             }
+            // An interrupt would cancel the calls. It cannot reach that thread, nor end the join.
+            CompletableFuture.runAsync(this::holdForMinimum, QuorateLockProvider::startThread)
+                    .join();
+        }
+
+        private void holdForMinimum() {
             try {
                 // The shorter lease frees the lock if this process exits first.
                 hold.holdUntil(heldAtLeastUntil);
             } catch (StatusRuntimeException e) {
                 hold.releaseAt(heldAtLeastUntil);
+            } finally {
+                hold.ended.complete(null);
             }
         }
 

@@ -278,7 +278,10 @@ class ApplicationIT {
             String metrics = context.getBean(QuorateServer.class).metrics();
             MemberMeters.COUNTERS
                     .values()
-                    .forEach(name -> assertTrue(metrics.contains("\n" + name + " "), name));
+                    .forEach(name -> {
+                        assertTrue(metrics.contains("\n" + name + " "), name);
+                        assertTrue(metrics.contains("# TYPE " + name + " counter\n"), name);
+                    });
             MemberMeters.GAUGES
                     .keySet()
                     .forEach(name ->

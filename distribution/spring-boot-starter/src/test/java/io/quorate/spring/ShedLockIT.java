@@ -28,6 +28,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.annotation.Bean;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
@@ -40,7 +42,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
@@ -111,6 +116,27 @@ class ShedLockIT {
         assertEquals(1800, grantedSeconds(), 60);
         assertEquals(1, client.leases().list().getLeasesCount());
         assertEquals(Optional.empty(), lock());
+    }
+
+    @Test
+    void interruptedThreadShortensItsLeaseToTheMinimum() {
+        SimpleLock lock = lock("job", HOUR, Duration.ofMinutes(30)).orElseThrow();
+
+        Thread.currentThread().interrupt();
+        lock.unlock();
+
+        assertTrue(Thread.interrupted());
+        assertEquals(1800, grantedSeconds(), 60);
+    }
+
+    @Test
+    void interruptsDuringTheUnlockDoNotCancelIt() {
+        SimpleLock lock = lock("job", HOUR, Duration.ofMinutes(30)).orElseThrow();
+
+        Thread task = Thread.ofPlatform().start(lock::unlock);
+        while (task.isAlive()) task.interrupt();
+
+        assertEquals(1800, grantedSeconds(), 60);
     }
 
     @Test
@@ -209,6 +235,45 @@ class ShedLockIT {
         public void tick() {
             TICKS.incrementAndGet();
         }
+    }
+
+    @EnableScheduling
+    @EnableSchedulerLock(defaultLockAtMostFor = "2h")
+    static class EndlessTask {
+        static final Semaphore STARTS = new Semaphore(0);
+
+        @Scheduled(fixedDelay = 1, timeUnit = TimeUnit.HOURS)
+        @SchedulerLock(name = "endless", lockAtLeastFor = "${minimum}")
+        public void run() {
+            STARTS.release();
+            try {
+                new CountDownLatch(1).await();
+            } catch (InterruptedException e) {
+                // Its clean-up outlasts the destruction of the other beans.
+                new CompletableFuture<>()
+                        .completeOnTimeout(null, 300, TimeUnit.MILLISECONDS)
+                        .join();
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1800})
+    void taskThatAShutdownInterruptsKeepsItsLockOnlyForTheMinimum(int seconds) throws Exception {
+        try (var context =
+                Applications.application("quorate.endpoints=127.0.0.1:" + port)
+                        .properties(
+                                "minimum=" + seconds + "s",
+                                "spring.lifecycle.timeout-per-shutdown-phase=100ms")
+                        .sources(EndlessTask.class)
+                        .run()) {
+            EndlessTask.STARTS.acquire();
+            assertEquals(1, context.getBean(Client.class).locks().list("shedlock/").size());
+        }
+
+        assertEquals(
+                seconds, client.locks().list("shedlock/").isEmpty() ? 0 : grantedSeconds(), 60);
     }
 
     @Test
