@@ -39,8 +39,8 @@ public final class MavenArtifacts {
      * missing or wrong checksum are rejected.
      *
      * @param coordinates {@code group:artifact:version}
-     * @param repositories URLs searched before the repositories of the user's settings; may be
-     *     empty
+     * @param repositories URLs searched before the repositories of the user's settings and Maven
+     *     Central; may be empty
      * @param quarantineDirectory a directory to use instead of the user's local repository, so that
      *     unverified files never reach that repository. Pass one only if the caller verifies every
      *     jar against its own checksums. If null, plain HTTP is rejected, and so are redirects,
@@ -65,11 +65,12 @@ public final class MavenArtifacts {
                                 callerVerifiesChecksums ? null : new PlainHttpRejectingListener())
                         .repositories(toRepositories(repositories))
                         .addRepositoriesOp(ContextOverrides.AddRepositoriesOp.PREPEND)
+                        .keepBareRepositories(true)
                         .build();
         try (Context mavenContext = Runtimes.INSTANCE.getRuntime().create(overrides)) {
             Dependency dependency = new Dependency(new DefaultArtifact(coordinates), "runtime");
             CollectRequest collectRequest =
-                    new CollectRequest(dependency, mavenContext.remoteRepositories());
+                    new CollectRequest(dependency, withCentral(mavenContext));
             DependencyRequest request =
                     new DependencyRequest(
                             collectRequest, DependencyFilterUtils.classpathFilter("runtime"));
@@ -84,6 +85,17 @@ public final class MavenArtifacts {
         } catch (RepositoryException | IllegalArgumentException e) {
             throw new IOException(failureMessage(e, callerVerifiesChecksums), e);
         }
+    }
+
+    /**
+     * Appends Maven Central, unless the settings redefine it. Then applies the mirrors, proxies and
+     * credentials of the settings to all repositories.
+     */
+    private static List<RemoteRepository> withCentral(Context context) {
+        List<RemoteRepository> repositories = new ArrayList<>(context.remoteRepositories());
+        repositories.add(ContextOverrides.CENTRAL);
+        return context.repositorySystem()
+                .newResolutionRepositories(context.repositorySystemSession(), repositories);
     }
 
     /** Appends the root cause, because the resolver's own message only names the artifact. */

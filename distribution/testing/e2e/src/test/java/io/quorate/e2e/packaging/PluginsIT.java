@@ -20,6 +20,8 @@ import io.quorate.e2e.framework.ReleaseArtifacts;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -312,15 +314,68 @@ class PluginsIT {
     }
 
     /** Installs into a new directory, trusting the given key store. */
-    private Exec.Result install(Path keyStore, Path cache, String... args) {
+    private Exec.Result install(Path keyStore, Path cache, String... args) throws IOException {
         List<String> command =
                 new ArrayList<>(List.of(Binaries.quorate().toString(), "plugins", "install"));
         command.add("--plugins-dir=" + members.newDirectory("plugins"));
         command.addAll(List.of(args));
         String options =
-                "-Dmaven.repo.local=%s -Djavax.net.ssl.trustStore=%s -Djavax.net.ssl.trustStorePassword=secret"
-                        .formatted(cache, keyStore);
+                "%s -Dmaven.repo.local=%s -Djavax.net.ssl.trustStore=%s -Djavax.net.ssl.trustStorePassword=secret"
+                        .formatted(
+                                mirrorCentral(members.newDirectory("empty"), ""), cache, keyStore);
         return Exec.run(command, Map.of("QUORATE_JAVA_OPTS", options), "");
+    }
+
+    /** Returns a JVM option for Maven settings that replace Maven Central with a directory. */
+    private String mirrorCentral(Path mirror, String otherSettings) throws IOException {
+        Path home = members.newDirectory("home");
+        Files.writeString(
+                Files.createDirectory(home.resolve(".m2")).resolve("settings.xml"),
+                """
+                <settings>
+                  <mirrors><mirror><id>mirror</id><mirrorOf>central</mirrorOf><url>%s</url></mirror></mirrors>
+                  %s
+                </settings>
+                """
+                        .formatted(mirror.toUri(), otherSettings));
+        return "-Duser.home=" + home;
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"central", "settings", "flag"})
+    void mavenCentralIsSearchedLast(String first) throws Exception {
+        Path jar =
+                StartupErrorIT.buildPluginWithMissingNativeLibrary(
+                        members.newDirectory("built").resolve("acme"));
+        Path central = members.newDirectory("central");
+        Path settings = members.newDirectory("settings");
+        Path flag = members.newDirectory("flag");
+        // The dependency shows which repository has supplied the plugin.
+        publish(central, "acme", jar, "central");
+        if (!first.equals("central")) publish(settings, "acme", jar, "settings");
+        if (first.equals("flag")) publish(flag, "acme", jar, "flag");
+        publish(central, first, jarWithoutClasses(), "");
+        String profile =
+                """
+                <profiles><profile><id>own</id><repositories>
+                  <repository><id>own</id><url>%s</url></repository>
+                </repositories></profile></profiles>
+                <activeProfiles><activeProfile>own</activeProfile></activeProfiles>
+                """
+                        .formatted(settings.toUri());
+        Path directory = members.newDirectory("plugins");
+        List<String> command =
+                new ArrayList<>(List.of(Binaries.quorate().toString(), "plugins", "install"));
+        if (first.equals("flag")) command.add("--repository=" + flag.toUri());
+        command.addAll(List.of("--plugins-dir=" + directory, "com.acme:acme:1"));
+
+        Exec.Result result =
+                Exec.run(command, Map.of("QUORATE_JAVA_OPTS", mirrorCentral(central, profile)), "");
+
+        assertEquals(0, result.exitCode(), result::stderr);
+        assertEquals(
+                List.of("SHA256SUMS", "acme-1.jar", first + "-1.jar"),
+                installedEntries(directory.resolve("acme")));
     }
 
     private static SSLContext serverContext(Path keyStore) throws Exception {
