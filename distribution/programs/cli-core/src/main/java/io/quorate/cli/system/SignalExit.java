@@ -1,11 +1,14 @@
 package io.quorate.cli.system;
 
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+
 import io.quorate.api.common.LogFields;
 
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
+import java.lang.invoke.MethodHandle;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -19,14 +22,18 @@ public final class SignalExit {
     private static final Map<String, Integer> SIGNAL_BY_THREAD_NAME =
             Map.of("SIGHUP handler", 1, "SIGINT handler", 2, "SIGTERM handler", 15);
 
-    private static final Duration RECORDING_TIMEOUT = Duration.ofSeconds(10);
+    /** The time that the other shutdown hooks have left, such as those of a plugin's libraries. */
+    private static final Duration HOOK_TIMEOUT = Duration.ofSeconds(10);
+
+    private static final int SIGNAL_STATUS_BASE = 128;
 
     private SignalExit() {}
 
     /**
-     * Raises the received signal again, which terminates the process. Call this at the end of the
-     * only shutdown hook. Returns if no signal was received or it cannot be raised; the JVM's exit
-     * status then encodes the signal.
+     * Makes the exit that is in progress raise the received signal again. Call this at the end of
+     * the program's shutdown hook. The JVM first waits up to 10 seconds for its other hooks, and
+     * deletes the files that are registered with {@link java.io.File#deleteOnExit}, such as
+     * extracted native libraries. If the signal cannot be raised, the exit status encodes it.
      */
     public static void reraise() {
         Optional<Integer> receivedSignal =
@@ -34,45 +41,53 @@ public final class SignalExit {
                         .map(thread -> SIGNAL_BY_THREAD_NAME.get(thread.getName()))
                         .filter(signal -> signal != null)
                         .findFirst();
+        if (receivedSignal.isEmpty()) return;
+        int signal = receivedSignal.get();
         try {
-            if (receivedSignal.isEmpty()) return;
-            awaitFlightRecordings();
             // A signal's default action cannot kill PID 1, so container tools expect exit code 0.
-            if (ProcessHandle.current().pid() == 1) Runtime.getRuntime().halt(0);
-            raise(receivedSignal.get());
+            if (ProcessHandle.current().pid() == 1) {
+                callAtExit("_exit", 0);
+            } else {
+                restoreDefaultAction(signal);
+                callAtExit("raise", signal);
+            }
         } catch (Throwable e) {
             LogFields.logger("io.quorate.cli")
                     .log(System.Logger.Level.DEBUG, "failed to re-raise the shutdown signal", e);
         }
+        Thread.ofPlatform().daemon().name("exit-timeout").start(() -> haltAfterTimeout(signal));
     }
 
-    /** Waits up to 10 seconds for the JDK's shutdown hook to write the running recordings. */
-    private static void awaitFlightRecordings() {
+    private static void haltAfterTimeout(int signal) {
         try {
-            for (Thread thread : Thread.getAllStackTraces().keySet()) {
-                if (thread.getName().equals("JFR Shutdown Hook")) thread.join(RECORDING_TIMEOUT);
-            }
+            Thread.sleep(HOOK_TIMEOUT);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+        Runtime.getRuntime().halt(SIGNAL_STATUS_BASE + signal);
+    }
+
+    /** Replaces the JVM's handler with {@code SIG_DFL}, the null pointer. */
+    private static void restoreDefaultAction(int signal) throws Throwable {
+        function("signal", FunctionDescriptor.of(ADDRESS, JAVA_INT, ADDRESS))
+                .invoke(signal, MemorySegment.NULL);
     }
 
     /**
-     * Replaces the JVM's handler with the default action ({@code SIG_DFL}, the null pointer) and
-     * raises the signal.
+     * Registers a C function that takes an {@code int} with the C library's {@code exit}, which is
+     * the JVM's last step. Unlike {@code atexit}, {@code __cxa_atexit} passes an argument.
      */
+    private static void callAtExit(String name, int argument) throws Throwable {
+        function("__cxa_atexit", FunctionDescriptor.of(JAVA_INT, ADDRESS, ADDRESS, ADDRESS))
+                .invoke(symbol(name), MemorySegment.ofAddress(argument), MemorySegment.NULL);
+    }
+
     @SuppressWarnings("restricted") // the launch scripts list this module in --enable-native-access
-    private static void raise(int signal) throws Throwable {
-        var integer = ValueLayout.JAVA_INT;
-        var address = ValueLayout.ADDRESS;
-        Linker linker = Linker.nativeLinker();
-        linker.downcallHandle(
-                        linker.defaultLookup().findOrThrow("signal"),
-                        FunctionDescriptor.of(address, integer, address))
-                .invoke(signal, MemorySegment.NULL);
-        linker.downcallHandle(
-                        linker.defaultLookup().findOrThrow("raise"),
-                        FunctionDescriptor.of(integer, integer))
-                .invoke(signal);
+    private static MethodHandle function(String name, FunctionDescriptor descriptor) {
+        return Linker.nativeLinker().downcallHandle(symbol(name), descriptor);
+    }
+
+    private static MemorySegment symbol(String name) {
+        return Linker.nativeLinker().defaultLookup().findOrThrow(name);
     }
 }

@@ -162,6 +162,57 @@ class PluginLibrariesIT {
     }
 
     @Test
+    void cleanStopLetsLibrariesDeleteTheirTemporaryFiles() throws IOException {
+        Path plugins = members.newDirectory("plugins");
+        Path temporary = members.newDirectory("tmp");
+        ProbePlugin.ADMISSION.build(
+                plugins.resolve("probe"),
+                "probe",
+                """
+                var directory = new java.io.File("%s");
+                java.io.File.createTempFile("registered", ".so", directory).deleteOnExit();
+                var hooked = java.io.File.createTempFile("hooked", ".so", directory);
+                Runtime.getRuntime().addShutdownHook(new Thread(() -> {
+                    // Outlasts the member's own hook.
+                    for (Thread thread : Thread.getAllStackTraces().keySet()) {
+                        while (thread.getName().equals("shutdown") && thread.isAlive()) Thread.yield();
+                    }
+                    hooked.delete();
+                }));
+                """
+                        .formatted(temporary));
+        Member member =
+                members.start(
+                        "m",
+                        Binaries.quorate(),
+                        "--plugins-dir=" + plugins,
+                        "--admission-plugin=probe");
+        assertEquals(2, temporary.toFile().list().length);
+
+        assertEquals(143, member.stop());
+
+        assertEquals(List.of(), List.of(temporary.toFile().list()));
+    }
+
+    @Test
+    @Tag("nightly")
+    void shutdownHookThatHangsDoesNotKeepTheProcess() throws IOException {
+        Path plugins = members.newDirectory("plugins");
+        ProbePlugin.ADMISSION.build(
+                plugins.resolve("probe"),
+                "probe",
+                "Runtime.getRuntime().addShutdownHook(new Thread(new java.util.concurrent.CompletableFuture<>()::join));");
+        Member member =
+                members.start(
+                        "m",
+                        Binaries.quorate(),
+                        "--plugins-dir=" + plugins,
+                        "--admission-plugin=probe");
+
+        assertEquals(143, member.stop());
+    }
+
+    @Test
     void etcdutlLoadsPluginsAsServerDoes() throws IOException {
         assertEquals("Error: the probe has run\n", runInEtcdutl(Binaries.home(), JDK, USE_JDK));
     }
