@@ -292,6 +292,22 @@ final class ChartIT {
     }
 
     @Test
+    void membershipSecretCanBeRotatedUnlessTheChartCannotReadIt() {
+        String secret = "secrets/etcd-membership";
+        Namespace rotated = controlPlane.createNamespace("rotated");
+        succeeded(rotated.install(""));
+
+        rotated.send(
+                "PATCH", secret, "{\"stringData\": {\"secret\": \"" + "new".repeat(16) + "\"}}");
+        succeeded(rotated.upgrade("replicaCount=3"));
+        assertEquals("bmV3".repeat(16), rotated.get(secret).text("data.secret"));
+
+        rotated.send("PATCH", secret, "{\"immutable\": true}");
+        succeeded(rotated.upgrade("replicaCount=3"));
+        assertTrue(succeeded(template("replicaCount=3")).contains("\nimmutable: true\n"));
+    }
+
+    @Test
     void peerPortRequiresTlsOnlyOnceAllMembersAcceptIt() {
         assertTrue(succeeded(template("replicaCount=3")).contains("--listen-peer-urls=https://"));
 
