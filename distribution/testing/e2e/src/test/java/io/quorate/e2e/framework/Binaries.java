@@ -207,6 +207,11 @@ public final class Binaries {
         return installed("dnsmasq", "system/dnsmasq");
     }
 
+    /** Returns Debian's nginx. */
+    public static Path nginx() {
+        return installed("nginx", "nginx/nginx");
+    }
+
     private static Path installed(String property, String pathInCache) {
         String defaultPath = CACHE_DIRECTORY.resolve(pathInCache).toString();
         Path program = Path.of(System.getProperty(property, defaultPath));

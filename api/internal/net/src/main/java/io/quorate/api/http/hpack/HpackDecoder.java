@@ -98,8 +98,8 @@ public final class HpackDecoder {
             long index = readInteger(addToTable ? 6 : 4);
             name = index == 0 ? readString() : table.name(index);
             value = readString();
-            if (addToTable) {
-                table.add(name, value);
+            if (addToTable && !table.add(name, value)) {
+                headers.markTableOverflow();
             }
         }
         long size = name.length() + value.length() + FIELD_OVERHEAD;

@@ -183,12 +183,15 @@ final class HpackHeaderTable {
         return ring[2 * slot + offsetInEntry];
     }
 
-    /** Adds an entry. An entry larger than the table empties it (RFC 7541 §4.4). */
-    void add(String name, String value) {
+    /**
+     * Adds an entry, and returns whether it fits. An entry larger than the table empties it (RFC
+     * 7541 §4.4).
+     */
+    boolean add(String name, String value) {
         int size = name.length() + value.length() + ENTRY_OVERHEAD;
         evictTo(maxBytes - size);
         if (size > maxBytes) {
-            return;
+            return false;
         }
         int slots = ring.length / 2;
         if (entryCount == slots) {
@@ -201,6 +204,7 @@ final class HpackHeaderTable {
         ring[2 * newestSlot + 1] = value;
         entryCount++;
         sizeBytes += size;
+        return true;
     }
 
     /** Applies a dynamic table size update (RFC 7541 §6.3). */

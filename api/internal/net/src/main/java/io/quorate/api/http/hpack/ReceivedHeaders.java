@@ -20,6 +20,7 @@ public final class ReceivedHeaders {
     private boolean regularFieldSeen;
     private boolean malformed;
     private boolean tooLarge;
+    private boolean tableOverflow;
     private boolean pseudoHeaderSeen;
     private int listBytes;
 
@@ -148,6 +149,15 @@ public final class ReceivedHeaders {
 
     public boolean isTooLarge() {
         return tooLarge;
+    }
+
+    void markTableOverflow() {
+        tableOverflow = true;
+    }
+
+    /** Returns whether a field was to be indexed, but is larger than the whole dynamic table. */
+    public boolean hasTableOverflow() {
+        return tableOverflow;
     }
 
     /**

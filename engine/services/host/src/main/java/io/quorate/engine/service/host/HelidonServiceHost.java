@@ -6,6 +6,7 @@ import io.helidon.webserver.WebServer;
 import io.helidon.webserver.WebServerConfig;
 import io.helidon.webserver.http.FilterChain;
 import io.helidon.webserver.http.HttpRouting;
+import io.helidon.webserver.http.ServerResponse;
 import io.helidon.webserver.http1.Http1Config;
 import io.helidon.webserver.http1.Http1ConnectionSelector;
 import io.helidon.webserver.http2.Http2Config;
@@ -25,6 +26,7 @@ import io.quorate.engine.service.host.call.PluginRunner;
 import io.quorate.engine.service.host.connection.GuardedConnection;
 import io.quorate.engine.service.host.connection.GuardedSelector;
 import io.quorate.engine.service.host.connection.GuardedStream;
+import io.quorate.engine.service.host.connection.LargeHeaders;
 import io.quorate.engine.service.host.grpc.GrpcServices;
 import io.quorate.engine.service.host.grpc.GrpcStreamSelector;
 import io.quorate.engine.service.host.rest.PluginApplication;
@@ -117,7 +119,7 @@ public final class HelidonServiceHost implements ServiceHost {
         ServiceHostEnv.Origins origins = env.origins();
         HttpRouting.Builder routing =
                 HttpRouting.builder()
-                        .addFilter((chain, request, response) -> trackRequest(chain))
+                        .addFilter((chain, request, response) -> trackRequest(chain, response))
                         .addFilter(new ConnectionCloseFilter())
                         .addFilter(new HostAllowlistFilter(origins.hostAllowlist()))
                         .addFilter(
@@ -183,7 +185,8 @@ public final class HelidonServiceHost implements ServiceHost {
                 env.ready());
     }
 
-    private static void trackRequest(FilterChain chain) {
+    private static void trackRequest(FilterChain chain, ServerResponse response) {
+        response.beforeSend(() -> LargeHeaders.excludeFromTable(response.headers()));
         GuardedConnection connection = GuardedConnection.current();
         connection.beginRequest();
         try {

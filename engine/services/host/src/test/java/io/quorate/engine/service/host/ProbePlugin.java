@@ -17,9 +17,11 @@ import io.quorate.spi.service.WatchEvent;
 import io.quorate.spi.service.WatchListener;
 
 import jakarta.inject.Inject;
+import jakarta.ws.rs.GET;
 import jakarta.ws.rs.HeaderParam;
 import jakarta.ws.rs.POST;
 import jakarta.ws.rs.Path;
+import jakarta.ws.rs.core.Response;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -237,6 +239,11 @@ public final class ProbePlugin implements ServiceProvider {
         public Resource(Store store) {
             this.store = store;
             INSTANCES.incrementAndGet();
+        }
+
+        @GET
+        public Response largeHeader() {
+            return Response.ok("large").header("large", "x".repeat(5000)).build();
         }
 
         @POST

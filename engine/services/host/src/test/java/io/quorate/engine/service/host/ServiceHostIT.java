@@ -17,8 +17,10 @@ import static io.quorate.engine.settings.PolicySettings.MEMORY_LIMIT;
 import static io.quorate.engine.settings.SecuritySettings.BCRYPT_COST;
 import static io.quorate.engine.settings.SecuritySettings.HOST_WHITELIST;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -40,6 +42,8 @@ import io.grpc.stub.MetadataUtils;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.GoDurations;
 import io.quorate.api.common.memory.MemoryPool;
+import io.quorate.api.http.hpack.HeaderBlockBuilder;
+import io.quorate.api.http.http2.frame.Http2Frames;
 import io.quorate.api.proto.AuthEnableRequest;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.AuthRoleAddRequest;
@@ -81,9 +85,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Scanner;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -367,6 +373,53 @@ class ServiceHostIT {
                 "été:100%",
                 assertFails(Status.Code.NOT_FOUND, () -> grpc("alice", "reject été:100%"))
                         .getDescription());
+    }
+
+    @Test
+    @Timeout(30)
+    void responseFieldsMayExceedTheHpackTable() throws Exception {
+        String description = "€".repeat(500);
+        assertEquals(
+                description,
+                assertFails(Status.Code.NOT_FOUND, () -> grpc("alice", "reject " + description))
+                        .getDescription());
+
+        byte[] block =
+                new HeaderBlockBuilder()
+                        .add(
+                                HexFormat.of()
+                                        .parseHex("8286040a")) // GET, http, and a path of 10 bytes
+                        .add("/probe/run\1\1a".getBytes(StandardCharsets.US_ASCII))
+                        .add("authorization", "Bearer " + TOKENS.get("alice"))
+                        .build();
+        try (Socket socket = sendHttp2(block)) {
+            var response = new Scanner(socket.getInputStream(), StandardCharsets.ISO_8859_1);
+            assertNotNull(response.findWithinHorizon("x{5000}", 0));
+        }
+    }
+
+    @Test
+    @Timeout(30)
+    void requestFieldThatExceedsTheHpackTableEndsItsConnection() throws Exception {
+        byte[] block = new HeaderBlockBuilder().add("large", "x".repeat(5000)).build();
+        block[0] = 0x40; // with incremental indexing
+
+        try (Socket socket = sendHttp2(block)) {
+            assertDoesNotThrow(socket.getInputStream()::readAllBytes);
+        }
+    }
+
+    private static Socket sendHttp2(byte[] headerBlock) throws IOException {
+        byte[] header = new byte[Http2Frames.HEADER_BYTES];
+        int flags = Http2Frames.FLAG_END_HEADERS | Http2Frames.FLAG_END_STREAM;
+        Http2Frames.putHeader(header, 0, headerBlock.length, Http2Frames.HEADERS, flags, 1);
+        var socket = new Socket(InetAddress.getLoopbackAddress(), port);
+        socket.setSoTimeout(20_000);
+        for (byte[] part :
+                List.of(Http2Frames.preface(), Http2Frames.settings(), header, headerBlock)) {
+            socket.getOutputStream().write(part);
+        }
+        return socket;
     }
 
     /** Runs after the other tests, on a new member. */

@@ -56,6 +56,7 @@ final class GuardedContext extends ForwardingConnectionContext {
     /** Writes one buffer at a time, within the stall timeout. */
     private final class TimedWriter implements DataWriter {
         private final DataWriter delegate;
+        private final ResponseHeaderRewriter headers = new ResponseHeaderRewriter();
 
         TimedWriter(DataWriter delegate) {
             this.delegate = delegate;
@@ -79,7 +80,8 @@ final class GuardedContext extends ForwardingConnectionContext {
         @Override
         public synchronized void writeNow(BufferData buffer) {
             try (var _ = connection.beginWait()) {
-                delegate.writeNow(frames == null ? buffer : frames.observeOutbound(buffer));
+                delegate.writeNow(
+                        frames == null ? buffer : headers.rewrite(frames.observeOutbound(buffer)));
             }
         }
     }

@@ -153,6 +153,10 @@ final class Http2Input implements Supplier<byte[]> {
             throws Http2ConnectionException {
         ReceivedHeaders headers = decoder.decode(bytes, offset, length);
         if (headers.isTooLarge()) throw new CloseConnectionException("header list too large");
+        // Helidon would loop for ever (ADR 4, D25).
+        if (headers.hasTableOverflow()) {
+            throw new CloseConnectionException("header field too large");
+        }
         lastHeadersStreamId = streamId;
         lastHeadersBytes = headers.listBytes();
         lastHeadersEndedStream = endStream;

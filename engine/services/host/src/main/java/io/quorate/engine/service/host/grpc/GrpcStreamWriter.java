@@ -2,6 +2,7 @@ package io.quorate.engine.service.host.grpc;
 
 import io.grpc.Status;
 import io.helidon.common.buffers.BufferData;
+import io.helidon.http.WritableHeaders;
 import io.helidon.http.http2.FlowControl;
 import io.helidon.http.http2.Http2Flag;
 import io.helidon.http.http2.Http2FrameData;
@@ -12,6 +13,7 @@ import io.helidon.http.http2.Http2StreamWriter;
 import io.quorate.api.http.http2.frame.Http2Frames;
 import io.quorate.engine.service.host.connection.GuardedConnection;
 import io.quorate.engine.service.host.connection.GuardedStream;
+import io.quorate.engine.service.host.connection.LargeHeaders;
 
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.locks.Lock;
@@ -105,6 +107,9 @@ final class GrpcStreamWriter implements Http2StreamWriter {
             Http2Flag.HeaderFlags flags,
             FlowControl.Outbound window) {
         try {
+            if (headers.httpHeaders() instanceof WritableHeaders<?> fields) {
+                LargeHeaders.excludeFromTable(fields);
+            }
             return stream.isCancelled()
                     ? 0
                     : delegate.writeHeaders(headers, streamId, flags, window);
