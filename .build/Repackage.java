@@ -178,6 +178,30 @@ final class Repackage {
         }
     }
 
+    /** Replaces {@code System.currentTimeMillis()} with a monotonic clock in milliseconds. */
+    private static final class MonotonicClock extends MethodVisitor {
+        /** Makes the result positive for any value of {@code System.nanoTime()}. */
+        private static final long OFFSET_MILLIS = 1L << 44;
+
+        MonotonicClock(MethodVisitor next) {
+            super(Opcodes.ASM9, next);
+        }
+
+        @Override
+        public void visitMethodInsn(
+                int opcode, String owner, String name, String descriptor, boolean isInterface) {
+            if (!owner.equals("java/lang/System") || !name.equals("currentTimeMillis")) {
+                super.visitMethodInsn(opcode, owner, name, descriptor, isInterface);
+                return;
+            }
+            super.visitMethodInsn(opcode, owner, "nanoTime", descriptor, isInterface);
+            super.visitLdcInsn(1_000_000L);
+            super.visitInsn(Opcodes.LDIV);
+            super.visitLdcInsn(OFFSET_MILLIS);
+            super.visitInsn(Opcodes.LADD);
+        }
+    }
+
     private final class Patcher extends ClassVisitor {
         private final String className;
 
@@ -191,7 +215,8 @@ final class Repackage {
                 int access, String name, String descriptor, String signature, String[] exceptions) {
             MethodVisitor next = super.visitMethod(access, name, descriptor, signature, exceptions);
             if (!rule("patched.methods").contains(className + "." + name)) {
-                return new Trimmer(next);
+                boolean monotonic = rule("clock").contains("monotonic");
+                return new Trimmer(monotonic ? new MonotonicClock(next) : next);
             }
             var code = new GeneratorAdapter(next, access, name, descriptor);
             code.visitCode();

@@ -14,6 +14,15 @@ import quorate.shaded.jetbrains.exodus.env.ReadWriteTransaction;
 import quorate.shaded.jetbrains.exodus.tree.ExpiredLoggableCollection;
 
 import java.io.File;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.constantpool.MethodRefEntry;
+import java.lang.classfile.constantpool.PoolEntry;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
 
 /** Verifies the relocation and the patches of {@code backends/xodus-shaded}. */
 class XodusPatchTest {
@@ -36,6 +45,32 @@ class XodusPatchTest {
             assertFalse(
                     thread.getName().matches("Exodus shared .*|threadJobProcessorPoolSpawner"),
                     thread::getName);
+        }
+    }
+
+    /** The garbage collector would wait for as long as the wall clock has been set back. */
+    @Test
+    void noClassReadsTheWallClock() throws Exception {
+        Path location =
+                Path.of(
+                        Environment.class
+                                .getProtectionDomain()
+                                .getCodeSource()
+                                .getLocation()
+                                .toURI());
+        try (FileSystem jar =
+                        Files.isDirectory(location) ? null : FileSystems.newFileSystem(location);
+                Stream<Path> files = Files.walk(jar == null ? location : jar.getPath("/"))) {
+            List<Path> classes = files.filter(file -> file.toString().endsWith(".class")).toList();
+            assertFalse(classes.isEmpty());
+            for (Path file : classes) {
+                for (PoolEntry entry : ClassFile.of().parse(file).constantPool()) {
+                    assertFalse(
+                            entry instanceof MethodRefEntry method
+                                    && method.name().equalsString("currentTimeMillis"),
+                            file::toString);
+                }
+            }
         }
     }
 
