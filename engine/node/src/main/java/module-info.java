@@ -42,6 +42,7 @@ module io.quorate.engine.node {
 
     // The simulator replaces the clocks and threads.
     exports io.quorate.engine.node.runtime to
+            io.quorate.engine.server,
             io.quorate.engine.simulator;
 
     // For the tests that forward lease requests over HTTP.

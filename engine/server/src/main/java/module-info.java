@@ -4,6 +4,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 module io.quorate.engine.server {
     requires static transitive org.jspecify;
+    requires java.management;
     requires transitive io.quorate.engine.service;
     requires transitive io.quorate.engine.node;
     requires io.quorate.spi.loader;

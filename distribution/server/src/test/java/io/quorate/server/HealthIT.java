@@ -113,6 +113,43 @@ class HealthIT extends MemberTestBase {
     }
 
     @Test
+    void deadThreadOfTheMemberFailsItsHealth() throws IOException {
+        QuorateServer server = start(clusterMember(0).set("listen-metrics-urls", probeUrl));
+        assertProbes(server, "the member is starting");
+
+        // These threads do not expect an interrupt.
+        Wait.until(() -> {
+            Thread.getAllStackTraces().keySet().stream()
+                    .filter(thread -> thread.getName().startsWith("peer-to-"))
+                    .forEach(Thread::interrupt);
+            return !server.liveness().ok();
+        });
+
+        assertTrue(server.liveness().reason().contains("the background task peer-to-"));
+        assertTrue(httpGet("/livez").startsWith("HTTP/1.1 503"));
+        assertTrue(httpGet("/health?serializable=true").startsWith("HTTP/1.1 503"));
+    }
+
+    @Test
+    void deadThreadOfTheApplicationDoesNotCount() throws Exception {
+        var started = new CompletableFuture<Thread>();
+        Runnable failing =
+                () -> {
+                    throw new IllegalStateException("thrown by the test");
+                };
+        // The callback runs on a thread of the member, whose scope the new thread inherits.
+        try (var server =
+                new QuorateServer(
+                        member(0).loadConfig(),
+                        _ -> started.complete(Thread.ofPlatform().start(failing)),
+                        List.of())) {
+            started.join().join();
+
+            assertEquals(new Health(true, ""), server.liveness());
+        }
+    }
+
+    @Test
     void interruptedCallerDoesNotHarmTheMember() {
         QuorateServer server = start(member(0));
         put(server, "value");

@@ -8,6 +8,7 @@ import static io.quorate.engine.settings.SecuritySettings.AUTH_TOKEN;
 import static io.quorate.engine.settings.SiteSettings.REPLICA;
 
 import io.quorate.api.common.CloseStack;
+import io.quorate.api.common.Watchdog;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.auth.Authentication;
@@ -188,6 +189,7 @@ final class NodeComponents {
     private final ReconfigValidator reconfigValidator;
     private final LearnerPromoter promoter;
     private final StallDetector stallDetector;
+    private final Watchdog watchdog = Watchdog.current();
     final StateWriter writer;
     private final TimelineGate timelines;
     private final NodeRuntime runtime;
@@ -502,7 +504,7 @@ final class NodeComponents {
     private Optional<String> stallReason() {
         return shutdown.isStopping()
                 ? Optional.empty()
-                : stallDetector.stallReason(nanoTime.getAsLong());
+                : stallDetector.stallReason(nanoTime.getAsLong()).or(watchdog::failure);
     }
 
     /** Leaves the ticker thread, because a proposal can block. */

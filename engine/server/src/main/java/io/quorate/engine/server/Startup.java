@@ -42,6 +42,7 @@ import io.quorate.engine.server.bootstrap.SeparateClusterCheck;
 import io.quorate.engine.server.bootstrap.SingleMemberPeerCheck;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.lifecycle.ServerLifecycle;
+import io.quorate.engine.server.lifecycle.WatchdogTimer;
 import io.quorate.engine.server.network.ClientListeners;
 import io.quorate.engine.server.network.ClientServices;
 import io.quorate.engine.server.network.ClientSockets;
@@ -227,6 +228,7 @@ final class Startup {
         admission.ifPresent(node.admission()::enable);
         network.nodeStarted(node);
         lifecycle.nodeStarted(node);
+        resources.add(WatchdogTimer.start(node.cluster().requestTimeout()));
         // These were opened before the node, but must not wait for it to stop.
         backup.ifPresent(resources::add);
         resources.add(sockets);

@@ -258,6 +258,11 @@ public final class DecoratedStorageProvider implements StorageProvider {
         }
 
         @Override
+        public Runnable watchThread(String name, Executor thread) {
+            return outer.watchThread(name, thread);
+        }
+
+        @Override
         public void observe(Timing timing, long nanos) {
             outer.observe(timing, nanos);
         }

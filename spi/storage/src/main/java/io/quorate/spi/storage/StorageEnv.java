@@ -74,6 +74,22 @@ public interface StorageEnv {
     void reportFailure(StorageException failure);
 
     /**
+     * Has the engine watch a background thread. The member fails its health checks while the thread
+     * has neither started a task nor used any CPU time for about a minute. A long task is therefore
+     * not a stall, unless it waits that long at once. Thread-safe.
+     *
+     * <p>The default implementation does nothing.
+     *
+     * @param name identifies the thread in the health checks and the log
+     * @param thread runs tasks on one platform thread, without blocking the caller. The engine
+     *     submits an empty task every few seconds
+     * @return the action that ends the watch, which the backend must run before the thread ends
+     */
+    default Runnable watchThread(String name, Executor thread) {
+        return () -> {};
+    }
+
+    /**
      * Records the duration of an operation, which the engine exports in a latency histogram.
      *
      * @param timing the operation

@@ -22,7 +22,7 @@ public interface StorageProvider extends Plugin {
      * The minor version of this SPI, which increases with backward-compatible additions. The server
      * rejects a provider that was built against a later minor version.
      */
-    int SPI_MINOR = 0;
+    int SPI_MINOR = 1;
 
     /**
      * Returns the SPI major version that this provider was built against. Implement it as {@code

@@ -40,7 +40,7 @@ import java.util.function.Supplier;
  * store does. That store gets its commits from one thread at a time, but not always from the same
  * one.
  */
-@Experimental(until = "1.1")
+@Experimental(until = "1.2")
 public final class BufferedStateStore extends ForwardingStateStore {
     private static final long FLUSH_DELAY_MILLIS = 1000;
     private static final byte[] NO_BYTES = {};

@@ -21,7 +21,7 @@ import java.util.Arrays;
  *
  * @param <V> the type of the values, which must not be null
  */
-@Experimental(until = "1.1")
+@Experimental(until = "1.2")
 public final class ByteTree<V> {
     /** Maximum number of entries in a leaf, or of children in a branch. */
     private static final int NODE_CAPACITY = 32;

@@ -89,6 +89,20 @@ public interface TransportEnv {
         return factory.get();
     }
 
+    /**
+     * Wraps a periodic task that the transport cannot work without, such as the repair of a
+     * library. The server's wrapper logs an exception instead of throwing it. After two runs in a
+     * row have thrown, the member fails its health checks until a run succeeds. An unreachable peer
+     * is no reason to throw. The runs must not overlap.
+     *
+     * <p>The default implementation returns the task.
+     *
+     * @param name identifies the task in the health checks and the log
+     */
+    default Runnable supervise(String name, Runnable task) {
+        return task;
+    }
+
     /** Returns the settings of this plugin. */
     Settings settings();
 

@@ -4,6 +4,7 @@ import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.Threads;
+import io.quorate.api.common.Watchdog;
 import io.quorate.spi.transport.TransportEnv;
 import io.quorate.spi.transport.TransportException;
 
@@ -68,10 +69,11 @@ public final class PeerListeners implements AutoCloseable {
                     serverSocket instanceof UnixServerSocket unixSocket
                             ? unixSocket.isSecure()
                             : env.secure(i) || env.tls().isPresent();
+            Runnable loop = () -> accept(serverSocket, secure, acceptor);
             acceptThreads.add(
                     MemberScope.virtualThread()
                             .name("peer-accept-" + serverSocket.getLocalPort())
-                            .start(() -> accept(serverSocket, secure, acceptor)));
+                            .start(Watchdog.current().essential("peer-accept", loop)));
         }
     }
 

@@ -1,6 +1,7 @@
 package io.quorate.transport.common;
 
 import io.quorate.api.common.MemberScope;
+import io.quorate.api.common.Watchdog;
 
 import java.io.Closeable;
 import java.io.IOException;
@@ -20,8 +21,10 @@ public final class SocketDeadlines implements AutoCloseable {
             Executors.newSingleThreadScheduledExecutor(
                     MemberScope.daemonThread("peer-deadlines").factory());
 
-    /** Creates an instance. Its timer thread starts on first use. */
-    public SocketDeadlines() {}
+    /** Creates an instance with a timer thread. */
+    public SocketDeadlines() {
+        Watchdog.current().watch("peer-deadlines", timer);
+    }
 
     /** Closes {@code target} after a timeout, unless the returned handle is closed first. */
     public Handle closeAfter(Closeable target, Duration timeout) {

@@ -89,7 +89,7 @@ final class RemotePeer {
     }
 
     private void startThread(String namePrefix, Runnable task) {
-        MemberScope.daemonThread(namePrefix + Long.toHexString(peerId)).start(task);
+        MemberScope.startEssential(namePrefix + Long.toHexString(peerId), task);
     }
 
     Peer peer() {

@@ -61,6 +61,7 @@ public final class FileStateStore implements StateStore {
     private final SsTableFiles files;
     private final IoThread flushThread = new IoThread("quorate-state-flush");
     private final IoThread compactionThread = new IoThread("quorate-lsm-compaction");
+    private volatile List<Runnable> unwatchers = List.of();
 
     private final ReentrantLock pickLock = new ReentrantLock();
     private final ReentrantLock commitLock = new ReentrantLock();
@@ -116,6 +117,11 @@ public final class FileStateStore implements StateStore {
         try {
             FileStateStore store = openThread.call(() -> openLocked(env, settings, directoryLock));
             opened = true;
+            store.unwatchers =
+                    List.of(
+                            env.watchThread("quorate-state-flush", store.flushThread::execute),
+                            env.watchThread(
+                                    "quorate-lsm-compaction", store.compactionThread::execute));
             // Other compactions wait for the next flush, because clients are about to reconnect.
             VersionResources tables = store.version.resources();
             if (SsTableCompaction.hasExcessGarbage(
@@ -767,6 +773,7 @@ public final class FileStateStore implements StateStore {
     }
 
     private void shutdown() {
+        unwatchers.forEach(Runnable::run);
         compactionThread.shutdown();
         flushThread.shutdown();
         List<SyncRequest> pendingRequests;

@@ -140,6 +140,12 @@ public final class ApplyLoop implements EventLoop {
         mailbox.setWakeup(waker);
     }
 
+    /** The installation of a snapshot waits for the storage backend's threads. */
+    @Override
+    public boolean mayBlock() {
+        return true;
+    }
+
     @Override
     public boolean runOnce() {
         try {

@@ -29,4 +29,12 @@ public interface EventLoop {
     default boolean canRunInline() {
         return false;
     }
+
+    /**
+     * Returns whether an iteration may wait for minutes. The watchdog ignores such a loop, so it
+     * needs its own stall detection.
+     */
+    default boolean mayBlock() {
+        return false;
+    }
 }

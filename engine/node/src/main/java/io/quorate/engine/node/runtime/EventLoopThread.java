@@ -2,10 +2,12 @@ package io.quorate.engine.node.runtime;
 
 import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.Threads;
+import io.quorate.api.common.Watchdog;
 
 import org.jspecify.annotations.Nullable;
 
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -26,10 +28,14 @@ public final class EventLoopThread implements Workers.Worker {
     /** The thread that is running the current iteration. */
     private volatile @Nullable Thread runningThread;
 
+    /** The watchdog's probe, which the dedicated thread runs between iterations. */
+    private final AtomicReference<@Nullable Runnable> probe = new AtomicReference<>();
+
     private EventLoopThread(String name, EventLoop loop) {
         this.loop = loop;
         // A platform thread, because it does file I/O. It must not be interrupted.
-        this.thread = MemberScope.platformThread().name(name).unstarted(this::run);
+        Runnable body = Watchdog.current().essential(name, this::runWatched);
+        this.thread = MemberScope.platformThread().name(name).unstarted(body);
     }
 
     /** Starts the thread, which runs the first iteration. */
@@ -40,9 +46,28 @@ public final class EventLoopThread implements Workers.Worker {
         return worker;
     }
 
+    private void runWatched() {
+        Runnable unwatch =
+                loop.mayBlock()
+                        ? () -> {}
+                        : Watchdog.current().watchThread(thread.getName(), this::submitProbe);
+        try {
+            run();
+        } finally {
+            unwatch.run();
+        }
+    }
+
+    private void submitProbe(Runnable task) {
+        probe.set(task);
+        LockSupport.unpark(thread);
+    }
+
     private void run() {
         runOnce();
         while (!terminated) {
+            Runnable task = probe.getAndSet(null);
+            if (task != null) task.run();
             if (loop.hasWork() && running.compareAndSet(false, true)) {
                 runOnce();
             } else {

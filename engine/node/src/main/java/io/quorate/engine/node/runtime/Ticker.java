@@ -1,6 +1,7 @@
 package io.quorate.engine.node.runtime;
 
 import io.quorate.api.common.MemberScope;
+import io.quorate.api.common.Watchdog;
 
 import java.time.Duration;
 import java.util.concurrent.Executors;
@@ -21,7 +22,7 @@ public interface Ticker {
     /**
      * Returns a ticker that follows the system's monotonic clock. It does not make up for missed
      * ticks: after a pause of this process, a burst would count as the silence of peers whose
-     * messages are still unread.
+     * messages are still unread. The member's {@link Watchdog} notices ticks that throw or block.
      */
     static Ticker system() {
         return (period, tick) -> {
@@ -29,18 +30,11 @@ public interface Ticker {
                     Executors.newSingleThreadScheduledExecutor(
                             MemberScope.daemonThread("ticker").factory());
             long nanos = period.toNanos();
-            timer.scheduleWithFixedDelay(() -> run(tick), nanos, nanos, TimeUnit.NANOSECONDS);
+            Watchdog watchdog = Watchdog.current();
+            watchdog.watch("ticker", timer);
+            timer.scheduleWithFixedDelay(
+                    watchdog.periodic("ticker", tick), nanos, nanos, TimeUnit.NANOSECONDS);
             return timer::shutdown;
         };
-    }
-
-    /** Reports a fatal error, which the executor would discard. */
-    private static void run(Runnable tick) {
-        try {
-            tick.run();
-        } catch (Error e) {
-            MemberScope.current().failIfFatal(e);
-            throw e;
-        }
     }
 }

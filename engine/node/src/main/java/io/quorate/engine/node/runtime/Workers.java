@@ -1,6 +1,7 @@
 package io.quorate.engine.node.runtime;
 
 import io.quorate.api.common.MemberScope;
+import io.quorate.api.common.Watchdog;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -38,6 +39,7 @@ public interface Workers {
     static Workers threads() {
         // A task may be submitted by a thread of the application.
         MemberScope scope = MemberScope.current();
+        Watchdog watchdog = scope.watchdog();
         return new Workers() {
             @Override
             public Worker start(String name, EventLoop loop) {
@@ -46,12 +48,15 @@ public interface Workers {
 
             @Override
             public void execute(String name, Runnable task) {
-                scope.adopt(Thread.ofVirtual()).name(name).start(task);
+                scope.adopt(Thread.ofVirtual()).name(name).start(watchdog.essential(name, task));
             }
 
             @Override
             public void executeLong(String name, Runnable task) {
-                scope.adopt(Thread.ofPlatform()).daemon().name(name).start(task);
+                scope.adopt(Thread.ofPlatform())
+                        .daemon()
+                        .name(name)
+                        .start(watchdog.essential(name, task));
             }
 
             @Override

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.api.common.MemberScope;
+import io.quorate.api.common.Watchdog;
 import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterEach;
@@ -19,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -123,6 +126,37 @@ class EventLoopThreadTest {
     }
 
     /** Submits a task that must run inline, and returns the thread that ran it. */
+    @Test
+    void blockedLoopIsStalledUntilItResumes() {
+        try (var scope = MemberScope.ofProcess()) {
+            Watchdog watchdog = scope.watchdog();
+            var watched = new TaskLoop();
+            EventLoopThread worker = scope.start(() -> EventLoopThread.start("watched", watched));
+            watched.awaitFirstIteration(worker);
+            var release = new CompletableFuture<Void>();
+            try {
+                watched.mailbox.post(release::join);
+                Wait.until(() -> {
+                    watchdog.check(3, _ -> 0);
+                    return watchdog.failure().isPresent();
+                });
+                assertEquals(
+                        "the background thread watched is stalled",
+                        watchdog.failure().orElseThrow());
+
+                release.complete(null);
+                Wait.until(() -> {
+                    watchdog.check(3, _ -> 0);
+                    return watchdog.failure().isEmpty();
+                });
+            } finally {
+                release.complete(null);
+                watched.mailbox.post(STOP);
+                worker.join();
+            }
+        }
+    }
+
     private Thread runTaskAndGetThread() {
         BlockingQueue<Thread> executingThreads = new LinkedBlockingQueue<>();
         loop.mailbox.post(() -> executingThreads.add(Thread.currentThread()));

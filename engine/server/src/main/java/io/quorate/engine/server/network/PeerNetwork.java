@@ -10,6 +10,7 @@ import com.google.protobuf.ByteString;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
+import io.quorate.api.common.Watchdog;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.client.TlsLayer;
 import io.quorate.api.metrics.MetricRegistry;
@@ -264,6 +265,11 @@ public final class PeerNetwork implements TransportFactory {
         @Override
         public String version() {
             return ServerVersion.ETCD;
+        }
+
+        @Override
+        public Runnable supervise(String name, Runnable task) {
+            return Watchdog.current().periodic(name, task);
         }
 
         @Override

@@ -56,7 +56,7 @@ public final class ResourceLimits {
      * @throws ConfigException if the memory settings do not suit an embedded member in this JVM
      */
     public static MemberScope scopeOf(ServerConfig config) {
-        if (!config.launch().embedded()) return MemberScope.PROCESS;
+        if (!config.launch().embedded()) return MemberScope.ofProcess();
         if (config.get(MEMORY_MLOCK)) {
             throw new ConfigException("--memory-mlock would lock the whole JVM; remove the flag");
         }

@@ -3,6 +3,7 @@ package io.quorate.engine.server.storage;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberScope;
+import io.quorate.api.common.Watchdog;
 import io.quorate.engine.node.membership.FirstStartValidator;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry;
@@ -457,6 +458,11 @@ public final class Stores implements AutoCloseable {
         @Override
         public void reportFailure(StorageException failure) {
             failureHandler.accept(failure);
+        }
+
+        @Override
+        public Runnable watchThread(String name, Executor thread) {
+            return Watchdog.current().watchThread(name, thread);
         }
 
         @Override

@@ -128,8 +128,8 @@ final class PeerLink {
         this.dialer = dialer;
         this.onResponse = onResponse;
         this.queue = new MessageQueue(settings.queueBytes(), settings.queueMessages());
-        MemberScope.daemonThread("peer-to-" + peerIdHex()).start(this::runWriter);
-        MemberScope.daemonThread("peer-dial-" + peerIdHex()).start(this::runDialer);
+        MemberScope.startEssential("peer-to-" + peerIdHex(), this::runWriter);
+        MemberScope.startEssential("peer-dial-" + peerIdHex(), this::runDialer);
     }
 
     Peer peer() {

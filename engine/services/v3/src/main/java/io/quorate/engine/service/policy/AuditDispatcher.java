@@ -60,7 +60,7 @@ final class AuditDispatcher implements AutoCloseable {
                         "The total number of audit records that were not delivered to a listener.",
                         "listener",
                         name);
-        this.thread = MemberScope.daemonThread("audit-" + name).start(this::runDeliveryLoop);
+        this.thread = MemberScope.startEssential("audit-" + name, this::runDeliveryLoop);
     }
 
     /** Enqueues a record, or drops it if the queue is full. Never blocks. */
@@ -86,18 +86,22 @@ final class AuditDispatcher implements AutoCloseable {
     }
 
     private void runDeliveryLoop() {
-        try {
-            boolean ended = false;
-            while (!ended) {
-                List<AuditRecord> batch = new ArrayList<>();
+        boolean ended = false;
+        while (!ended) {
+            List<AuditRecord> batch = new ArrayList<>();
+            try {
                 batch.add(queue.take());
-                queue.drainTo(batch, MAX_BATCH_SIZE - 1);
-                // Requests aborted by the shutdown may be enqueued after the sentinel.
-                ended = batch.removeIf(record -> record == SHUTDOWN_SENTINEL);
-                long bytes = batch.stream().mapToLong(AuditDispatcher::sizeInBytes).sum();
-                if (!batch.isEmpty()) deliver(batch);
-                queuedBytes.addAndGet(-bytes);
+            } catch (InterruptedException e) {
+                continue; // a listener has left the interrupt status set
             }
+            queue.drainTo(batch, MAX_BATCH_SIZE - 1);
+            // Requests aborted by the shutdown may be enqueued after the sentinel.
+            ended = batch.removeIf(record -> record == SHUTDOWN_SENTINEL);
+            long bytes = batch.stream().mapToLong(AuditDispatcher::sizeInBytes).sum();
+            if (!batch.isEmpty()) deliver(batch);
+            queuedBytes.addAndGet(-bytes);
+        }
+        try {
             listener.close();
         } catch (Throwable e) {
             LOG.log(

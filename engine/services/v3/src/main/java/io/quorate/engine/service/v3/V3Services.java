@@ -7,6 +7,7 @@ import static io.quorate.engine.settings.SecuritySettings.BCRYPT_COST;
 
 import io.grpc.ServerServiceDefinition;
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.Watchdog;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.auth.Passwords;
@@ -182,6 +183,7 @@ public final class V3Services {
         timer.setRemoveOnCancelPolicy(true);
         timer.setKeepAliveTime(1, TimeUnit.SECONDS);
         timer.allowCoreThreadTimeOut(true);
+        Watchdog.current().watch("services-timer", timer);
         return timer;
     }
 }

@@ -25,6 +25,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
 
 @Timeout(60)
 class AuditTrailTest {
@@ -90,6 +91,29 @@ class AuditTrailTest {
         // Five records overflowed the queue, and one was in the batch that failed.
         assertEquals(6, listener.dropped.getFirst());
         assertEquals(6, listener.dropped.stream().mapToLong(Long::longValue).sum());
+    }
+
+    @Test
+    void deliveryContinuesAfterListenerLeavesItsThreadInterrupted() throws Exception {
+        var revisions = new LinkedBlockingQueue<Long>();
+        var listener =
+                new AuditListener() {
+                    @Override
+                    public void record(List<AuditRecord> records, long droppedCount) {
+                        Thread.currentThread().interrupt();
+                        records.forEach(record -> revisions.add(record.revision()));
+                    }
+
+                    @Override
+                    public void close() {}
+                };
+        try (var trail =
+                new AuditTrail(false, Map.of("acme", listener), MAX_BYTES, new MetricRegistry())) {
+            for (int revision = 0; revision < 3; revision++) {
+                trail.add(auditRecord(revision));
+                assertEquals(revision, revisions.take());
+            }
+        }
     }
 
     @Test

@@ -10,6 +10,7 @@ import io.helidon.webserver.ConnectionContext;
 import io.helidon.webserver.ListenerConfig;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberScope;
+import io.quorate.api.common.Watchdog;
 import io.quorate.api.http.memory.ConnectionMemory;
 import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.memory.StallDetector;
@@ -113,9 +114,11 @@ public final class ConnectionAcceptor implements AutoCloseable {
                 MemberScope.platformThread()
                         .daemon(false)
                         .name("http-accept")
-                        .unstarted(this::acceptAll);
+                        .unstarted(Watchdog.current().essential("http-accept", this::acceptAll));
         this.monitorThread =
-                MemberScope.virtualThread().name("http-monitor").unstarted(this::monitor);
+                MemberScope.virtualThread()
+                        .name("http-monitor")
+                        .unstarted(Watchdog.current().essential("http-monitor", this::monitor));
     }
 
     public void start() {

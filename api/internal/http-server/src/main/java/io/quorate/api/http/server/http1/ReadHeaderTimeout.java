@@ -5,6 +5,7 @@ import io.helidon.http.HttpPrologue;
 import io.helidon.webserver.ConnectionContext;
 import io.helidon.webserver.http1.Http1ConnectionListener;
 import io.quorate.api.common.MemberScope;
+import io.quorate.api.common.Watchdog;
 
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -34,6 +35,7 @@ public final class ReadHeaderTimeout implements Http1ConnectionListener, AutoClo
     public ReadHeaderTimeout(Duration timeout) {
         this.timeout = timeout;
         timer.setRemoveOnCancelPolicy(true);
+        Watchdog.current().watch("http-head-timeout", timer);
     }
 
     /** Starts the timeout when a request head begins. */

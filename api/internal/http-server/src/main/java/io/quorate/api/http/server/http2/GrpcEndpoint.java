@@ -4,6 +4,7 @@ import io.grpc.Deadline;
 import io.grpc.ServerServiceDefinition;
 import io.helidon.webserver.ListenerConfig;
 import io.quorate.api.common.MemberScope;
+import io.quorate.api.common.Watchdog;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.grpc.server.GrpcServer;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
@@ -39,6 +40,7 @@ public final class GrpcEndpoint implements AutoCloseable {
                         MemberScope.daemonThread("grpc-timer").factory(),
                         new ThreadPoolExecutor.DiscardPolicy());
         timer.setRemoveOnCancelPolicy(true);
+        Watchdog.current().watch("grpc-timer", timer);
         this.server =
                 new GrpcServer(services, settings, executor, timer, Deadline.getSystemTicker());
     }

@@ -7,6 +7,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.quorate.api.common.MemberScope;
+import io.quorate.api.common.Watchdog;
 import io.quorate.api.http.grpc.server.ClientEvictedException;
 import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.api.proto.WatchGrpc;
@@ -119,7 +120,7 @@ public final class LeaderMonitor {
         if (periodicCheck == null) {
             periodicCheck =
                     timer.scheduleWithFixedDelay(
-                            this::checkLeader,
+                            Watchdog.current().periodic("leader-monitor", this::checkLeader),
                             checkIntervalNanos,
                             checkIntervalNanos,
                             TimeUnit.NANOSECONDS);

@@ -6,6 +6,7 @@ import static io.quorate.engine.settings.MemberSettings.MAX_REQUEST_BYTES;
 import io.grpc.ServerCall;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberScope;
+import io.quorate.api.common.Watchdog;
 import io.quorate.api.metrics.Histogram;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.proto.WatchGrpc;
@@ -116,7 +117,11 @@ public final class WatchService {
         if (callCount++ == 0) {
             evictionTimer =
                     timer.scheduleWithFixedDelay(
-                            watches::evictPeriodically, 1, 1, TimeUnit.SECONDS);
+                            Watchdog.current()
+                                    .periodic("watch-eviction", watches::evictPeriodically),
+                            1,
+                            1,
+                            TimeUnit.SECONDS);
         }
     }
 
