@@ -72,6 +72,45 @@ final class CurrentGeneration {
         }
     }
 
+    /**
+     * Copies the live records of the active environment to the next generation, activates that, and
+     * returns it. The original must not change meanwhile. On a full disk, it stays the active one.
+     */
+    static XodusDatabase replaceWithCopy(
+            StorageEnv env,
+            XodusDatabase original,
+            XodusSettings settings,
+            FailureLatch failureLatch) {
+        FileIo io = env.io();
+        Path directory = env.directory();
+        XodusDatabase copy;
+        try {
+            // An earlier attempt may have left files.
+            deleteOtherGenerations(io, directory, original.generation());
+            copy =
+                    XodusDatabase.create(
+                            io, directory, original.generation() + 1, settings, failureLatch);
+        } catch (IOException e) {
+            throw StorageException.of("cannot create a Xodus environment in " + directory, e);
+        }
+        try {
+            original.copyTo(copy);
+            copy.sync();
+        } catch (RuntimeException | Error e) {
+            copy.close();
+            copy.delete();
+            throw e;
+        }
+        try {
+            activate(io, directory, copy.generation());
+            return copy;
+        } catch (IOException e) {
+            // It is unknown which of the two is active, so neither may be written or deleted.
+            copy.close();
+            throw failureLatch.markUnexpected(e);
+        }
+    }
+
     /** Makes a generation the active one. The change is durable on return. */
     static void activate(FileIo io, Path directory, long generation) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(FILE_BYTES).putLong(MAGIC).putLong(generation);

@@ -18,10 +18,35 @@ final class FailureLatch {
         this.env = env;
     }
 
+    /** Returns the environment to which failures are reported. */
+    StorageEnv env() {
+        return env;
+    }
+
     /** Records and reports a failure if it is the first. Returns the first failure. */
     StorageException markFailed(StorageException failure) {
         if (firstFailure.compareAndSet(null, failure)) env.reportFailure(failure);
         return Objects.requireNonNull(firstFailure.get());
+    }
+
+    /** Runs background work, whose exceptions would reach no caller. A full disk is no failure. */
+    void runInBackground(Runnable work) {
+        try {
+            work.run();
+        } catch (StorageException.NoSpaceException | StorageException.ClosedException e) {
+            // The work is repeated if the store stays open.
+        } catch (StorageException e) {
+            markFailed(e);
+        } catch (RuntimeException | Error e) {
+            markUnexpected(e);
+        }
+    }
+
+    /** Like {@link #markFailed}, for an exception that says nothing about the data. */
+    StorageException markUnexpected(Throwable e) {
+        return markFailed(
+                new StorageException.FatalException(
+                        "Xodus failed: " + e + "; restart this member", e));
     }
 
     boolean hasFailed() {

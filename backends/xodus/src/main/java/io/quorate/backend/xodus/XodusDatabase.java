@@ -1,6 +1,7 @@
 package io.quorate.backend.xodus;
 
 import io.quorate.spi.storage.FileIo;
+import io.quorate.spi.storage.StorageEnv;
 import io.quorate.spi.storage.StorageException;
 
 import org.jspecify.annotations.Nullable;
@@ -9,6 +10,7 @@ import quorate.shaded.jetbrains.exodus.ArrayByteIterable;
 import quorate.shaded.jetbrains.exodus.ByteIterable;
 import quorate.shaded.jetbrains.exodus.ConfigurationStrategy;
 import quorate.shaded.jetbrains.exodus.crypto.InvalidCipherParametersException;
+import quorate.shaded.jetbrains.exodus.env.Cursor;
 import quorate.shaded.jetbrains.exodus.env.EnvironmentConfig;
 import quorate.shaded.jetbrains.exodus.env.EnvironmentImpl;
 import quorate.shaded.jetbrains.exodus.env.Environments;
@@ -24,6 +26,7 @@ import quorate.shaded.jetbrains.exodus.log.LogConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -44,6 +47,8 @@ final class XodusDatabase implements AutoCloseable {
     /** Values of this size bypass the page cache, in which they would displace the tree. */
     private static final int UNCACHED_VALUE_BYTES = 1024;
 
+    private static final int COPY_BATCH_BYTES = 256 << 10;
+
     /** How the messages begin with which Xodus 2.0.1 rejects a malformed record. */
     private static final Pattern MALFORMED_RECORD =
             Pattern.compile(
@@ -58,9 +63,11 @@ final class XodusDatabase implements AutoCloseable {
     private final ChecksummedLogFiles files;
     private final EnvironmentImpl environment;
     private final Store dataStore;
+    private final Store blobStore;
     private final Store metaStore;
     private final ChunkedValues chunkedValues;
     private final TreeIndex index;
+    private final CollectorThread collector;
     private volatile boolean closed;
 
     private XodusDatabase(
@@ -69,7 +76,8 @@ final class XodusDatabase implements AutoCloseable {
             long generation,
             XodusSettings settings,
             ChecksummedLogFiles files,
-            EnvironmentImpl environment) {
+            EnvironmentImpl environment,
+            StorageEnv env) {
         this.io = io;
         this.directory = directory;
         this.generation = generation;
@@ -86,8 +94,10 @@ final class XodusDatabase implements AutoCloseable {
             stores[2] = openStore("meta", transaction);
         });
         dataStore = stores[0];
-        chunkedValues = new ChunkedValues(stores[1], settings.chunkBytes());
+        blobStore = stores[1];
+        chunkedValues = new ChunkedValues(blobStore, settings.chunkBytes());
         metaStore = stores[2];
+        collector = new CollectorThread(environment, env);
     }
 
     private Store openStore(String name, Transaction transaction) {
@@ -105,7 +115,8 @@ final class XodusDatabase implements AutoCloseable {
         ChecksummedLogFiles files =
                 ChecksummedLogFiles.create(
                         io, directory, filePrefix(generation), settings, failureLatch);
-        XodusDatabase database = openEnvironment(io, directory, generation, settings, files);
+        XodusDatabase database =
+                openEnvironment(io, directory, generation, settings, files, failureLatch.env());
         try {
             database.sync();
             return database;
@@ -126,7 +137,7 @@ final class XodusDatabase implements AutoCloseable {
         ChecksummedLogFiles files =
                 ChecksummedLogFiles.open(
                         io, directory, filePrefix(generation), settings, failureLatch);
-        return openEnvironment(io, directory, generation, settings, files);
+        return openEnvironment(io, directory, generation, settings, files, failureLatch.env());
     }
 
     private static XodusDatabase openEnvironment(
@@ -134,7 +145,8 @@ final class XodusDatabase implements AutoCloseable {
             Path directory,
             long generation,
             XodusSettings settings,
-            ChecksummedLogFiles files) {
+            ChecksummedLogFiles files,
+            StorageEnv env) {
         EnvironmentImpl environment = null;
         try {
             long highAddress = files.checkpoint().highAddress();
@@ -154,7 +166,7 @@ final class XodusDatabase implements AutoCloseable {
                         null);
             }
             return new XodusDatabase(
-                    io, directory, generation, effectiveSettings, files, environment);
+                    io, directory, generation, effectiveSettings, files, environment, env);
         } catch (RuntimeException | Error e) {
             files.beginClose();
             if (environment != null) environment.close();
@@ -336,6 +348,7 @@ final class XodusDatabase implements AutoCloseable {
      * collection starts, and its files become garbage, only after earlier transactions have ended.
      */
     void collectGarbage() {
+        if (collector.hasFailed()) return;
         try {
             files.flush();
         } catch (StorageException e) {
@@ -344,6 +357,43 @@ final class XodusDatabase implements AutoCloseable {
         EnvironmentConfig config = environment.getEnvironmentConfig();
         if (!config.isGcEnabled()) config.setGcEnabled(true);
         environment.gc();
+    }
+
+    /** Returns whether the caller must now try to replace this environment with a copy. */
+    boolean claimRewrite() {
+        return collector.claimRewrite();
+    }
+
+    /** Copies all live records to an empty environment. There must be no concurrent updates. */
+    void copyTo(XodusDatabase target) {
+        Transaction source = beginReadTransaction();
+        try {
+            for (Store store : List.of(dataStore, blobStore, metaStore)) {
+                try (Cursor cursor = store.openCursor(source)) {
+                    boolean[] remaining = {callXodus(cursor::getNext)};
+                    while (remaining[0]) {
+                        target.update(transaction -> {
+                            Store copy = target.openStore(store.getName(), transaction);
+                            remaining[0] = copyBatch(cursor, copy, transaction);
+                        });
+                    }
+                }
+            }
+        } finally {
+            source.abort();
+        }
+    }
+
+    /** Copies some records, starting at a cursor, and returns whether others remain. */
+    private static boolean copyBatch(Cursor cursor, Store target, Transaction transaction) {
+        for (long bytes = 0; bytes < COPY_BATCH_BYTES; ) {
+            byte[] key = toByteArray(cursor.getKey());
+            byte[] value = toByteArray(cursor.getValue());
+            target.putRight(transaction, toByteIterable(key), toByteIterable(value));
+            bytes += key.length + value.length;
+            if (!cursor.getNext()) return false;
+        }
+        return true;
     }
 
     /** Returns the size of the caches and the write buffers. */
@@ -357,6 +407,7 @@ final class XodusDatabase implements AutoCloseable {
     public void close() {
         if (closed) return;
         closed = true;
+        collector.close();
         files.beginClose();
         try {
             callXodus(() -> {

@@ -112,7 +112,7 @@ final class XodusRaftLog implements RaftLog {
         try {
             XodusRaftLog log = openerThread.call(() -> openLocked(env, settings, directoryLock));
             opened = true;
-            GcTimer.start(log.writer, log::reclaimSpace);
+            GcTimer.start(log.writer, () -> log.failureLatch.runInBackground(log::reclaimSpace));
             return log;
         } finally {
             openerThread.shutdown();
@@ -546,7 +546,8 @@ final class XodusRaftLog implements RaftLog {
             return true;
         } catch (StorageException e) {
             // On a full disk, this is retried after the next group. Any other failure is permanent,
-            // has been reported, and is thrown by the next call.
+            // and is thrown by the next call.
+            target.onReadFailure(e);
             return false;
         }
     }
@@ -559,12 +560,24 @@ final class XodusRaftLog implements RaftLog {
         synchronized (lock) {
             if (closed || failureLatch.hasFailed()) return;
         }
+        if (database.claimRewrite()) rewrite();
         database.collectGarbage();
+        if (database.hasGarbage()) syncOrReopen();
+    }
+
+    /** Replaces the environment with a copy of its live records. Appends wait meanwhile. */
+    private void rewrite() {
+        XodusDatabase original = database;
+        XodusDatabase copy =
+                CurrentGeneration.replaceWithCopy(env, original, settings, failureLatch);
+        environmentLock.writeLock().lock();
         try {
-            if (database.hasGarbage()) syncOrReopen();
-        } catch (StorageException e) {
-            // A full disk is retried at the next run. Any other failure has been reported.
+            database = copy;
+        } finally {
+            environmentLock.writeLock().unlock();
         }
+        original.close();
+        original.delete();
     }
 
     // ---- reads ----

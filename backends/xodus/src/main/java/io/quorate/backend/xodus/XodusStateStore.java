@@ -46,6 +46,8 @@ final class XodusStateStore implements StateStore {
     private final Set<DatabaseRef> databaseRefs = ConcurrentHashMap.newKeySet();
     private final FailureLatch failureLatch;
 
+    private final Runnable unwatchSyncer;
+
     private volatile StateMetadata metadata;
     private volatile LogPosition durableApplied;
     private volatile boolean closed;
@@ -114,6 +116,7 @@ final class XodusStateStore implements StateStore {
         metadata = XodusDatabase.callXodus(() -> StateMetadata.read(database, transaction));
         transaction.abort();
         durableApplied = metadata.applied();
+        unwatchSyncer = env.watchThread("quorate-state-sync", syncer::execute);
     }
 
     /** Opens and recovers the state store in a directory, or creates a new one. */
@@ -126,7 +129,8 @@ final class XodusStateStore implements StateStore {
             XodusStateStore store = opener.call(() -> openLocked(env, settings, directoryLock));
             opened = true;
             store.shrinkFilesToBudget();
-            GcTimer.start(store.syncer, store::reclaimSpace);
+            GcTimer.start(
+                    store.syncer, () -> store.failureLatch.runInBackground(store::reclaimSpace));
             return store;
         } finally {
             opener.shutdown();
@@ -256,6 +260,8 @@ final class XodusStateStore implements StateStore {
             future.complete(null);
         } catch (StorageException e) {
             future.completeExceptionally(e);
+        } catch (RuntimeException | Error e) {
+            future.completeExceptionally(failureLatch.markUnexpected(e));
         }
     }
 
@@ -263,6 +269,9 @@ final class XodusStateStore implements StateStore {
     private void reclaimSpace() {
         if (closed || failureLatch.hasFailed()) return;
         XodusDatabase database = currentDatabase();
+        if (database.claimRewrite()) {
+            env.background().execute(() -> failureLatch.runInBackground(this::defragment));
+        }
         database.collectGarbage();
         // An open transaction defers garbage collection.
         List<ReadSnapshot> unusedSnapshots;
@@ -505,6 +514,7 @@ final class XodusStateStore implements StateStore {
             if (closed) return;
             closed = true;
         }
+        unwatchSyncer.run();
         // A defragmentation ends at its next step.
         synchronized (defragmentationLock) {
             writer.shutdown();
