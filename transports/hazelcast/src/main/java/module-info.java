@@ -7,6 +7,7 @@ module io.quorate.transport.hazelcast {
     requires com.hazelcast.core;
     requires io.quorate.spi.transport;
     requires io.quorate.transport.common;
+    requires java.logging;
 
     provides io.quorate.spi.transport.TransportProvider with
             io.quorate.transport.hazelcast.HazelcastTransportProvider;

@@ -4,6 +4,7 @@ import com.hazelcast.config.ClassFilter;
 import com.hazelcast.config.Config;
 import com.hazelcast.config.JavaSerializationFilterConfig;
 import com.hazelcast.config.JoinConfig;
+import com.hazelcast.config.ListenerConfig;
 import com.hazelcast.config.NetworkConfig;
 import com.hazelcast.core.Hazelcast;
 import com.hazelcast.core.HazelcastInstance;
@@ -17,6 +18,7 @@ import io.quorate.spi.transport.TransportException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -64,17 +66,27 @@ record HazelcastSettings(String listen, List<String> members, String clusterName
      * @throws TransportException if Hazelcast fails to start
      */
     HazelcastInstance startHazelcast() {
+        var joinErrors = new JoinErrors();
         try {
-            return Hazelcast.newHazelcastInstance(createConfig());
+            return Hazelcast.newHazelcastInstance(
+                    createConfig().addListenerConfig(new ListenerConfig(joinErrors)));
         } catch (RuntimeException e) {
+            Optional<String> reason = joinErrors.text();
+            if (reason.isPresent()) {
+                throw new TransportException(
+                        "cannot join the Hazelcast cluster at "
+                                + String.join(",", members)
+                                + ": "
+                                + reason.get()
+                                + "; that cluster must be active, and have this member's minor version of Hazelcast and its hazelcast.cluster-name",
+                        e);
+            }
             throw new TransportException(
                     "cannot start Hazelcast at "
                             + listen
                             + ": "
                             + e.getMessage()
-                            + "; hazelcast.listen must be a free address of this machine, and"
-                            + " hazelcast.cluster-name must match that of the members at "
-                            + String.join(",", members),
+                            + "; hazelcast.listen must be a free address of this machine",
                     e);
         }
     }
@@ -89,6 +101,11 @@ record HazelcastSettings(String listen, List<String> members, String clusterName
         // Merge split clusters within seconds.
         config.setProperty("hazelcast.merge.first.run.delay.seconds", "2");
         config.setProperty("hazelcast.merge.next.run.delay.seconds", "2");
+        // Hazelcast keeps a silent connection until this timeout. After a shorter partition, TCP's
+        // retransmission backoff delays that connection for almost as long again. The timeout must
+        // exceed the heartbeat interval of a site's own members, which is 5 seconds by default.
+        setUnlessOverridden(config, "hazelcast.heartbeat.interval.seconds", "1");
+        setUnlessOverridden(config, "hazelcast.max.no.heartbeat.seconds", "10");
         // Do not wait for further joiners; the cluster is small.
         config.setProperty("hazelcast.wait.seconds.before.join", "0");
         // A small cluster does not need a thread per processor.
@@ -104,6 +121,10 @@ record HazelcastSettings(String listen, List<String> members, String clusterName
                                 .setWhitelist(new ClassFilter().addPrefixes("com.hazelcast.")));
         configureNetwork(config);
         return config;
+    }
+
+    private static void setUnlessOverridden(Config config, String property, String value) {
+        config.setProperty(property, System.getProperty(property, value));
     }
 
     /** Listens on one address and discovers members only from the configured list. */

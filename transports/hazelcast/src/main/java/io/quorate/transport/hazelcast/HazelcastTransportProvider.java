@@ -1,7 +1,5 @@
 package io.quorate.transport.hazelcast;
 
-import com.hazelcast.core.HazelcastInstance;
-
 import io.quorate.api.common.MemberUrl;
 import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.transport.Transport;
@@ -52,23 +50,16 @@ public final class HazelcastTransportProvider implements TransportProvider {
         // The Hazelcast settings and the common transport settings are read from one Settings
         // object, so that it rejects only the keys that neither declares.
         Settings settings = env.settings();
-        HazelcastInstance hazelcast = HazelcastSettings.of(settings).startHazelcast();
-        return open(env, settings, handler, hazelcast, hazelcast::shutdown);
+        var supervisor = new HazelcastSupervisor(HazelcastSettings.of(settings)::startHazelcast);
+        var network = new TopicNetwork(supervisor.instance(), supervisor::close);
+        Transport transport = open(env, settings, handler, network);
+        supervisor.start(task -> env.supervise("hazelcast", task), network::moveTo);
+        return transport;
     }
 
-    /**
-     * Opens the transport on a running Hazelcast member.
-     *
-     * @param hazelcast may be shared with other transports
-     * @param onClose called once when the transport is closed or fails to open
-     */
+    /** Opens the transport on a network, which it closes, also if it fails to open. */
     static Transport open(
-            TransportEnv env,
-            Settings settings,
-            TransportHandler handler,
-            HazelcastInstance hazelcast,
-            Runnable onClose) {
-        TopicNetwork network = new TopicNetwork(hazelcast, onClose);
+            TransportEnv env, Settings settings, TransportHandler handler, TopicNetwork network) {
         try {
             rejectTls(env);
             FramedTransport transport =

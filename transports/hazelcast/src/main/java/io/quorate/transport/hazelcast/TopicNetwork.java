@@ -33,12 +33,13 @@ import java.util.function.Consumer;
 final class TopicNetwork implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.transport.hazelcast");
 
-    private final HazelcastInstance hazelcast;
+    private volatile HazelcastInstance hazelcast;
     private final Runnable onClose;
     private final String privateTopic = "quorate/" + UUID.randomUUID();
     private final Map<Long, TopicSocket> sockets = new ConcurrentHashMap<>();
     private final Map<ITopic<byte[]>, UUID> subscriptions = new ConcurrentHashMap<>();
-    private final UUID membershipListenerId;
+    private final Map<String, Consumer<Message<byte[]>>> listeners = new ConcurrentHashMap<>();
+    private volatile UUID membershipListenerId;
     private final AtomicBoolean closed = new AtomicBoolean();
 
     /**
@@ -73,8 +74,19 @@ final class TopicNetwork implements AutoCloseable {
     }
 
     private void subscribe(String name, Consumer<Message<byte[]>> listener) {
+        listeners.put(name, listener);
         ITopic<byte[]> topic = hazelcast.getTopic(name);
         subscriptions.put(topic, topic.addMessageListener(listener::accept));
+    }
+
+    /** Continues on another instance, after the previous one has shut down. Closes all sockets. */
+    void moveTo(HazelcastInstance replacement) {
+        hazelcast = replacement;
+        List.copyOf(sockets.values()).forEach(TopicSocket::close);
+        subscriptions.clear();
+        membershipListenerId =
+                replacement.getCluster().addMembershipListener(new MemberRemovalListener());
+        Map.copyOf(listeners).forEach(this::subscribe);
     }
 
     /** Sends an OPEN frame and returns the connection ID. The reply is delivered to the socket. */

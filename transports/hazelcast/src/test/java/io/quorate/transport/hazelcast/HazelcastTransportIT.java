@@ -71,8 +71,11 @@ final class HazelcastTransportIT extends TransportContract {
                     env,
                     env.settings(),
                     handler,
-                    hasOddMemberId ? SharedHazelcastCluster.FIRST : SharedHazelcastCluster.SECOND,
-                    () -> {});
+                    new TopicNetwork(
+                            hasOddMemberId
+                                    ? SharedHazelcastCluster.FIRST
+                                    : SharedHazelcastCluster.SECOND,
+                            () -> {}));
         }
     }
 }

@@ -30,7 +30,7 @@ final class SharedHazelcastCluster {
     }
 
     /** Returns an unused port below the ephemeral range, so that it stays free until the start. */
-    private static int freePort(int first) {
+    static int freePort(int first) {
         for (int attempt = 0; ; attempt++) {
             int port = first + ThreadLocalRandom.current().nextInt(250);
             try (ServerSocket socket =
