@@ -140,7 +140,7 @@ class FaultyPluginTest {
                 .withMethod("public int spiMajor()", "return 2;")
                 .install(pluginsDir(), "acme");
         String message = startError(storage("file", "acme", Map.of()));
-        assertTrue(message.contains("was built for version 2.0 of the storage SPI"), message);
+        assertTrue(message.contains("was built for version 2.1 of the storage SPI"), message);
     }
 
     private Path pluginsDir() throws IOException {

@@ -174,7 +174,7 @@ class PluginRegistryTest {
                 .install(directory, "acme");
         assertLoadFails(
                 "storage plugin \"acme\" (",
-                "acme/acme.jar) was built for version 7.0 of the storage SPI; this server has",
+                "acme/acme.jar) was built for version 7.1 of the storage SPI; this server has",
                 "Install a compatible version of the plugin");
     }
 
