@@ -1,6 +1,7 @@
 package io.quorate.engine.backup.capture;
 
 import io.quorate.api.common.MemberScope;
+import io.quorate.api.common.Watchdog;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.backup.catalog.Catalog;
 import io.quorate.engine.node.Node;
@@ -115,7 +116,7 @@ public final class ContinuousBackup implements LogSubscriber, AutoCloseable {
                         context,
                         status);
         started = true;
-        threads.execute(() -> run(uploader));
+        threads.execute(Watchdog.current().essential("backup", () -> run(uploader)));
     }
 
     private void run(Uploader uploader) {
