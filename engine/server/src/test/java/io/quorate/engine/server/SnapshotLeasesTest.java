@@ -84,9 +84,10 @@ class SnapshotLeasesTest {
         try (SnapshotInstaller installer = store.beginInstall(new LogPosition(1, 1))) {
             for (Keyspace keyspace : Keyspaces.ALL) {
                 if (keyspace.equals(Keyspaces.LEASE)) installer.put(keyspace, KEY, CHECKPOINTED);
-                if (keyspace.equals(Keyspaces.META))
+                if (keyspace.equals(Keyspaces.META)) {
                     installer.put(
                             keyspace, MetaStore.key(ClusterProtocol.META_KEY), version.encode());
+                }
             }
             installer.commit();
         }

@@ -453,8 +453,9 @@ class UploaderTest {
         load(ofSeconds(40));
         simulation.run(ofMinutes(1));
         simulation.store.objects.forEach((name, content) -> {
-            if (name.contains("-encrypted/") && name.contains("/snapshot/"))
+            if (name.contains("-encrypted/") && name.contains("/snapshot/")) {
                 content[content.length / 2] ^= 1;
+            }
         });
         simulation.run(ofMinutes(5));
         assertFalse(simulation.store.objects.firstKey().contains("-encrypted/"));

@@ -48,7 +48,11 @@ final class PeriodicCompactor extends AutoCompactor {
         RunningTime.Sample oldest = samples.getFirst();
         boolean isDue =
                 ticks() >= nextCompactionTick && time.nanos() - oldest.nanos() >= periodNanos;
-        return isDue && oldest.revision() != lastCompactedRevision ? oldest.revision() : NONE;
+        // After a crash, the state is behind the samples until the log has been replayed.
+        long revision = oldest.revision();
+        return isDue && revision != lastCompactedRevision && revision <= currentRevision
+                ? revision
+                : NONE;
     }
 
     @Override

@@ -51,9 +51,7 @@ public final class PeriodicTasks implements AutoCloseable {
             Consumer<Throwable> onCorruptReplica,
             LongSupplier nanoTime,
             Ticker systemTicker) {
-        var time =
-                new RunningTime(
-                        timeFile, compactionHost.revision().getAsLong(), nanoTime, systemTicker);
+        var time = new RunningTime(timeFile, nanoTime, systemTicker);
         switch (config.get(AUTO_COMPACTION_RETENTION)) {
             case AutoCompaction.Off off -> {}
             case AutoCompaction.Periodic periodic ->

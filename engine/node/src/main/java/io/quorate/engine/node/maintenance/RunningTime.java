@@ -64,17 +64,16 @@ final class RunningTime implements Ticker {
      * Continues the clock of an earlier start.
      *
      * @param file empty if the member keeps no data across restarts
-     * @param revision the current revision, to which higher samples are lowered
      */
-    RunningTime(Optional<Path> file, long revision, LongSupplier nanoTime, Ticker ticker) {
+    RunningTime(Optional<Path> file, LongSupplier nanoTime, Ticker ticker) {
         this.file = file;
         this.nanoTime = nanoTime;
         this.ticker = ticker;
-        this.earlierNanos = file.map(path -> load(path, revision)).orElse(0L);
+        this.earlierNanos = file.map(this::load).orElse(0L);
         this.startNanoTime = nanoTime.getAsLong();
     }
 
-    private long load(Path path, long revision) {
+    private long load(Path path) {
         try {
             ByteBuffer in = ByteBuffer.wrap(Files.readAllBytes(path));
             int end = in.limit() - Long.BYTES;
@@ -85,7 +84,7 @@ final class RunningTime implements Ticker {
             }
             long nanos = in.getLong();
             while (in.position() < end) {
-                samples.add(new Sample(in.getLong(), Math.min(in.getLong(), revision)));
+                samples.add(new Sample(in.getLong(), in.getLong()));
             }
             return nanos;
         } catch (NoSuchFileException e) {

@@ -252,8 +252,9 @@ class LeaseCheckpointTest implements Lessor.Host {
             Result result =
                     state.apply(proposal.command, new LogPosition(appliedIndex() + 1, term));
             if (proposal.command instanceof Command.LeaseCheckpoint) checkpointCount++;
-            if (proposal.command instanceof Command.LeaseRevoke(var revoke))
+            if (proposal.command instanceof Command.LeaseRevoke(var revoke)) {
                 promises.remove(revoke.getID());
+            }
             lessor.onApplied(proposal.command);
             proposal.future.complete(result);
         } catch (EtcdException e) {

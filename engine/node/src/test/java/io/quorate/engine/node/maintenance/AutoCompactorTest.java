@@ -37,7 +37,7 @@ class AutoCompactorTest {
                     });
 
     private AutoCompactor newPeriodicCompactor(Duration period) {
-        var time = new RunningTime(Optional.empty(), revision, () -> nanos, null);
+        var time = new RunningTime(Optional.empty(), () -> nanos, null);
         return new PeriodicCompactor(new AutoCompaction.Periodic(period), host, time);
     }
 

@@ -79,22 +79,31 @@ class RunningTimeTest {
     }
 
     @Test
-    void samplesDoNotExceedAStateThatHasGoneBack() {
-        run(25, true, time -> periodic(30, time));
-        assertEquals(4, open(4, null).samples().getLast().revision());
+    void samplesSurviveAStartAtWhichTheLogIsNotYetReplayed() {
+        run(39, false, time -> periodic(30, time));
+        long replayed = revision;
+        revision = 1;
+        compacted = 0;
+        run(3, false, time -> periodic(30, time));
+        assertEquals(0, compacted);
+
+        revision = replayed;
+        run(6, false, time -> periodic(30, time));
+
+        assertTrue(compacted > 4, "compacted to " + compacted);
     }
 
     @Test
     void damagedFileStartsTheClockAtZero() throws IOException {
         run(7, true, time -> periodic(30, time));
-        assertEquals(7 * SECOND, open(revision, null).nanos());
+        assertEquals(7 * SECOND, open(null).nanos());
         byte[] saved = Files.readAllBytes(file());
         for (int i = 0; i < saved.length; i++) {
             byte[] flipped = saved.clone();
             flipped[i] ^= 1;
             for (byte[] damaged : List.of(flipped, Arrays.copyOf(saved, i))) {
                 Files.write(file(), damaged);
-                RunningTime time = open(revision, null);
+                RunningTime time = open(null);
                 assertEquals(0, time.nanos());
                 assertTrue(time.samples().isEmpty());
             }
@@ -110,8 +119,8 @@ class RunningTimeTest {
         return directory.resolve("running-time");
     }
 
-    private RunningTime open(long currentRevision, Ticker ticker) {
-        return new RunningTime(Optional.of(file()), currentRevision, () -> nanos, ticker);
+    private RunningTime open(Ticker ticker) {
+        return new RunningTime(Optional.of(file()), () -> nanos, ticker);
     }
 
     /** Runs a member after a day of downtime. */
@@ -119,12 +128,10 @@ class RunningTimeTest {
         nanos += Duration.ofDays(1).toNanos();
         List<Runnable> ticks = new ArrayList<>();
         RunningTime time =
-                open(
-                        revision,
-                        (_, tick) -> {
-                            ticks.add(tick);
-                            return () -> {};
-                        });
+                open((_, tick) -> {
+                    ticks.add(tick);
+                    return () -> {};
+                });
         AutoCompactor compactor = factory.apply(time);
         time.start(compactor.interval(), compactor::tick);
         for (int i = 0; i < seconds; i++) {
