@@ -3,11 +3,14 @@ package io.quorate.api.client.connection;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.api.client.endpoint.ClientEndpoint;
+import io.quorate.api.tls.CredentialsDirectory;
 
 import org.jspecify.annotations.Nullable;
 
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -91,6 +94,23 @@ public final class ClientConfig {
      */
     public static ClientConfig of(String... endpoints) {
         return builder().endpoints(endpoints).build();
+    }
+
+    /**
+     * Returns the default configuration for a directory that {@code etcdctl credentials create} has
+     * written. The endpoints are read now, and the certificates when a client connects.
+     *
+     * @throws IOException if the directory has no readable file {@code endpoints}
+     * @throws IllegalArgumentException if an endpoint is malformed
+     */
+    public static ClientConfig fromDirectory(Path directory) throws IOException {
+        var files = new CredentialsDirectory(directory);
+        return builder()
+                .endpoints(files.readEndpoints())
+                .tls(
+                        ClientTlsConfig.forMutualTls(
+                                files.caFile(), files.certificateFile(), files.keyFile()))
+                .build();
     }
 
     /** Returns a builder with the defaults. */

@@ -94,8 +94,9 @@ final class ServerSslEngine extends SSLEngine {
         try {
             if (!clientHelloConsumed) {
                 serverName = ServerNames.fromClientHello(source);
-                if (TlsProvider.isJdk(TlsProvider.current()))
+                if (TlsProvider.isJdk(TlsProvider.current())) {
                     KeyExchangeGroups.preferCheap(delegate, source);
+                }
             }
             SSLEngineResult result =
                     established
@@ -173,7 +174,7 @@ final class ServerSslEngine extends SSLEngine {
     private SSLEngineResult trackHandshake(SSLEngineResult result) {
         if (result.getHandshakeStatus() == HandshakeStatus.FINISHED) {
             established = true;
-            markHandshakeEnded();
+            if (markHandshakeEnded()) contexts.onHandshakeFinished(delegate.getSession());
         }
         return result;
     }
