@@ -348,3 +348,19 @@ groups:
         annotations:
           summary: "Some revisions of {{ $labels.job }} are missing from its backup."
           runbook_url: docs/operations/monitoring.md#quoratebackupgap
+
+  - name: quorate-security
+    rules:
+      - alert: QuorateClientCertificateExpiring
+        # Certificates with a life of up to 100 days are usually renewed automatically.
+        expr: |
+          max by (cluster, namespace, job, user) (
+            quorate_client_certificate_expiration_timestamp_seconds{job=~".*etcd.*"}
+            and quorate_client_certificate_lifetime_seconds{job=~".*etcd.*"} > 8640000
+          ) - time() < 2592000
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The certificate of user {{ $labels.user }} of {{ $labels.job }} expires within 30 days."
+          runbook_url: docs/operations/monitoring.md#quorateclientcertificateexpiring

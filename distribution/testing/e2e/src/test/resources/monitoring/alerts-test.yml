@@ -559,3 +559,23 @@ tests:
             exp_annotations:
               summary: Some revisions of etcd-bad are missing from its backup.
               runbook_url: docs/operations/monitoring.md#quoratebackupgap
+
+  - name: QuorateClientCertificateExpiring
+    interval: 1m
+    input_series:
+      - {series: 'quorate_client_certificate_expiration_timestamp_seconds{job="etcd-good", instance="m1", user="renewed"}', values: 86400x40}
+      - {series: 'quorate_client_certificate_lifetime_seconds{job="etcd-good", instance="m1", user="renewed"}', values: 31536000x40}
+      - {series: 'quorate_client_certificate_expiration_timestamp_seconds{job="etcd-good", instance="m2", user="renewed"}', values: 31536000x40}
+      - {series: 'quorate_client_certificate_lifetime_seconds{job="etcd-good", instance="m2", user="renewed"}', values: 31536000x40}
+      - {series: 'quorate_client_certificate_expiration_timestamp_seconds{job="etcd-good", instance="m1", user="daily"}', values: 86400x40}
+      - {series: 'quorate_client_certificate_lifetime_seconds{job="etcd-good", instance="m1", user="daily"}', values: 86400x40}
+      - {series: 'quorate_client_certificate_expiration_timestamp_seconds{job="etcd-bad", instance="m1", user="app"}', values: 86400x40}
+      - {series: 'quorate_client_certificate_lifetime_seconds{job="etcd-bad", instance="m1", user="app"}', values: 31536000x40}
+    alert_rule_test:
+      - alertname: QuorateClientCertificateExpiring
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {job: etcd-bad, user: app, severity: warning}
+            exp_annotations:
+              summary: The certificate of user app of etcd-bad expires within 30 days.
+              runbook_url: docs/operations/monitoring.md#quorateclientcertificateexpiring

@@ -141,6 +141,7 @@ public final class Node implements AutoCloseable {
         components.negotiator.tick();
         components.versionMonitor.tick();
         components.restoreCompleter.tick();
+        components.automaticPromoter.tick();
         components.admission.tick();
         components.diskMonitor.tick(
                 components.raftState.applied().index(), components.applyLoop::retryCommit);

@@ -4,6 +4,7 @@ import static io.quorate.engine.settings.ClusteringSettings.PRE_VOTE;
 import static io.quorate.engine.settings.FeatureSettings.FORCE_NEW_CLUSTER;
 import static io.quorate.engine.settings.FeatureSettings.MAX_LEARNERS;
 import static io.quorate.engine.settings.MemberSettings.FEATURE_GATES;
+import static io.quorate.engine.settings.PluginSettings.PROMOTE_LEARNERS;
 import static io.quorate.engine.settings.SecuritySettings.AUTH_TOKEN;
 import static io.quorate.engine.settings.SiteSettings.REPLICA;
 
@@ -42,6 +43,7 @@ import io.quorate.engine.node.maintenance.SpaceAlarm;
 import io.quorate.engine.node.maintenance.StateMemoryLimit;
 import io.quorate.engine.node.maintenance.V2KeyExpirer;
 import io.quorate.engine.node.maintenance.V2StoreChecker;
+import io.quorate.engine.node.membership.AutomaticPromoter;
 import io.quorate.engine.node.membership.Bootstrap;
 import io.quorate.engine.node.membership.ClusterEnvironment;
 import io.quorate.engine.node.membership.ClusterVersionMonitor;
@@ -188,6 +190,7 @@ final class NodeComponents {
     private final AppendStatistics appendStatistics;
     private final ReconfigValidator reconfigValidator;
     private final LearnerPromoter promoter;
+    final AutomaticPromoter automaticPromoter;
     private final StallDetector stallDetector;
     private final Watchdog watchdog = Watchdog.current();
     final StateWriter writer;
@@ -445,6 +448,16 @@ final class NodeComponents {
                         peerClient,
                         state,
                         metrics::recordPromotionFailure);
+        this.automaticPromoter =
+                new AutomaticPromoter(
+                        config.electionTicks(),
+                        () ->
+                                config.get(PROMOTE_LEARNERS)
+                                        && isCaughtUpLeader()
+                                        && !raftState.view().conf().learners().isEmpty(),
+                        roles::isReplica,
+                        inbox::status,
+                        promoter);
         this.leases =
                 new LeaseManager(
                         config,

@@ -109,6 +109,8 @@ public final class ManagedServer implements Server {
         if (config.get(REPLICA)) requireReplicaSupport(source);
         // Reports a bad password file now, and not when the cluster has formed.
         var _ = RootAccount.read(config);
+        // The listeners need the certificate before a member starts.
+        var _ = wrapConfigErrors(() -> ClusterAuthority.open(config));
         ServerTls tls = wrapConfigErrors(() -> ServerTls.of(config));
         StartException.runWrappingConfigErrors(() -> TlsSettingsCheck.run(config));
         this.plugins = plugins;

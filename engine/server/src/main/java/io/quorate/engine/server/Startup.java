@@ -35,6 +35,7 @@ import io.quorate.engine.node.membership.ClusterEnvironment;
 import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.node.membership.IdentityStore;
 import io.quorate.engine.node.metrics.StorageMetrics;
+import io.quorate.engine.node.runtime.Ticker;
 import io.quorate.engine.node.witness.CheckedWitnessClient;
 import io.quorate.engine.server.bootstrap.InitialMembership;
 import io.quorate.engine.server.bootstrap.LostVolumeCheck;
@@ -43,6 +44,7 @@ import io.quorate.engine.server.bootstrap.SingleMemberPeerCheck;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.lifecycle.ServerLifecycle;
 import io.quorate.engine.server.lifecycle.WatchdogTimer;
+import io.quorate.engine.server.network.ClientCertificateMetrics;
 import io.quorate.engine.server.network.ClientListeners;
 import io.quorate.engine.server.network.ClientServices;
 import io.quorate.engine.server.network.ClientSockets;
@@ -90,6 +92,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * The steps that start a member (ADR 29). Their order decides which error a bad configuration
@@ -115,6 +118,7 @@ final class Startup {
     private final MemoryBudget memory;
     private final StartMode mode;
     private final DataDirectory directory;
+    private final Optional<ClusterAuthority> authority;
     private final ServerTls tls;
     private final PluginRegistry plugins;
     private final HttpExtensions extensions;
@@ -128,6 +132,7 @@ final class Startup {
         this.config = config;
         this.memory = memory;
         this.directory = wrapConfigErrors(() -> DataDirectory.inspect(config));
+        this.authority = wrapConfigErrors(() -> ClusterAuthority.open(config));
         this.tls = wrapConfigErrors(() -> ServerTls.of(config));
         StartException.runWrappingConfigErrors(() -> TlsSettingsCheck.run(config));
         if (config.get(MEMORY_MLOCK)) MemoryLock.lock();
@@ -161,6 +166,12 @@ final class Startup {
         // 2. Open the plugins, which may still reject their settings.
         registerFeatureGauges();
         CryptoPlugins.report(config, tls.client().or(tls::peer).isPresent(), metrics);
+        tls.client()
+                .ifPresent(client ->
+                        client.observeClients(new ClientCertificateMetrics(metrics)::observe));
+        authority.ifPresent(present ->
+                resources.add(
+                        Ticker.system().start(ClusterAuthority.CHECK_INTERVAL, present::renew)));
         mode.register(metrics);
         metrics.include(plugins.metrics());
         long auxiliaryBytes = memory.auxiliaryBytes();
@@ -266,7 +277,13 @@ final class Startup {
                                 memory));
         // Only plugins that have accepted their settings are remembered.
         if (isDurable()) MemberDescriptor.of(config).update(MemberLayout.of(config));
-        peerHttp.start(routes, mode.peerEndpoint());
+        peerHttp.start(
+                routes,
+                Stream.of(
+                                mode.peerEndpoint(),
+                                authority.flatMap(present -> present.peerEndpoint(node)))
+                        .flatMap(Optional::stream)
+                        .toList());
         runWrappingConfigErrors(
                 () -> separateCluster.ifPresent(check -> check.requireNoOtherCluster(tls)));
         runWrappingConfigErrors(() -> singleMemberPeer.ifPresent(check -> check.run(tls)));

@@ -115,6 +115,13 @@ public final class PluginSettings {
                             "The secret itself, in place of --membership-secret-file.",
                             "Other local users can read a command line, so prefer the file there.");
 
+    public static final Setting<Boolean> PROMOTE_LEARNERS =
+            STORAGE.bool("promote-learners", false)
+                    .trait(Trait.IGNORABLE)
+                    .help(
+                            "As the leader, promote each learner that has caught up.",
+                            "Read replicas stay learners. Set it on all members.");
+
     public static final Setting<Boolean> ALLOW_UNAUTHENTICATED_PEERS =
             STORAGE.bool("allow-unauthenticated-peers", false)
                     .trait(Trait.IGNORABLE)

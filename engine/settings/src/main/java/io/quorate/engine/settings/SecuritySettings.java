@@ -40,6 +40,13 @@ public final class SecuritySettings {
                             "Path of the file with the passphrase of encrypted TLS private keys.",
                             "Applies to the client, peer and discovery keys.");
 
+    public static final Setting<Optional<Path>> CA_KEY_FILE =
+            PRIVATE_KEYS
+                    .path("ca-key-file")
+                    .help(
+                            "Path of the private key of a CA in --trusted-ca-file. The member writes and renews --cert-file and --key-file itself.",
+                            "With https peer URLs and the membership secret, it also gives the CA to hosts that run \"etcd join\".");
+
     public static final Setting<Boolean> CLIENT_CERT_AUTH =
             SECURITY.bool("client-cert-auth", false)
                     .trait(Trait.EMPTY_IS_NOT_ABSENT)

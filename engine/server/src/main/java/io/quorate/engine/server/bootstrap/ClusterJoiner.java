@@ -14,6 +14,7 @@ import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.LogIdentity;
 
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 
@@ -48,10 +49,17 @@ public final class ClusterJoiner {
                         joinExisting ? JOIN_TIMEOUT : BOOTSTRAP_TIMEOUT,
                         tls.peer(),
                         config.get(REPLICA));
+        Optional<ExistingCluster> running =
+                joinExisting
+                        ? probe.fetchCluster(membership.remotePeerUrls(), true)
+                        : Optional.empty();
         var validator =
                 new FirstStartValidator(
                         storedIdentity,
-                        () -> probe.fetchCluster(membership.remotePeerUrls(), joinExisting));
+                        () ->
+                                joinExisting
+                                        ? running
+                                        : probe.fetchCluster(membership.remotePeerUrls(), false));
         try {
             if (!joinExisting) {
                 validator.requireNotBootstrapped(
@@ -62,7 +70,8 @@ public final class ClusterJoiner {
             ExistingCluster cluster =
                     validator.clusterToJoin(
                             ownUrls,
-                            membership.peerUrlsByName().values(),
+                            running.flatMap(found -> currentPeerUrls(config, found, ownUrls))
+                                    .orElse(membership.peerUrlsByName().values()),
                             InitialMembership::isSameUrlSet);
             // An interrupted first start has passed this check.
             if (config.get(REPLICA) && storedIdentity.isEmpty()) requireLearner(cluster, ownUrls);
@@ -70,6 +79,21 @@ public final class ClusterJoiner {
         } catch (IllegalArgumentException e) {
             throw new ConfigException(e.getMessage(), e);
         }
+    }
+
+    /**
+     * Returns the peer URLs of a cluster's members, if they need not equal the configured ones. The
+     * secret has proved that it is the right cluster, and other hosts may be joining it too.
+     */
+    private static Optional<Collection<List<String>>> currentPeerUrls(
+            ServerConfig config, ExistingCluster cluster, List<String> ownUrls) {
+        List<List<String>> urls = cluster.members().stream().map(Member::peerUrls).toList();
+        return config.derivesPeerTlsFromSecret()
+                        && config.listensForPeersWithTls()
+                        && urls.stream()
+                                .anyMatch(each -> InitialMembership.isSameUrlSet(ownUrls, each))
+                ? Optional.of(urls)
+                : Optional.empty();
     }
 
     private static void requireLearner(ExistingCluster cluster, List<String> ownUrls) {

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.util.Optional;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -55,11 +55,11 @@ public final class PeerHttpServer implements HttpFallback, AutoCloseable {
     /**
      * Starts serving. Requests that arrive earlier wait for this call.
      *
-     * @param membershipEndpoint present with automatic membership
+     * @param optionalEndpoints those of automatic membership and of the CA, if they are configured
      */
-    public void start(HttpRoutes routes, Optional<HttpService> membershipEndpoint) {
+    public void start(HttpRoutes routes, List<HttpService> optionalEndpoints) {
         endpoints.complete(routing -> {
-            membershipEndpoint.ifPresent(routing::register);
+            optionalEndpoints.forEach(routing::register);
             routes.addPeerRoutes(routing);
         });
     }

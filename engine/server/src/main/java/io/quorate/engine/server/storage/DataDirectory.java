@@ -66,7 +66,12 @@ public final class DataDirectory {
         requireNoMisplacedData(dataDir);
         boolean hasMember = names.contains(MEMBER_DIR);
         for (String name : names) {
-            if (Set.of(MEMBER_DIR, PROXY_DIR, AUTOMATION_DIR, MemberLayout.STAGING_LOCK_FILE)
+            if (Set.of(
+                            MEMBER_DIR,
+                            PROXY_DIR,
+                            AUTOMATION_DIR,
+                            MemberLayout.FIXTURES_DIR,
+                            MemberLayout.STAGING_LOCK_FILE)
                     .contains(name)) {
                 continue;
             }

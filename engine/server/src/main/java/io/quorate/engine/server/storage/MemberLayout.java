@@ -35,7 +35,7 @@ import java.util.regex.Pattern;
  * member/backup-X-N/          the files that a {@link MemberReplacement} has replaced
  * member.incomplete/          the member that a {@link StagedDataDirectory} is writing
  * member.incomplete.lock      the {@link LockFile} of the command that writes it
- * fixtures/                   self-signed certificates
+ * fixtures/                   the certificates that the member has issued to itself
  * proxy/                      the data of etcd's v2 proxy, which is rejected
  * </pre>
  *
@@ -67,6 +67,7 @@ public record MemberLayout(Path dataDir, Optional<Path> configuredWalDir) {
     static final String STAGING_LOCK_FILE = "member.incomplete.lock";
     static final String AUTOMATION_DIR = "membership";
     static final String PROXY_DIR = "proxy";
+    static final String FIXTURES_DIR = "fixtures";
 
     // The entries of the member directory that are also created in a staged one.
     static final String DESCRIPTOR_FILE = "descriptor";
@@ -140,7 +141,7 @@ public record MemberLayout(Path dataDir, Optional<Path> configuredWalDir) {
     }
 
     public Path fixturesDir() {
-        return dataDir.resolve("fixtures");
+        return dataDir.resolve(FIXTURES_DIR);
     }
 
     public Path originFile() {
