@@ -5,6 +5,7 @@ import io.quorate.cli.Program;
 import io.quorate.cli.terminal.ExitException;
 import io.quorate.cli.terminal.Terminal;
 import io.quorate.etcdctl.command.auth.AuthCommands;
+import io.quorate.etcdctl.command.auth.CredentialsCommands;
 import io.quorate.etcdctl.command.auth.RoleCommands;
 import io.quorate.etcdctl.command.auth.UserCommands;
 import io.quorate.etcdctl.command.check.CheckCommands;
@@ -75,6 +76,7 @@ final class Etcdctl {
                                 AuthCommands.command().withGroup(AUTH_GROUP),
                                 UserCommands.command().withGroup(AUTH_GROUP),
                                 RoleCommands.command().withGroup(AUTH_GROUP),
+                                CredentialsCommands.command().withGroup(AUTH_GROUP),
                                 CheckCommands.command().withGroup(UTILITY_GROUP),
                                 UtilityCommands.completion().withGroup(UTILITY_GROUP),
                                 DowngradeCommands.command().withGroup(CLUSTER_GROUP),

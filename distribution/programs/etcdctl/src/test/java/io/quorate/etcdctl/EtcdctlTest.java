@@ -236,6 +236,6 @@ final class EtcdctlTest {
                         "The following options can be passed to any command:\n\n"
                                 + "      --auth-jwt-token string        JWT token used"),
                 text);
-        assertEquals(23, text.lines().count());
+        assertEquals(24, text.lines().count());
     }
 }

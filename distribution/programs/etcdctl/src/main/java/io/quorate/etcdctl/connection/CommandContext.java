@@ -69,6 +69,7 @@ public final class CommandContext {
                         invocation,
                         GlobalFlags.VARIABLE_PREFIX,
                         isWatchCommand ? WATCH_VARIABLES : Set.of());
+        flags = CredentialFlags.apply(flags, invocation.environment());
         if (flags.getBoolean("debug")) printFlagsAsVariables(invocation, flags);
         ClientConfig config = config(flags, invocation.terminal());
         Printer printer =

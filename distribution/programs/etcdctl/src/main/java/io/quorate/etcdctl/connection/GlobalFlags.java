@@ -52,6 +52,9 @@ public final class GlobalFlags {
                             "verify certificates of TLS-enabled secure servers using this CA"
                                     + " bundle"),
                     Flag.string(
+                            "credentials",
+                            "directory with the endpoints and the certificates, from \"etcdctl credentials create\""),
+                    Flag.string(
                             "auth-jwt-token",
                             "JWT token used for authentication (if this option is used, --user and"
                                     + " --password should not be set)"),
