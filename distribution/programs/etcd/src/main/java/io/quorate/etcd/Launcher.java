@@ -37,6 +37,7 @@ import io.quorate.server.config.ConfigLoader;
 import io.quorate.server.config.DistributionDefaults;
 import io.quorate.server.config.EnvironmentVariables.ShadowedVariableException;
 import io.quorate.server.internal.RunningServer;
+import io.quorate.setup.SetupCommands;
 import io.quorate.spi.storage.StorageException;
 
 import java.io.IOException;
@@ -115,6 +116,10 @@ public final class Launcher {
                 }
                 case "plugins" -> {
                     return new PluginsCommand(home, new Terminal(System.in, out, err))
+                            .run(arguments);
+                }
+                case "init", "join", "leave" -> {
+                    return new SetupCommands(home, environment, new Terminal(System.in, out, err))
                             .run(arguments);
                 }
                 default -> {}
@@ -224,6 +229,7 @@ public final class Launcher {
                             config,
                             node -> {
                                 HeapSizer.trim(node);
+                                if (!node.auth().state().enabled()) warnIfExposed(config);
                                 // A signal that follows the ready message must stop it gracefully.
                                 hookAdded.join();
                             });
@@ -288,6 +294,25 @@ public final class Launcher {
                     owners.getFirst().getName());
         }
         return true;
+    }
+
+    /** Warns if anyone on the network can use a member on which authentication is not enabled. */
+    private void warnIfExposed(ServerConfig config) {
+        boolean verifiesClients =
+                config.clientTls().clientCertAuth() || config.clientTls().trustedCa().isPresent();
+        config.allClientListenUrls().stream()
+                .filter(url -> !url.isUnixSocket() && !(url.isSecure() && verifiesClients))
+                .filter(url ->
+                        !url.address().isUnresolved()
+                                && !url.address().getAddress().isLoopbackAddress())
+                .findFirst()
+                .ifPresent(url ->
+                        log.warn(
+                                "serving clients without authentication, so anyone who can reach this URL can read and change all data",
+                                "client-url",
+                                url.text(),
+                                "next-step",
+                                "enable authentication, or create the cluster with \"etcd init\"; see docs/getting-started/cluster.md"));
     }
 
     private static boolean usesTls(ServerConfig config) {

@@ -26,6 +26,15 @@ Usage:
   etcd --config-file FILE
     Start a member configured by a YAML file. Other flags and environment variables are ignored. Durations in the file are integer nanoseconds (600000000000 for 10m).
 
+  etcd init
+    Create a secure cluster, with its first member on this host.
+
+  etcd join HOST
+    Add this host to the cluster of the member on HOST.
+
+  etcd leave
+    Remove this host from its cluster.
+
   etcd plugins
     List the installed plugins.
 """;

@@ -62,6 +62,8 @@ final class ClockIT {
                     "io/quorate/backend/backupfile/FileBackupStoreProvider",
                     // Certificate validity periods.
                     "io/quorate/api/tls/x509/GoTrustManager",
+                    "io/quorate/engine/server/ClusterAuthority",
+                    "io/quorate/setup/SetupCommands",
                     "io/quorate/api/tls/SelfSignedCertificates");
 
     private static final List<String> TOP_LEVEL_DIRECTORIES =
