@@ -29,7 +29,7 @@ check_stale_cache_is_recorded_again() {
   on 1 'echo "# updated" >>/opt/quorate/runtime/release; rm -r /opt/quorate-'"$next_version"'; systemctl restart etcd'
   await has_logged 1 'the JDK or the installation has changed'
   # The member is ready while the recording still runs, in another network.
-  await on 1 'pgrep -f "[A]OTCacheOutput"'
+  await on 1 'pgrep -f "[A]OTMode=record"'
   prints lo on 1 'nsenter -t $(systemctl show -P MainPID etcd-aot) -n ip -brief link | awk "\$2 != \"DOWN\" { print \$1 }"'
   await prints inactive on 1 'systemctl show -P ActiveState etcd-aot'
   prints 1 on 1 'find /var/cache/etcd -name etcd.aot | wc -l'
@@ -38,7 +38,7 @@ check_stale_cache_is_recorded_again() {
 
   step "starting a member whose cache cannot be recorded"
   on 1 'systemctl stop etcd-aot; rm -r /var/cache/etcd; touch /var/cache/etcd; systemctl restart etcd'
-  await has_logged 1 'none has been recorded'
+  await has_logged 1 'running without an AOT cache'
   await on 1 'systemctl -q is-failed etcd-aot'
 }
 

@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Records the AOT caches for the packages. A cache is valid only for jars with the same paths and
- * modification times, so the training runs see the staged files mounted at {@code /opt}. A user
- * namespace makes that possible without privileges.
+ * Records the AOT caches for the formats with a runtime. A cache is valid only for jars with the
+ * same paths and modification times, so the training runs see the staged files mounted at {@code
+ * /opt}. A user namespace makes that possible without privileges.
  */
 final class AotCaches {
     private static final String MOUNT_SCRIPT =
@@ -17,20 +17,40 @@ final class AotCaches {
 
     private AotCaches() {}
 
-    /** Records the caches if possible, and leaves the root with normalized modes and timestamps. */
-    static void recordCaches(StagingArea staging, Consumer<String> log) throws IOException {
+    /** Records the caches for the packages' directory, if possible. */
+    static void recordForPackages(StagingArea staging, Consumer<String> log) throws IOException {
+        record(staging, staging.recipe().installationPath(), log);
+    }
+
+    /** Records the caches for a tarball that is extracted to {@code /opt}, if possible. */
+    static void recordForTarball(StagingArea staging, Consumer<String> log) throws IOException {
+        String path = "/opt/" + staging.releaseName();
+        Path extracted = Files.move(staging.home(), FileTrees.resolveUnder(staging.root(), path));
+        record(staging, path, log);
+        Files.move(extracted, staging.home());
+    }
+
+    /** Deletes the caches and their stamps. */
+    static void delete(StagingArea staging) throws IOException {
+        try (var files =
+                Files.newDirectoryStream(staging.home().resolve("lib"), "*.aot{,.stamp}")) {
+            for (Path file : files) Files.delete(file);
+        }
+    }
+
+    /** Leaves the root with normalized modes and timestamps. */
+    private static void record(StagingArea staging, String path, Consumer<String> log)
+            throws IOException {
+        Path home = FileTrees.resolveUnder(staging.root(), path);
         FileTrees.normalizeModesAndTimestamps(staging.root());
         if (!canMount(staging, log)) return;
         log.accept("recording AOT caches");
         for (String command : List.of("etcd", "etcdctl")) {
-            if (!Files.exists(staging.home().resolve("bin").resolve(command))) continue;
+            if (!Files.exists(home.resolve("bin").resolve(command))) continue;
             try {
-                runInNamespace(
-                        staging,
-                        "QUORATE_AOT=record",
-                        staging.recipe().installationPath() + "/bin/" + command);
+                runInNamespace(staging, "QUORATE_AOT=record", path + "/bin/" + command);
             } catch (PackagingException e) {
-                Path logFile = staging.home().resolve("lib/" + command + ".aot.log");
+                Path logFile = home.resolve("lib/" + command + ".aot.log");
                 if (!Files.exists(logFile)) throw e;
                 log.accept(
                         "skipping the AOT cache of "

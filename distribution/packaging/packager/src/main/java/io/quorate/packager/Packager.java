@@ -97,7 +97,10 @@ final class Packager {
         sbom.write(staging.home().resolve(Sbom.FILE_NAME));
         String platform = "-linux-" + runtime.architecture();
         if (formats.contains(PackageFormat.WITH_RUNTIME)) {
+            // Other JMOD files may be for a processor that this machine does not have.
+            if (jmods.isEmpty()) AotCaches.recordForTarball(staging, log);
             writeSbom(writeInstallation(staging, platform + "-with-runtime"), sbom);
+            AotCaches.delete(staging);
         }
         if (formats.contains(PackageFormat.BINARIES)) {
             Path binaries = SelfExtractingCommands.write(staging);
@@ -108,7 +111,7 @@ final class Packager {
         if (!formats.contains(PackageFormat.DEB) && !formats.contains(PackageFormat.RPM)) return;
 
         JavaRuntime.pin(staging.runtime());
-        AotCaches.recordCaches(staging, log);
+        AotCaches.recordForPackages(staging, log);
         if (formats.contains(PackageFormat.DEB)) {
             writeSbom(LinuxPackages.buildDeb(staging, runtime.architecture()), sbom);
         }

@@ -85,4 +85,18 @@ class PackagesIT {
         assertTrue(output.contains("/quorate-" + release.version() + "/runtime\n"), output);
         assertTrue(output.contains("etcd Version: 3.7."), output);
     }
+
+    @Test
+    void tarballWithRuntimeHasCachesForOpt() throws IOException {
+        String script =
+                """
+                tar -xzf "$1"
+                export JAVA_HOME= QUORATE_AOT= QUORATE_JAVA_OPTS=-Xlog:aot
+                unshare --map-root-user --mount sh -ec 'mount --bind . /opt
+                  for program in etcdctl etcdutl; do /opt/quorate-*/bin/$program version; done' |
+                  grep -c 'Using AOT-linked classes: true'
+                """;
+        Path tarball = release.file("quorate-VERSION-linux-amd64-with-runtime.tar.gz");
+        assertEquals("2\n", ReleaseArtifacts.sh(members.newDirectory("opt"), script, tarball));
+    }
 }
