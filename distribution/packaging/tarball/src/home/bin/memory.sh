@@ -92,6 +92,13 @@ lower_cpus() {
 
 read_pids_max() { read -r size <"$1/pids.max" && lower_cpus "$size" 16; }
 
+# Lowers $cpus to one per 16 threads of a thread limit. $1 is the root directory, for tests.
+limit_cpus_by_threads() {
+  # shellcheck disable=SC3045 # The option differs between shells, so both are tried.
+  lower_cpus "$(ulimit -u 2>/dev/null || ulimit -p)" 16
+  for_each_cgroup "$1" pids read_pids_max
+}
+
 read_cpu_max() {
   { read -r quota period <"$1/cpu.max" || { read -r quota <"$1/cpu.cfs_quota_us" && read -r period <"$1/cpu.cfs_period_us"; }; } &&
     lower_cpus "$quota" "$period"
@@ -103,9 +110,7 @@ limit_cpus() {
   host_cpus=$(OMP_NUM_THREADS='' OMP_THREAD_LIMIT='' nproc 2>/dev/null) && [ "$host_cpus" -gt 2 ] || return 0
   cpus=$2
   lower_cpus "$limit" $((32 << 20))
-  # shellcheck disable=SC3045 # The option differs between shells, so both are tried.
-  lower_cpus "$(ulimit -u 2>/dev/null || ulimit -p)" 16
-  for_each_cgroup "$1" pids read_pids_max
+  limit_cpus_by_threads "$1"
   [ "$cpus" -lt "$host_cpus" ] || return 0
   # The option overrides the quota, which the JVM would otherwise apply.
   for_each_cgroup "$1" cpu read_cpu_max

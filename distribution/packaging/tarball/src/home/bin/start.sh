@@ -8,15 +8,21 @@
 #         the path, which costs a third of the gateway's start-up time
 #
 # then source this file and call start with the arguments that follow the JVM options. In between, they may set
-# options_file to "@" and the path of a file with JVM options, which $jvm overrides, server to "yes" for a process that
-# serves clients, and cache_name to another program whose AOT cache they use. Environment variables:
+#
+# options_file  "@" and the path of a file with JVM options, which $jvm overrides
+# server        "yes" for a process that serves clients
+# cache_name    another program, whose AOT cache this one uses
+# auto_record   the programs whose AOT caches are recorded in the background if this one has none
+#
+# Environment variables:
 #
 # JAVA_HOME          the preferred JDK; ignored by the image and the packages, whose runtime is pinned
 # QUORATE_JAVA_OPTS  additional JVM options, which override those of the scripts
-# QUORATE_AOT        "record" records the AOT cache if it is missing or stale, and exits; "off" ignores the cache
+# QUORATE_AOT        "record" records the AOT cache if it is missing or stale, and exits; "off" neither uses nor
+#                    records one
+# QUORATE_AOT_PRIVATE set by background.sh, which must not change the installation
 # QUORATE_COMMAND    set by a self-extracting command to its own path, for messages
 #
-# A normal start never records: the training run opens ports that the configuration does not name.
 # With a current cache the script forks only a few times, because each process adds to the start-up time.
 
 # Like Go, replaces a closed output, whose descriptor the next open file would get. In bash, that is the script.
@@ -27,7 +33,7 @@ true 2>/dev/null 3>&1 || exec >/dev/null
 jvm="-XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0 $jvm -XX:-UsePerfData -Xlog:disable -Xlog:all=error:stderr"
 # By default, an exiting JVM waits 300 ms for threads in system calls, with its sockets open but not served.
 jvm="-XX:UserThreadWaitAttemptsAtExit=0 $jvm"
-options_file='' server='' cache_name=$tool
+options_file='' server='' cache_name=$tool auto_record='' private_only=${QUORATE_AOT_PRIVATE-}
 . "$home/bin/memory.sh"
 command=${QUORATE_COMMAND-}
 jdk=${JAVA_HOME-}
@@ -96,18 +102,26 @@ compute_fingerprint() {
   fingerprint=$*
 }
 
-# Succeeds if the AOT cache in the directory $1 is current and was recorded with the JDK to use, and sets $java to that
-# JDK. Without JAVA_HOME any JDK qualifies, because a service rarely has the environment of the user who installed it.
+# Succeeds if the AOT cache in the directory $1 is current, and sets $java to the JDK that has recorded it.
 select_cache() {
   cache=$1/$cache_name.aot stamp=$1/$cache_name.aot.stamp
   [ -r "$cache" ] || return 1
   unused_cache=stale
   { IFS= read -r java && IFS= read -r stamped_jdk && IFS= read -r stamped_fingerprint; } 2>/dev/null <"$stamp" || return 1
-  [ -x "$java" ] || return 1
-  # A JAVA_HOME that is too old selects another JDK.
-  [ -z "$jdk" ] || [ "$jdk" = "$stamped_jdk" ] || [ "$jdk/bin/java" -ef "$java" ] ||
-    [ "$(find_java 2>/dev/null)" = "$java" ] || return 1
-  is_cache_current
+  [ -x "$java" ] && is_cache_current
+}
+
+# Succeeds if find_java returns $java. Avoids its processes if $java is the first candidate.
+is_preferred_java() {
+  preferred=${jdk:-$home/runtime}/bin/java
+  [ -n "$jdk" ] || [ -x "$preferred" ] || preferred=$(command -v java)
+  [ "$preferred" -ef "$java" ] || [ "$(find_java 2>/dev/null)" = "$java" ]
+}
+
+# Without JAVA_HOME any JDK qualifies, because a service rarely has the environment of the user who installed it.
+# A JAVA_HOME that is too old has selected another JDK.
+select_shared_cache() {
+  select_cache "$home/lib" && { [ -z "$jdk" ] || [ "$jdk" = "$stamped_jdk" ] || is_preferred_java; }
 }
 
 # Fails for root, the owner of /, if another user owns a directory on the way to its cache and could replace the files.
@@ -122,10 +136,12 @@ controls_user_cache() {
   done
 }
 
-# Like select_cache, for a user who cannot write to lib. The stamp names a program to run, so it must be the user's own.
+# The stamp names a program to run, so it must be the user's own. The user may not know of this cache, so it never
+# changes which JDK runs. It does not keep the owner of the installation from recording a shared one.
 # shellcheck disable=SC3067 # dash, bash and BusyBox have -O.
 select_user_cache() {
-  [ ! -w "$home/lib" ] && controls_user_cache && [ -O "$user_cache/$cache_name.aot.stamp" ] && select_cache "$user_cache"
+  [ "${QUORATE_AOT-}$private_only" != record ] || [ ! -w "$home/lib" ] || return 1
+  controls_user_cache && [ -O "$user_cache/$cache_name.aot.stamp" ] && select_cache "$user_cache" && is_preferred_java
 }
 
 is_cache_current() {
@@ -135,63 +151,18 @@ is_cache_current() {
   done
 }
 
-# Deletes this user's caches of installations that no longer exist.
-delete_orphaned_caches() {
-  find "$user_caches/" -name "$tool.aot" 2>/dev/null | while IFS= read -r file; do
-    installation=${file#"$user_caches"}
-    [ -d "${installation%/*}" ] || rm -f "$file.stamp" "$file"
-  done
-}
-
-# Records the AOT cache for this directory and JDK in the foreground. The stamp is written after the cache has been
-# synced, so a recording that is interrupted, even by a power failure, is never used.
-record_cache() {
-  [ -n "$warmup" ] || return 0
-  # Every user who can run the installation must be able to read its cache.
-  umask 022
-  directory=$home/lib
-  [ -w "$directory" ] || directory=$user_cache
-  if [ "$directory" = "$user_cache" ] && ! controls_user_cache; then
-    echo "$tool: cannot record the AOT cache as root: $ancestor belongs to another user;" \
-      "run this command as that user, or set XDG_CACHE_HOME" >&2
-    exit 1
-  fi
-  if ! mkdir -p "$directory" 2>/dev/null || [ ! -w "$directory" ]; then
-    echo "$tool: cannot record the AOT cache: neither $home/lib nor $user_cache is writable;" \
-      "run this command as the owner of the installation, or set XDG_CACHE_HOME" >&2
-    exit 1
-  fi
-  cache=$directory/$tool.aot stamp=$directory/$tool.aot.stamp
-  rm -f "$stamp" "$cache"
-  if controls_user_cache; then delete_orphaned_caches; fi
-  # Computed first, so that a jar that changes during the training run invalidates the cache.
-  if ! compute_fingerprint; then
-    echo "$tool: cannot record the AOT cache: cksum is not installed, or cannot read the jars in $home/lib" >&2
-    exit 1
-  fi
-  # Excludes these methods from the recorded profile. Class loading and linking are hot only during the training run,
-  # but every start would compile them. Ciphers and checksums would wait a long time for C2, which makes them many times
-  # faster.
-  exclusions=-XX:CompileCommand=quiet
-  for prefix in java.lang.invoke java.lang.classfile java.lang.constant java.lang.module java.util.jar java.util.zip \
-      java.util.regex sun.invoke jdk.internal.classfile jdk.internal.constant jdk.internal.jimage jdk.internal.loader jdk.internal.module \
-      com.sun.crypto.provider sun.security.provider; do
-    exclusions="$exclusions -XX:CompileCommand=exclude,$prefix*::*"
-  done
-  # A cache must not depend on the CPU or the memory of the machine that records it. Machine code in a cache has also
-  # crashed Temurin 25.0.3.
-  portable='-XX:-AOTAdapterCaching -XX:-AOTStubCaching -Xmx2g'
-  # Records without C2. Otherwise every start would repeat its compilations immediately, competing with the member for
-  # CPU.
-  # shellcheck disable=SC2086 # Splits lists of options.
-  if ! "$java" $lenient -XX:TieredStopAtLevel=2 $exclusions ${options_file:+"$options_file"} $jvm $portable $overrides \
-      -XX:AOTCacheOutput="$cache" -p "$path" -m "$warmup" >"$cache.log" 2>&1 || ! sync "$cache" 2>>"$cache.log"; then
-    rm -f "$cache"
-    echo "$tool: cannot record the AOT cache, see $cache.log; $tool also works without it" >&2
-    exit 1
-  fi
-  rm -f "$cache.log"
-  printf '%s\n' "$java" "$jdk" "$fingerprint" >"$stamp"
+# Starts background.sh, which ends with this server or with the caller of this command. It gets none of their open files
+# and secrets, and is not a child of the JVM.
+record_in_background() {
+  [ -n "$auto_record" ] && [ "$unused_cache" != off ] && controls_user_cache || return 0
+  owner=$PPID
+  [ -z "$server" ] || owner=$$
+  # shellcheck disable=SC2086 # Splits the list of programs.
+  (
+    cd "$home/bin"
+    exec env -i "PATH=${PATH-}" "JAVA_HOME=${java%/bin/java}" "XDG_CACHE_HOME=${user_caches%/quorate}" \
+      sh background.sh "$owner" "$user_cache" "$memory_limit" $auto_record &
+  ) </dev/null >/dev/null 2>&1 3>&- 4>&- 5>&- 6>&- 7>&- 8>&- 9>&- || true
 }
 
 # Makes the JVM independent of the caller's locale and of settings that are meant for other Java programs. Exports each
@@ -303,8 +274,8 @@ exec_java() {
 # The property quorate.aot tells AotCacheStatus the path of the cache, or why none is used.
 # shellcheck disable=SC2086 # Splits lists of options.
 start() {
-  cached=yes unused_cache=missing
-  if ! select_cache "$home/lib" && ! select_user_cache; then
+  cached=yes unused_cache=missing memory_limit=$limit
+  if ! select_shared_cache && ! select_user_cache; then
     cached=
     java=$(find_java) || exit 1
   fi
@@ -315,11 +286,15 @@ start() {
     record)
       isolate_environment
       export LC_ALL=C.UTF-8
-      [ -n "$cached" ] || record_cache
+      . "$home/bin/record.sh"
+      [ -n "$cached" ] || [ -z "$warmup" ] || record_cache
       exit 0
       ;;
     off) unused_cache=off ;;
-    '') [ -z "$cached" ] || exec_java "-XX:AOTCache=$cache" "-Dquorate.aot=$cache" $jvm $overrides -p "$path" "$@" ;;
+    '')
+      [ -z "$cached" ] || exec_java "-XX:AOTCache=$cache" "-Dquorate.aot=$cache" $jvm $overrides -p "$path" "$@"
+      record_in_background
+      ;;
     *)
       echo "$tool: invalid QUORATE_AOT \"$QUORATE_AOT\"; use \"record\" or \"off\", or unset it" >&2
       exit 1

@@ -57,6 +57,7 @@ class BuildScriptTest {
                 HOME + "bin/etcdutl",
                 HOME + "bin/memory.sh",
                 HOME + "bin/quorate-pack",
+                HOME + "bin/record.sh",
                 HOME + "bin/start.sh",
                 HOME + "conf/jvm.options",
                 HOME + "conf/jvm-gateway.options"

@@ -30,6 +30,6 @@ public interface ProxyProvider {
      */
     int run(List<String> arguments, Terminal terminal, Cryptography cryptography, Runnable onReady);
 
-    /** Runs the proxy's part of the AOT training run against a member. */
-    void warmUp(String endpoint) throws Exception;
+    /** Runs the proxy's part of the AOT training run against a member, on a Unix domain socket. */
+    void warmUp(String endpoint, Path socket) throws Exception;
 }

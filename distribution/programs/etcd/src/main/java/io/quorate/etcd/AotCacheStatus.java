@@ -22,7 +22,7 @@ final class AotCacheStatus {
                             "hint",
                             howToRecord());
             case "stale" ->
-                    log.warn(
+                    log.info(
                             WITHOUT_CACHE,
                             "reason",
                             "the JDK or the installation has changed",
@@ -48,7 +48,7 @@ final class AotCacheStatus {
     }
 
     private static String howToRecord() {
-        return "etcd-aot.service records one for the next start; without that unit, run as the owner of the installation: QUORATE_AOT=record "
+        return "one is recorded for the next start if the host has spare resources; otherwise, run as the owner of the installation: QUORATE_AOT=record "
                 + System.getProperty("quorate.command");
     }
 }

@@ -38,23 +38,26 @@ import io.quorate.api.proto.WatchRequest;
 import io.quorate.api.proto.WatchResponse;
 import io.quorate.api.proto.mvcc.Event;
 import io.quorate.api.proto.mvcc.KeyValue;
-import io.quorate.api.tls.SelfSignedCertificates;
-import io.quorate.api.tls.TlsConfig;
+import io.quorate.api.tls.ChannelSocket;
 import io.quorate.api.tls.TlsContexts;
 import io.quorate.api.tls.TlsPolicy;
+import io.quorate.api.tls.TrainingCertificates;
 import io.quorate.cli.Program;
 import io.quorate.cli.terminal.ExitException;
 import io.quorate.cli.terminal.Terminal;
 
 import java.io.ByteArrayInputStream;
-import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.PushbackInputStream;
 import java.net.InetAddress;
-import java.net.ServerSocket;
+import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.nio.file.Files;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.HashMap;
@@ -62,6 +65,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Function;
 
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
@@ -69,33 +73,33 @@ import javax.net.ssl.SSLSocketFactory;
 
 /**
  * The training run for etcdctl's AOT cache: runs common commands against an in-process fake server.
- * {@code QUORATE_AOT=record bin/etcdctl} starts it.
+ * That server listens only on Unix domain sockets. {@code bin/record.sh} runs this class.
  */
 public final class Warmup {
     private static final int ROUNDS = 30;
     private static final int TLS_ROUNDS = 5;
+    private static final String HTTP1_NOT_FOUND =
+            "HTTP/1.1 404 Not Found\r\nConnection: close\r\nContent-Length: 4\r\n\r\n404\n";
 
     private Warmup() {}
 
     /**
-     * Runs the commands and fails if any of them does. Given a directory, only writes a certificate
-     * and its key to it, if this build can.
+     * Runs the commands and fails if any of them does.
+     *
+     * @param args a directory that only this user can access, and that the caller deletes
      */
     public static void main(String[] args) throws IOException, GeneralSecurityException {
-        if (args.length > 0) {
-            if (!SelfSignedCertificates.canGenerate()) return;
-            SelfSignedCertificates.loadOrGenerate(Path.of(args[0]), List.of("127.0.0.1"), 1);
-            return;
-        }
+        Path directory = Path.of(args[0]);
         // Exercise the code that Main runs before each command.
         Main.setUpProcess();
         Program.rawArguments(args);
         Main.environment();
         // Only the outcome of the commands counts, not that of the fake server's threads.
         Thread.setDefaultUncaughtExceptionHandler(null);
-        try (ServerSocket listener = openListener()) {
+        Path file = directory.resolve("plain");
+        try (ServerSocketChannel listener = openListener(file)) {
             Thread.ofVirtual().start(() -> serve(listener, socket -> socket));
-            Map<String, String> environment = Map.of("ETCDCTL_ENDPOINTS", address(listener));
+            Map<String, String> environment = Map.of("ETCDCTL_ENDPOINTS", "unix://" + text(file));
             for (int round = 0; round < ROUNDS; round++) {
                 runCommand(environment, "put", "key", "value");
                 runCommand(environment, "get", "key");
@@ -110,72 +114,60 @@ public final class Warmup {
             }
             runCommand(environment, "--user", "name:password", "--keepalive-time=1m", "get", "key");
             runCommand(ExitException.INTERRUPTED, environment, "watch", "key");
-            saveSnapshot(environment);
-            runOverTls();
+            runCommand(environment, "snapshot", "save", text(directory.resolve("snapshot.db")));
+            // For a key that does not exist, the command also asks the v2 API.
+            runCommand(environment, "get", "missing");
+            runOverTls(directory);
+            dialTcp();
             runCommand(environment, "help");
             runCommand(environment, "put", "--help");
             runCommand(environment, "version");
         }
     }
 
-    private static void saveSnapshot(Map<String, String> environment) throws IOException {
-        Path file = Files.createTempFile("etcdctl-warmup", ".db");
-        try {
-            runCommand(environment, "snapshot", "save", Latin1Strings.encodeUtf8(file.toString()));
-        } finally {
-            Files.delete(file);
+    /** Loads the classes for TCP, by dialing a port that this process holds but does not serve. */
+    private static void dialTcp() throws IOException {
+        try (var holder = new Socket()) {
+            holder.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+            var discard = OutputStream.nullOutputStream();
+            var terminal = new Terminal(InputStream.nullInputStream(), discard, discard);
+            for (String host : List.of("127.0.0.1", "http://127.0.0.1")) {
+                String endpoints = "--endpoints=" + host + ":" + holder.getLocalPort();
+                Main.run(
+                        terminal,
+                        Map.of(),
+                        List.of(
+                                endpoints,
+                                "--dial-timeout=300ms",
+                                "--command-timeout=300ms",
+                                "get",
+                                "key"));
+            }
         }
     }
 
-    /** Runs some commands over TLS with a temporary self-signed certificate. */
-    private static void runOverTls() throws IOException, GeneralSecurityException {
-        Path directory = Files.createTempDirectory("etcdctl-warmup");
-        SelfSignedCertificates.CertificateFiles certificateFiles = createCertificate(directory);
-        if (Files.notExists(certificateFiles.certificate())) {
-            Files.delete(directory);
-            return;
-        }
-        TlsContexts contexts =
-                new TlsContexts(TlsConfig.forSelfSigned(certificateFiles), TlsPolicy.DEFAULT);
-        try (ServerSocket listener = openListener()) {
+    /** Runs some commands over mutual TLS. */
+    private static void runOverTls(Path directory) throws IOException, GeneralSecurityException {
+        TrainingCertificates tls = TrainingCertificates.create(directory);
+        TlsContexts contexts = new TlsContexts(tls.serverConfig(), TlsPolicy.DEFAULT);
+        Path file = directory.resolve(TrainingCertificates.HOST);
+        try (ServerSocketChannel listener = openListener(file)) {
             Thread.ofVirtual().start(() -> serve(listener, socket -> withTls(socket, contexts)));
             Map<String, String> environment =
                     Map.of(
                             "ETCDCTL_ENDPOINTS",
-                            "https://" + address(listener),
+                            "unixs://" + text(file),
                             "ETCDCTL_CACERT",
-                            certificateFiles.certificate().toString());
+                            text(tls.ca()),
+                            "ETCDCTL_CERT",
+                            text(tls.clientCertificate()),
+                            "ETCDCTL_KEY",
+                            text(tls.clientKey()));
             for (int round = 0; round < TLS_ROUNDS; round++) {
                 runCommand(environment, "put", "key", "value");
                 runCommand(environment, "get", "key");
             }
-        } finally {
-            Files.delete(certificateFiles.certificate());
-            Files.delete(certificateFiles.key());
-            Files.delete(directory);
         }
-    }
-
-    /**
-     * Creates the certificate in a child JVM. Bouncy Castle needs more modules of the JDK, but the
-     * training run must use etcdctl's module graph.
-     */
-    private static SelfSignedCertificates.CertificateFiles createCertificate(Path directory)
-            throws IOException {
-        Path firstJar = Path.of(System.getProperty("jdk.module.path").split(File.pathSeparator)[0]);
-        Process child =
-                new ProcessBuilder(
-                                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                                "--module-path=" + firstJar.getParent(),
-                                "--add-modules=java.se",
-                                "--module=io.quorate.etcdctl/" + Warmup.class.getName(),
-                                directory.toString())
-                        .inheritIO()
-                        .start();
-        int exitCode = child.onExit().join().exitValue();
-        if (exitCode != 0) throw new IOException("certificate generation exited with " + exitCode);
-        return new SelfSignedCertificates.CertificateFiles(
-                directory.resolve("cert.pem"), directory.resolve("key.pem"));
     }
 
     private static Socket withTls(Socket plainSocket, TlsContexts contexts) throws IOException {
@@ -187,12 +179,14 @@ public final class Warmup {
         return socket;
     }
 
-    private static ServerSocket openListener() throws IOException {
-        return new ServerSocket(0, 16, InetAddress.getLoopbackAddress());
+    private static ServerSocketChannel openListener(Path file) throws IOException {
+        return ServerSocketChannel.open(StandardProtocolFamily.UNIX)
+                .bind(UnixDomainSocketAddress.of(file));
     }
 
-    private static String address(ServerSocket listener) {
-        return "127.0.0.1:" + listener.getLocalPort();
+    /** Returns a path as the byte string that a command gets. */
+    private static String text(Path file) {
+        return Latin1Strings.encodeUtf8(file.toString());
     }
 
     private static void runCommand(Map<String, String> environment, String... args) {
@@ -219,7 +213,7 @@ public final class Warmup {
         Socket wrap(Socket plainSocket) throws IOException;
     }
 
-    private static void serve(ServerSocket listener, SocketWrapper wrapper) {
+    private static void serve(ServerSocketChannel listener, SocketWrapper wrapper) {
         ScheduledExecutorService timer =
                 Executors.newSingleThreadScheduledExecutor(Thread.ofPlatform().daemon().factory());
         GrpcServer server =
@@ -231,7 +225,7 @@ public final class Warmup {
                         Deadline.getSystemTicker());
         try {
             while (true) {
-                Socket socket = listener.accept();
+                Socket socket = new ChannelSocket(listener.accept());
                 Thread.ofVirtual().start(() -> serve(server, socket, wrapper));
             }
         } catch (IOException listenerClosed) {
@@ -243,6 +237,14 @@ public final class Warmup {
         try (plainSocket;
                 Socket socket = wrapper.wrap(plainSocket)) {
             OutputStream out = socket.getOutputStream();
+            var in = new PushbackInputStream(socket.getInputStream());
+            int firstByte = in.read();
+            in.unread(firstByte);
+            if (firstByte == 'G') {
+                out.write(HTTP1_NOT_FOUND.getBytes(StandardCharsets.US_ASCII));
+                in.transferTo(OutputStream.nullOutputStream());
+                return;
+            }
             ByteSink sink =
                     new ByteSink() {
                         @Override
@@ -257,7 +259,6 @@ public final class Warmup {
                     };
             GrpcServerConnection connection = server.open(sink, Attributes.EMPTY);
             byte[] bytes = new byte[1 << 14];
-            InputStream in = socket.getInputStream();
             for (int bytesRead = in.read(bytes); bytesRead >= 0; bytesRead = in.read(bytes)) {
                 if (!connection.receive(bytes, 0, bytesRead)) return;
                 connection.readComplete();
@@ -278,9 +279,13 @@ public final class Warmup {
                         AuthGrpc.getAuthenticateMethod(),
                         AuthenticateResponse.newBuilder().setToken("token").build()),
                 answer(KVGrpc.getPutMethod(), PutResponse.newBuilder().setHeader(header).build()),
-                answer(
+                answerWith(
                         KVGrpc.getRangeMethod(),
-                        RangeResponse.newBuilder().setHeader(header).addKvs(kv).build()),
+                        request -> {
+                            var response = RangeResponse.newBuilder().setHeader(header);
+                            if (request.getKey().equals(kv.getKey())) response.addKvs(kv);
+                            return response.build();
+                        }),
                 answer(KVGrpc.getDeleteRangeMethod(), DeleteRangeResponse.getDefaultInstance()),
                 answer(KVGrpc.getTxnMethod(), TxnResponse.getDefaultInstance()),
                 answer(LeaseGrpc.getLeaseGrantMethod(), LeaseGrantResponse.getDefaultInstance()),
@@ -335,9 +340,14 @@ public final class Warmup {
     /** Returns a service with one method that always gives the same single response. */
     private static <Q, R> ServerServiceDefinition answer(
             MethodDescriptor<Q, R> method, R response) {
+        return answerWith(method, _ -> response);
+    }
+
+    private static <Q, R> ServerServiceDefinition answerWith(
+            MethodDescriptor<Q, R> method, Function<Q, R> responder) {
         ServerCalls.UnaryMethod<Q, R> handler =
-                (_, observer) -> {
-                    observer.onNext(response);
+                (request, observer) -> {
+                    observer.onNext(responder.apply(request));
                     observer.onCompleted();
                 };
         return ServerServiceDefinition.builder(requireNonNull(method.getServiceName()))

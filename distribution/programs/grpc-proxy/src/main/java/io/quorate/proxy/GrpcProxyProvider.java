@@ -3,6 +3,7 @@ package io.quorate.proxy;
 import io.quorate.cli.ProxyProvider;
 import io.quorate.cli.terminal.Terminal;
 
+import java.nio.file.Path;
 import java.util.List;
 
 /** Provides the proxy to {@code etcd}. */
@@ -17,7 +18,7 @@ public final class GrpcProxyProvider implements ProxyProvider {
     }
 
     @Override
-    public void warmUp(String endpoint) throws Exception {
-        ProxyWarmup.run(endpoint);
+    public void warmUp(String endpoint, Path socket) throws Exception {
+        ProxyWarmup.run(endpoint, socket);
     }
 }

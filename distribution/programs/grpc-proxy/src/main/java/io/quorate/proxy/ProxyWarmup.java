@@ -3,10 +3,13 @@ package io.quorate.proxy;
 import io.quorate.api.client.Client;
 import io.quorate.api.client.Watch;
 import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.common.MemberUrl;
 import io.quorate.cli.flag.FlagValues;
 
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The proxy's part of the training run for the AOT cache of {@code bin/etcd}. With the cache, a
@@ -22,15 +25,21 @@ public final class ProxyWarmup {
      * Starts a proxy, forwards some RPCs, and fans events out to many watches on one key.
      *
      * @param endpoint the address of a running member
+     * @param socket the Unix domain socket on which the proxy listens
      */
-    public static void run(String endpoint) throws Exception {
-        List<String> flags =
-                List.of(
-                        "--endpoints=" + endpoint,
-                        "--listen-addr=127.0.0.1:0",
-                        "--advertise-client-url=127.0.0.1:0");
-        FlagValues values = FlagValues.parse(List.of(ProxyFlags.ALL), flags);
-        try (GrpcProxy proxy = GrpcProxy.start(ProxyFlags.toConfig(values));
+    public static void run(String endpoint, Path socket) throws Exception {
+        FlagValues flags =
+                FlagValues.parse(List.of(ProxyFlags.ALL), List.of("--endpoints=" + endpoint));
+        ProxyConfig defaults = ProxyFlags.toConfig(flags);
+        var listener =
+                new ProxyConfig.ListenerConfig(
+                        MemberUrl.parse("unix://" + socket),
+                        List.of(),
+                        Optional.empty(),
+                        defaults.listener().connections(),
+                        false);
+        var config = new ProxyConfig(listener, defaults.upstream(), "", Optional.empty());
+        try (GrpcProxy proxy = GrpcProxy.start(config);
                 Client client = Client.connect(ClientConfig.of(proxy.address().text()))) {
             List<Watch> watches = new ArrayList<>();
             for (int i = 0; i < WATCH_COUNT; i++) watches.add(client.watch("watched"));

@@ -6,6 +6,10 @@ import io.quorate.api.client.Client;
 import io.quorate.api.client.Keys;
 import io.quorate.api.client.Watch;
 import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.http.client.HttpClient;
+import io.quorate.api.http.client.Request;
+import io.quorate.api.http.client.TlsLayer;
 import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RequestOp;
@@ -13,12 +17,12 @@ import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.WatchCreateRequest;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.net.URI;
-import java.net.URLConnection;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
 
 /** The requests that {@link AotWarmup} sends: the most common client operations. */
 final class WarmupWorkload {
@@ -26,20 +30,57 @@ final class WarmupWorkload {
      * Rounds per client. Summed over all clients, they are enough for the JIT to compile the
      * request path.
      */
-    private static final int GRPC_ROUNDS = 120;
+    private static final int GRPC_ROUNDS = 150;
 
-    private static final int CONNECTIONS = 600;
+    private static final int BURST_CALLERS = 50;
+    private static final int BURST_PUTS = 40;
     private static final int KEY_COUNT = 20;
     private static final int JSON_ROUNDS = 20;
     private static final ByteString VALUE = ByteString.copyFrom(new byte[256]);
 
     private WarmupWorkload() {}
 
+    /** Has each client send one request at a time. */
+    static void runLightLoad(List<ClientConfig> clients) {
+        inParallel(clients.size(), i -> runLightLoad(clients.get(i), "light" + i + "/"));
+    }
+
+    /** Sends many puts at once, so that the members batch their work, and the key index grows. */
+    static void runBurst(List<ClientConfig> clients) {
+        inParallel(clients.size(), i -> runBurst(clients.get(i)));
+    }
+
+    private static void inParallel(int count, IntConsumer task) {
+        IntStream.range(0, count)
+                .mapToObj(i ->
+                        CompletableFuture.runAsync(() -> task.accept(i), Thread.ofVirtual()::start))
+                .toList()
+                .forEach(CompletableFuture::join);
+    }
+
+    private static void runBurst(ClientConfig config) {
+        try (Client client = Client.connect(config)) {
+            inParallel(
+                    BURST_CALLERS,
+                    caller -> {
+                        for (int i = 0; i < BURST_PUTS; i++) {
+                            ByteString key = Keys.of("burst/" + caller + "/" + i);
+                            client.kv()
+                                    .put(
+                                            PutRequest.newBuilder()
+                                                    .setKey(key)
+                                                    .setValue(VALUE)
+                                                    .build());
+                        }
+                    });
+        }
+    }
+
     /**
      * Puts, reads, updates, deletes and watches keys under a prefix that no other client uses, and
      * renews a lease.
      */
-    static void runGrpc(ClientConfig config, String prefix) {
+    private static void runLightLoad(ClientConfig config, String prefix) {
         WatchCreateRequest watchRequest =
                 WatchCreateRequest.newBuilder()
                         .setKey(Keys.of(prefix))
@@ -81,8 +122,8 @@ final class WarmupWorkload {
     }
 
     /** Opens and closes connections, as all clients do after a restart. */
-    static void runConnections(ClientConfig config) {
-        for (int i = 0; i < CONNECTIONS; i++) {
+    static void runConnections(ClientConfig config, int count) {
+        for (int i = 0; i < count; i++) {
             try (Client client = Client.connect(config)) {
                 client.kv().get("key");
             }
@@ -101,29 +142,19 @@ final class WarmupWorkload {
     }
 
     /** Queries the HTTP endpoints and the JSON gateway. */
-    static void runHttp(String clientUrl) throws IOException {
-        for (String path : List.of("/version", "/health", "/metrics")) httpGet(clientUrl + path);
-        for (int round = 0; round < JSON_ROUNDS; round++) {
-            httpPost(clientUrl + "/v3/kv/put", "{\"key\":\"a2V5\",\"value\":\"dmFsdWU=\"}");
-            httpPost(clientUrl + "/v3/kv/range", "{\"key\":\"a2V5\"}");
-        }
-    }
-
-    private static void httpGet(String url) throws IOException {
-        try (var body = URI.create(url).toURL().openStream()) {
-            body.readAllBytes();
-        }
-    }
-
-    private static void httpPost(String url, String json) throws IOException {
-        URLConnection connection = URI.create(url).toURL().openConnection();
-        connection.setDoOutput(true);
-        connection.setRequestProperty("Content-Type", "application/json");
-        try (OutputStream body = connection.getOutputStream()) {
-            body.write(json.getBytes(StandardCharsets.UTF_8));
-        }
-        try (InputStream response = connection.getInputStream()) {
-            response.readAllBytes();
+    static void runHttp(MemberUrl url, Duration timeout) throws IOException {
+        try (var client = new HttpClient(TlsLayer.DEFAULT, timeout, 1)) {
+            for (String path : List.of("/version", "/health", "/metrics")) {
+                client.send(url, Request.of("GET", path, timeout));
+            }
+            byte[] json = "{\"key\":\"a2V5\"}".getBytes(StandardCharsets.UTF_8);
+            for (int round = 0; round < JSON_ROUNDS; round++) {
+                for (String path : List.of("/v3/kv/put", "/v3/kv/range")) {
+                    client.send(
+                            url,
+                            Request.of("POST", path, timeout).withBody("application/json", json));
+                }
+            }
         }
     }
 }

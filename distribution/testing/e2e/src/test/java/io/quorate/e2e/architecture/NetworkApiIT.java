@@ -33,9 +33,7 @@ final class NetworkApiIT {
                         // URI.
                         "engine/server/plugin/StoreKind",
                         // A resource URL without a host, as ClassLoader requires.
-                        "spi/loader/PluginClassLoader",
-                        // Loopback addresses.
-                        "etcd/aot/WarmupWorkload");
+                        "spi/loader/PluginClassLoader");
         Set<String> classNames =
                 classesReferencing("java/net/UR[IL]\\.(<init>|create|of|getHost|getAuthority)");
         classNames.removeAll(allowedClasses);

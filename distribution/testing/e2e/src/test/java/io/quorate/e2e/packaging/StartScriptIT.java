@@ -14,6 +14,7 @@ import io.quorate.e2e.framework.EtcdClient;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
+import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -24,15 +25,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.UUID;
 import java.util.stream.Stream;
 
 /** The start scripts: side effects of a start, and independence from the caller's environment. */
@@ -53,32 +53,48 @@ final class StartScriptIT {
     @RegisterExtension final Members members = Members.perTest();
 
     @Test
-    void firstStartOpensOnlyConfiguredPortsAndStartsNoOtherProcess() throws Exception {
-        Path home = members.newDirectory("fresh").resolve("quorate");
-        shell("cp -r \"$1\" \"$2\" && rm -f \"$2\"/lib/*.aot*", Map.of(), Binaries.home(), home);
-        List<Path> installedFiles = listRecursively(home);
-        // Every descendant inherits the marker, including one that detaches from its parent.
-        String marker = UUID.randomUUID().toString();
-        Map<String, String> environment = Map.of("MARKER", marker, "QUORATE_AOT", "");
-        Member member = members.create("fresh", home.resolve("bin/etcd")).withProductionJit();
-        environment.forEach(member::withEnv);
+    void firstStartOpensOnlyConfiguredPorts() throws Exception {
+        Member member = createWithoutCaches(members.newDirectory("fresh"));
         member.start();
 
-        shell(
-                "\"$1\"/bin/etcdctl --dial-timeout=60s --command-timeout=60s --endpoints \"$2\""
-                        + " put k v && \"$1\"/bin/etcd gateway --help",
-                environment,
-                home,
-                member.endpoint());
-
-        assertTrue(
-                member.log().contains("QUORATE_AOT=record " + home.toRealPath() + "/bin/etcd"),
-                member::log);
-        assertEquals(List.of(member.pid()), pidsWithEnvironmentMarker(marker));
+        assertTrue(member.log().contains("none has been recorded"), member::log);
         assertEquals(Set.of(member.clientPort(), member.peerPort()), listeningPorts(member.pid()));
-        member.kill();
-        assertEquals(List.of(), pidsWithEnvironmentMarker(marker));
-        assertEquals(installedFiles, listRecursively(home));
+    }
+
+    @Test
+    @Tag("nightly")
+    void firstStartRecordsTheCachesWithoutListeningOnAPort() throws Exception {
+        Path directory = members.newDirectory("fresh").toRealPath();
+        Member member = createWithoutCaches(directory);
+        Path stamp = Path.of(directory + "/cache/quorate" + directory, "quorate/etcd.aot.stamp");
+        member.start();
+
+        Set<Long> trainingRuns = new HashSet<>();
+        boolean isRecorded =
+                Wait.holdsWithin(
+                        Duration.ofMinutes(15),
+                        () -> {
+                            for (long pid : pidsWithArguments("-XX:AOTMode=record", directory)) {
+                                assertEquals(Set.of(), listeningPorts(pid));
+                                trainingRuns.add(pid);
+                            }
+                            return Files.exists(stamp);
+                        });
+        assertTrue(isRecorded);
+        member.stop();
+        member.start();
+
+        assertEquals(2, trainingRuns.size());
+        assertTrue(member.log().contains("using the AOT cache"), member::log);
+    }
+
+    private Member createWithoutCaches(Path directory) {
+        Path home = directory.resolve("quorate");
+        shell("cp -r \"$1\" \"$2\" && rm -f \"$2\"/lib/*.aot*", Map.of(), Binaries.home(), home);
+        return members.create("fresh", home.resolve("bin/etcd"))
+                .withProductionJit()
+                .withEnv("QUORATE_AOT", "")
+                .withEnv("XDG_CACHE_HOME", directory.resolve("cache").toString());
     }
 
     @Test
@@ -378,26 +394,14 @@ final class StartScriptIT {
         return Exec.run(command, environment, "").output();
     }
 
-    private static List<Path> listRecursively(Path directory) throws IOException {
-        try (Stream<Path> tree = Files.walk(directory)) {
-            return tree.sorted().toList();
-        }
-    }
-
-    private static List<Long> pidsWithEnvironmentMarker(String marker) {
+    private static List<Long> pidsWithArguments(String option, Path directory) {
         return ProcessHandle.allProcesses()
+                .filter(process -> {
+                    String line = process.info().commandLine().orElse("");
+                    return line.contains(option) && line.contains(directory.toString());
+                })
                 .map(ProcessHandle::pid)
-                .filter(pid -> environmentOf(pid).contains(marker))
                 .toList();
-    }
-
-    private static String environmentOf(long pid) {
-        try {
-            return Files.readString(
-                    Path.of("/proc/" + pid + "/environ"), StandardCharsets.ISO_8859_1);
-        } catch (IOException exitedOrInaccessible) {
-            return "";
-        }
     }
 
     private static Set<Integer> listeningPorts(long pid) throws IOException {
