@@ -214,7 +214,7 @@ enum InjectedBug {
             "appendedRevocations.containsKey(id) ? null : queue.timer(id);",
             "queue.timer(id);"),
     RENEWAL_KEEPS_ITS_CHECKPOINT(
-            1,
+            5,
             "node/src/main/java/io/quorate/engine/node/lease/LeaseTimer.java",
             "if (checkpointed && clearFuture == null) {",
             "if (false) {"),
