@@ -280,7 +280,7 @@ final class JavaClientIT {
             TxnRequest txn = op.getRequestTxn();
             var range = serializable("k").toBuilder().setUnknownFields(groups).build();
             put.setUnknownFields(groups);
-            assertFails("INTERNAL", () -> client.kv().txn(txn));
+            assertFails("the limit is 50 levels", () -> client.kv().txn(txn));
             assertFails("INTERNAL", () -> client.kv().put(put.build()));
             assertFails("INTERNAL", () -> client.kv().range(range));
 

@@ -2,7 +2,6 @@ package io.quorate.engine.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.formats.bbolt.BoltContent;
 import io.quorate.engine.formats.bbolt.RestoredRevision;
 import io.quorate.engine.formats.bbolt.SnapshotExporter;
@@ -18,6 +17,7 @@ import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.tck.TestStorageEnv;
 
 import org.junit.jupiter.api.Test;
@@ -30,6 +30,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.ServiceLoader;
 
 /** A copy of the state misses later renewals, so it must not keep the checkpoints of leases. */
 class SnapshotLeasesTest {
@@ -95,7 +96,11 @@ class SnapshotLeasesTest {
     }
 
     private static StateStore newStore() {
-        return new MemoryStorageProvider()
+        return ServiceLoader.load(StorageProvider.class).stream()
+                .map(ServiceLoader.Provider::get)
+                .filter(plugin -> plugin.name().equals("memory"))
+                .findAny()
+                .orElseThrow()
                 .openState(TestStorageEnv.forDirectory(Path.of("unused")));
     }
 }

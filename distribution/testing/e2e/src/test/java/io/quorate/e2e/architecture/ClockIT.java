@@ -64,6 +64,7 @@ final class ClockIT {
                     "io/quorate/api/tls/x509/GoTrustManager",
                     "io/quorate/engine/server/ClusterAuthority",
                     "io/quorate/setup/SetupCommands",
+                    "io/quorate/api/tls/TrainingCertificates",
                     "io/quorate/api/tls/SelfSignedCertificates");
 
     private static final List<String> TOP_LEVEL_DIRECTORIES =

@@ -99,6 +99,11 @@ class ModulesIT {
             if (module.name().equals("io.quorate.xodus")) continue;
             String layer = MODULE_PREFIX + shortName(module.name()).split("\\.")[0] + ".";
             for (ModuleDescriptor.Exports exports : module.exports()) {
+                // That transport shares the HTTP/1.1 parser that api/net has relocated.
+                if (exports.source().startsWith("quorate.shaded.org.apache.hc.core5.")
+                        && exports.targets().equals(Set.of("io.quorate.transport.rafthttp"))) {
+                    continue;
+                }
                 assertTrue(
                         (exports.source() + ".").startsWith(layer),
                         module.name() + " exports " + exports.source());
