@@ -326,9 +326,12 @@ final class EtcdctlSessionIT {
                         : result.stderr();
         String output =
                 "exit %d%n%s%n--- stderr%n%s".formatted(result.exitCode(), result.stdout(), stderr);
-        // Only Quorate's etcdctl has this command.
+        // Only Quorate's etcdctl has these commands and this flag.
         return output.replaceAll(
-                "(?m)^\\h+(check )?migration\\h+Check whether the cluster is ready .*\\R", "");
+                        "(?m)^\\h+(check )?migration\\h+Check whether the cluster is ready .*\\R",
+                        "")
+                .replaceAll("(?m)^\\h*credentials\\h+Gives an application access.*\\R", "")
+                .replaceAll("(?m)^\\h+--credentials string\\h.*\\R", "");
     }
 
     /** Empties the store, and grants two leases if the session needs them. */

@@ -9,6 +9,7 @@ import io.quorate.engine.simulator.scenario.Scenario;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 import java.util.HashMap;
 import java.util.List;
@@ -37,6 +38,8 @@ class CrashPointIT {
     }
 
     @Test
+    @Tag("nightly")
+    @Timeout(900)
     void invariantsHoldAfterACrashAtEveryPoint() {
         Map<CrashPoint, Integer> crashes = new HashMap<>();
         int seeds = 0;

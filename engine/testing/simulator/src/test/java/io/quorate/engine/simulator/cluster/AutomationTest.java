@@ -34,7 +34,7 @@ class AutomationTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("nightly")
     @Timeout(900)
     void invariantsHoldWithEveryFaultAtEveryStep() {
         Set<StepFault> uncovered = new HashSet<>(StepFault.all());
