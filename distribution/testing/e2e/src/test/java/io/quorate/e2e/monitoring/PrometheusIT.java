@@ -238,6 +238,8 @@ final class PrometheusIT {
                         .map(Alert::measurement)
                         .filter(query -> !query.contains("quorate_membership_activity"))
                         .filter(query -> !query.contains("quorate_replica_lag_seconds"))
+                        // These certificates are valid for less than the alert's 100 days.
+                        .map(query -> query.replace("> 8640000", "> 0"))
                         .toList());
         Wait.until(() -> !isActive("QuorateAlarmActive"), () -> ": the alarm was not cleared");
     }
