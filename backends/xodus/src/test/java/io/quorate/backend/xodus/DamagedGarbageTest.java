@@ -22,7 +22,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 
-/** Damages a page that only the garbage collector reads. The files must shrink all the same. */
+/** Damages a page that only the garbage collector reads. The files must still shrink. */
 class DamagedGarbageTest {
     private static final Path DIRECTORY = Path.of("/store");
     private static final Path FIRST_FILE = DIRECTORY.resolve("00000001-0000000000000000.xd");

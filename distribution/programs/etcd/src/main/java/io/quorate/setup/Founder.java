@@ -68,7 +68,7 @@ final class Founder {
     private static ServerConfig configuration(Host host) {
         Map<String, String> variables = host.variables();
         variables.put("ETCD_INITIAL_CLUSTER_STATE", "new");
-        // Nobody learns this password. The administrator has a certificate.
+        // This random password is discarded. The administrator uses a client certificate.
         variables.putIfAbsent("ETCD_ROOT_PASSWORD", newSecret());
         variables.put("ETCD_LOG_LEVEL", "error");
         // Root must not create the files that the member's user will write.

@@ -35,11 +35,6 @@ public final class SelfSignedCertificates {
     /** The paths of a certificate and its key. */
     public record CertificateFiles(Path certificate, Path key) {}
 
-    /** Returns whether this build can generate certificates. */
-    public static boolean canGenerate() {
-        return OptionalModules.find(CertificateGenerator.class, MODULE).isPresent();
-    }
-
     /**
      * Returns {@code cert.pem} and {@code key.pem} in a directory, generating them if necessary.
      * Existing files are reused even if the certificate has expired. An interrupted call leaves no
