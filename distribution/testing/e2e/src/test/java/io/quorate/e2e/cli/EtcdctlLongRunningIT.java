@@ -243,6 +243,7 @@ final class EtcdctlLongRunningIT {
 
     @Test
     @Tag("CT-58")
+    @Tag("nightly")
     void downgradeIsEnabledAndCanceled() {
         Member member = members.start("quorate", Binaries.quorate());
         List<String> outputs = new ArrayList<>();
@@ -336,6 +337,7 @@ final class EtcdctlLongRunningIT {
 
     @Test
     @Tag("CT-57")
+    @Tag("nightly")
     void checkDatascaleReportsMemoryUse() {
         for (Path etcdctlBinary : etcdctlBinaries()) {
             Member member = members.start("quorate", Binaries.quorate());

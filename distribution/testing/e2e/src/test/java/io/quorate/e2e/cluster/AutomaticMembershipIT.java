@@ -144,6 +144,7 @@ final class AutomaticMembershipIT {
     }
 
     @Test
+    @Tag("nightly")
     void staticClusterIsConvertedAndFollowsItsDnsName() {
         String initialCluster = "m0=%s,m1=%s,m2=%s".formatted(peerUrl(0), peerUrl(1), peerUrl(2));
         List<Member> initial = List.of(create(0), create(1), create(2));
@@ -182,6 +183,7 @@ final class AutomaticMembershipIT {
     }
 
     @Test
+    @Tag("nightly")
     void restoreIsCheckedWhileTheMemberServesAndIsCarriedOutOnce() {
         Member member = automate(create(0), pattern());
         write("desired", "size=1");
@@ -481,6 +483,7 @@ final class AutomaticMembershipIT {
     }
 
     @Test
+    @Tag("nightly")
     void soleMemberIsFollowedToANewAddress() {
         write("desired", "size=1");
         List<Member> hosts =

@@ -294,6 +294,7 @@ final class ClusterIT {
     @ParameterizedTest
     @ValueSource(strings = {"quorate", "etcd"})
     @Tag("T16")
+    @Tag("nightly")
     void secondConcurrentMembershipChangeTimesOut(String server) {
         // Pausing the followers keeps the first change from being committed.
         Cluster cluster =

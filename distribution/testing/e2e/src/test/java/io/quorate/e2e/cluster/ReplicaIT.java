@@ -148,6 +148,7 @@ final class ReplicaIT {
     }
 
     @Test
+    @Tag("nightly")
     void commandsPrintedForLostDataKeepTheQuorumOfASingleVoter() {
         Member voter = members.start("voter", Binaries.quorate());
         Member replica = register(voter, members.create("replica", Binaries.quorate()));
@@ -313,6 +314,7 @@ final class ReplicaIT {
     }
 
     @Test
+    @Tag("nightly")
     void guideAddsAReplicaAndRecoversFromIt() throws Exception {
         var certificates = new Certificates(members.newDirectory("keys"));
         certificates.issueForJdk("member");

@@ -38,6 +38,7 @@ import java.util.stream.Stream;
  * <p>{@code -Dfaults=KILL_LEADER,PAUSE_LEADER} selects the faults, and {@code -Dfaults.rounds=5}
  * requires that many good trials of each, which also exposes intermittent defects.
  */
+@Tag("nightly")
 @Tag("timing")
 final class DifferentialFaultIT {
     private static final long SEED = Long.getLong("seed", System.nanoTime());
@@ -60,40 +61,24 @@ final class DifferentialFaultIT {
     private int leasesLostByEtcd;
     private int leasesLostByQuorate;
 
-    @Test
-    @Tag("ci")
-    void leaderFailuresAndMassDeletionAreNoWorseThanWithEtcd() throws Exception {
-        compare(
-                "file",
-                "simple",
-                Links.DIRECT,
-                1,
-                Fault.KILL_LEADER_SLOW_DISKS,
-                Fault.STALL_LEADER_DISK,
-                Fault.DELETE_AND_COMPACT);
-    }
-
     @ParameterizedTest(name = "{0} storage, {1} tokens")
     @CsvSource({"xodus, jwt", "file, simple"})
-    @Tag("nightly")
     void noFaultIsWorseThanWithEtcd(String storage, String tokenType) throws Exception {
-        compare(storage, tokenType, Links.DIRECT, ROUNDS, Fault.values());
+        compare(storage, tokenType, Links.DIRECT, ROUNDS);
     }
 
     @Test
-    @Tag("nightly")
     void noFaultIsWorseThanWithEtcdOnDelayedLinks() throws Exception {
-        compare("file", "simple", Links.DELAYED, ROUNDS, Fault.values());
+        compare("file", "simple", Links.DELAYED, ROUNDS);
     }
 
     /** Starts both clusters, runs the trials and prints a table of their outcomes. */
-    private void compare(
-            String storage, String tokenType, Links links, int rounds, Fault... defaultFaults)
+    private void compare(String storage, String tokenType, Links links, int rounds)
             throws Exception {
         String selection = System.getProperty("faults", "");
         List<Fault> faults =
                 selection.isEmpty()
-                        ? List.of(defaultFaults)
+                        ? List.of(Fault.values())
                         : Stream.of(selection.split(",")).map(Fault::valueOf).toList();
         Certificates certificates =
                 ProductionCluster.issueCertificates(members.newDirectory("tls"));

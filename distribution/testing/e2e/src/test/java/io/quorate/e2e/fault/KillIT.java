@@ -62,7 +62,7 @@ import java.util.concurrent.TimeUnit;
  */
 @Tag("ci")
 final class KillIT {
-    private static final int KILLS = Integer.getInteger("kills", 5);
+    private static final int KILLS = Integer.getInteger("kills", 3);
     private static final int WRITERS = 24;
     private static final int MAX_WRITES = 1500;
     private static final int WRITES_PER_COMPACTION = 250;

@@ -147,6 +147,7 @@ final class ConsoleAccessIT extends ConsoleFixture {
     }
 
     @Test
+    @Tag("nightly")
     void atProtocolVersion0LogoutIsLocalAndOnlyRootChangesPasswords() throws IOException {
         member =
                 members.start(

@@ -34,9 +34,11 @@ import java.net.Socket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
@@ -132,24 +134,46 @@ final class JsonFramingIT {
     @EnumSource
     void newlineIsSeparateFromMessagesThatFillTheBuffer(Transport transport) throws Exception {
         String key = "newline/" + transport;
-        StringBuilder requests = new StringBuilder();
-        for (int id = 1; id <= 1000; id *= 10) {
-            requests.append(
-                    "{\"create_request\":{\"key\":\"%s\",\"watch_id\":%d}}"
-                            .formatted(base64(key), id));
-        }
+        String create = "{\"create_request\":{\"key\":\"%s\",\"watch_id\":%d}}";
+        List<String> requests =
+                IntStream.of(1, 10, 100, 1000)
+                        .mapToObj(id -> create.formatted(base64(key), id))
+                        .toList();
         for (Server server : SERVERS) {
-            try (var stream = new Stream(server, transport, "/v3/watch", requests.toString())) {
-                for (int i = 0; i < 4; i++) stream.readMessage();
-                int limit = stream.bufferBytes();
+            // The stream of each watch.
+            List<Stream> streams = new ArrayList<>();
+            try {
+                if (readsWholeBody(server, transport)) {
+                    String body = String.join("", requests);
+                    var shared = new Stream(server, transport, "/v3/watch", body);
+                    streams.addAll(Collections.nCopies(requests.size(), shared));
+                } else {
+                    for (String request : requests) {
+                        streams.add(new Stream(server, transport, "/v3/watch", request));
+                    }
+                }
+                for (Stream stream : streams) stream.readMessage();
+                int limit = streams.getFirst().bufferBytes();
                 Set<Integer> lengths = new TreeSet<>();
                 for (int size = (limit - 360) / 4 * 3; size < (limit - 160) / 4 * 3; size += 3) {
                     server.put(key, size);
-                    for (int i = 0; i < 4; i++) lengths.add(stream.readMessage().length());
+                    for (Stream stream : streams) lengths.add(stream.readMessage().length());
                 }
                 assertTrue(lengths.containsAll(List.of(limit - 1, limit)), lengths::toString);
+            } finally {
+                for (Stream stream : streams) stream.close();
             }
         }
+    }
+
+    /**
+     * Over HTTP/1, etcd 3.7.5 discards the rest of the body once it sends its first response. It
+     * may therefore miss any request after the first.
+     */
+    private static boolean readsWholeBody(Server server, Transport transport) {
+        return server != SERVERS.getFirst()
+                || transport == Transport.HTTP_2_TLS
+                || transport == Transport.WEBSOCKET;
     }
 
     @ParameterizedTest
@@ -157,9 +181,10 @@ final class JsonFramingIT {
     void otherStreamsAreFramedLikeWatches(Transport transport) throws Exception {
         String name = "election/" + transport;
         for (Server server : SERVERS) {
-            String renewals = "{\"ID\":1}".repeat(20);
+            int count = readsWholeBody(server, transport) ? 20 : 1;
+            String renewals = "{\"ID\":1}".repeat(count);
             try (var stream = new Stream(server, transport, "/v3/lease/keepalive", renewals)) {
-                for (int i = 0; i < 20; i++) stream.readMessage();
+                for (int i = 0; i < count; i++) stream.readMessage();
             }
             // In etcd, a WebSocket call with a single request waits forever for further ones.
             if (transport == Transport.WEBSOCKET && server == SERVERS.getFirst()) continue;

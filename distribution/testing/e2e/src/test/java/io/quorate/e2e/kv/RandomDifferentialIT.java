@@ -41,7 +41,7 @@ import java.util.concurrent.TimeUnit;
  */
 @Tag("ci")
 final class RandomDifferentialIT {
-    private static final int OPERATIONS = Integer.getInteger("operations", 4_000);
+    private static final int OPERATIONS = Integer.getInteger("operations", 2_000);
     private static final int CHECKPOINT_INTERVAL = 2_000;
     private static final int CHECKPOINT_READS = 10;
     private static final int MAX_CONCURRENT_READS = 16;

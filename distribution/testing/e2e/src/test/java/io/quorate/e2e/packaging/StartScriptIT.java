@@ -54,11 +54,16 @@ final class StartScriptIT {
 
     @Test
     void firstStartOpensOnlyConfiguredPorts() throws Exception {
-        Member member = createWithoutCaches(members.newDirectory("fresh"));
+        Path directory = members.newDirectory("fresh").toRealPath();
+        Member member = createWithoutCaches(directory);
         member.start();
 
         assertTrue(member.log().contains("none has been recorded"), member::log);
         assertEquals(Set.of(member.clientPort(), member.peerPort()), listeningPorts(member.pid()));
+
+        // The recording deletes its files when it notices that the member has ended.
+        member.kill();
+        Wait.until(() -> pidsWithArguments("background.sh", directory).isEmpty());
     }
 
     @Test
