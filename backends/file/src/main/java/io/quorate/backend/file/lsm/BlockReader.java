@@ -58,17 +58,16 @@ final class BlockReader implements DataBlock.OverflowReader {
     }
 
     @Override
-    public byte[] read(long offset, int length, int start, int valueLength) {
+    public void read(long offset, int length, int start, byte[] value, int valueLength) {
         if (start != 0 || length - Integer.BYTES != remainderBytes(valueLength)) {
-            return copyValue(readBlock(offset, length), start, valueLength);
+            copyValue(readBlock(offset, length), start, value, valueLength);
+            return;
         }
         // The block holds only this value, so it is read in place. The checksum lands where the
         // caller puts the suffix.
         checkReference(offset, length);
-        byte[] value = new byte[valueLength];
         fill(value, PREFIX_BYTES, length, offset);
         verify(value, PREFIX_BYTES, length, offset);
-        return value;
     }
 
     /** Returns a reader of overflow blocks for one iterator. */
@@ -80,10 +79,8 @@ final class BlockReader implements DataBlock.OverflowReader {
         return valueLength - PREFIX_BYTES - SUFFIX_BYTES;
     }
 
-    private static byte[] copyValue(byte[] source, int start, int valueLength) {
-        byte[] value = new byte[valueLength];
+    private static void copyValue(byte[] source, int start, byte[] value, int valueLength) {
         System.arraycopy(source, start, value, PREFIX_BYTES, remainderBytes(valueLength));
-        return value;
     }
 
     private void checkReference(long offset, int length) {
@@ -132,9 +129,10 @@ final class BlockReader implements DataBlock.OverflowReader {
         private int verifiedLength;
 
         @Override
-        public byte[] read(long offset, int length, int start, int valueLength) {
+        public void read(long offset, int length, int start, byte[] value, int valueLength) {
             if (length > MAX_READ_AHEAD_BYTES / 2) {
-                return BlockReader.this.read(offset, length, start, valueLength);
+                BlockReader.this.read(offset, length, start, value, valueLength);
+                return;
             }
             checkReference(offset, length);
             if (offset < bufferOffset || offset + length > bufferOffset + bufferedBytes) {
@@ -146,7 +144,7 @@ final class BlockReader implements DataBlock.OverflowReader {
                 verifiedOffset = offset;
                 verifiedLength = length;
             }
-            return copyValue(buffer, blockStart + start, valueLength);
+            copyValue(buffer, blockStart + start, value, valueLength);
         }
 
         private void refill(long offset, int length) {

@@ -45,6 +45,9 @@ final class DataBlock {
     /** Size of the inline representation of a large value. */
     static final int LARGE_VALUE_STUB_BYTES = PREFIX_BYTES + SUFFIX_BYTES + 8;
 
+    /** The buffer of a caller that needs each value in an array of its own. */
+    static final byte[] NO_BUFFER = {};
+
     private static final VarHandle INT =
             MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
 
@@ -60,14 +63,14 @@ final class DataBlock {
     /** Reads the overflow blocks that a data block refers to. */
     interface OverflowReader {
         /**
-         * Returns a new array for a large value, in which all but the prefix and the suffix are
-         * filled in from a verified overflow block.
+         * Fills in a large value at the start of an array, from a verified overflow block. The
+         * caller then writes the prefix and the suffix.
          *
          * @param offset the file offset of the overflow block
          * @param length the length of the overflow block
          * @param start the position of the value's remainder in the block
          */
-        byte[] read(long offset, int length, int start, int valueLength);
+        void read(long offset, int length, int start, byte[] value, int valueLength);
     }
 
     /**
@@ -181,40 +184,38 @@ final class DataBlock {
         return Arrays.copyOfRange(bytes, position + 8, position + 8 + getInt32(bytes, position));
     }
 
-    boolean isTombstone(int entryIndex) {
-        return getInt32(bytes, entryOffset(entryIndex) + 4) == -1;
-    }
-
     /** Returns the length of the value, or -1 for a tombstone. */
     int valueLength(int entryIndex) {
         int length = getInt32(bytes, entryOffset(entryIndex) + 4);
         return length < -1 ? -length : length;
     }
 
-    /** Returns the value, or {@link MemTable#TOMBSTONE}. */
-    byte[] value(int entryIndex, OverflowReader overflowReader) {
+    /** Returns the value, at the start of a buffer if it fits, or {@link MemTable#TOMBSTONE}. */
+    byte[] value(int entryIndex, OverflowReader overflowReader, byte[] buffer) {
         int position = entryOffset(entryIndex);
-        int length = getInt32(bytes, position + 4);
-        if (length == -1) return MemTable.TOMBSTONE;
+        int storedLength = getInt32(bytes, position + 4);
+        if (storedLength == -1) return MemTable.TOMBSTONE;
         int start = position + 8 + getInt32(bytes, position);
-        return length < 0
-                ? readLargeValue(start, -length, overflowReader)
-                : Arrays.copyOfRange(bytes, start, start + length);
+        int length = Math.abs(storedLength);
+        byte[] value = length <= buffer.length ? buffer : new byte[length];
+        if (storedLength < 0) readLargeValue(start, value, length, overflowReader);
+        else System.arraycopy(bytes, start, value, 0, length);
+        return value;
     }
 
-    private byte[] readLargeValue(int start, int length, OverflowReader overflowReader) {
+    private void readLargeValue(
+            int start, byte[] value, int length, OverflowReader overflowReader) {
         int suffixOffset = start + PREFIX_BYTES;
         int referenceOffset = suffixOffset + SUFFIX_BYTES;
         int overflowIndex = getInt32(bytes, referenceOffset);
-        byte[] value =
-                overflowReader.read(
-                        overflowOffset(overflowIndex),
-                        overflowLength(overflowIndex),
-                        getInt32(bytes, referenceOffset + 4),
-                        length);
+        overflowReader.read(
+                overflowOffset(overflowIndex),
+                overflowLength(overflowIndex),
+                getInt32(bytes, referenceOffset + 4),
+                value,
+                length);
         System.arraycopy(bytes, start, value, 0, PREFIX_BYTES);
         System.arraycopy(bytes, suffixOffset, value, length - SUFFIX_BYTES, SUFFIX_BYTES);
-        return value;
     }
 
     /**

@@ -24,7 +24,12 @@ interface EntryIterator {
                 }
 
                 @Override
-                public byte[] value() {
+                public byte[] value(byte[] buffer) {
+                    throw new NoSuchElementException();
+                }
+
+                @Override
+                public int valueLength() {
                     throw new NoSuchElementException();
                 }
             };
@@ -35,7 +40,18 @@ interface EntryIterator {
     byte[] key();
 
     /** Returns the value or {@link MemTable#TOMBSTONE}. Each call may make a copy. */
-    byte[] value();
+    default byte[] value() {
+        return value(DataBlock.NO_BUFFER);
+    }
+
+    /**
+     * Like {@link #value()}, but may copy the value to the start of a buffer, and return that
+     * buffer.
+     */
+    byte[] value(byte[] buffer);
+
+    /** Returns the length of the value, or -1 for a tombstone. */
+    int valueLength();
 
     /**
      * Implements {@link io.quorate.spi.storage.Cursor#readValuePrefixAndSuffix}, or returns -1 if
@@ -47,7 +63,7 @@ interface EntryIterator {
 
     /** Returns whether the current entry is a tombstone, without copying the value. */
     default boolean isTombstone() {
-        return value() == MemTable.TOMBSTONE;
+        return valueLength() < 0;
     }
 
     static EntryIterator of(ByteTree.RangeIterator<MemTableValue> iterator) {
@@ -63,13 +79,14 @@ interface EntryIterator {
             }
 
             @Override
-            public byte[] value() {
-                return iterator.value().bytes();
+            public byte[] value(byte[] buffer) {
+                return iterator.value().bytes(buffer);
             }
 
             @Override
-            public boolean isTombstone() {
-                return iterator.value() == MemTableValue.TOMBSTONE;
+            public int valueLength() {
+                MemTableValue value = iterator.value();
+                return value == MemTableValue.TOMBSTONE ? -1 : value.length();
             }
         };
     }
@@ -132,8 +149,8 @@ interface EntryIterator {
         }
 
         @Override
-        public byte[] value() {
-            return children[currentChild].value();
+        public byte[] value(byte[] buffer) {
+            return children[currentChild].value(buffer);
         }
 
         @Override
@@ -142,8 +159,8 @@ interface EntryIterator {
         }
 
         @Override
-        public boolean isTombstone() {
-            return children[currentChild].isTombstone();
+        public int valueLength() {
+            return children[currentChild].valueLength();
         }
     }
 }

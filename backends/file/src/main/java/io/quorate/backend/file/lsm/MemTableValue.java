@@ -14,6 +14,11 @@ sealed interface MemTableValue {
     /** Returns the value, which must not be modified, or {@link MemTable#TOMBSTONE}. */
     byte[] bytes();
 
+    /** Like {@link #bytes()}, but may copy the value to the start of a buffer, and return that. */
+    default byte[] bytes(byte[] buffer) {
+        return bytes();
+    }
+
     /** A small value, stored on the heap. */
     record OnHeap(byte[] bytes) implements MemTableValue {
         @Override
@@ -26,7 +31,12 @@ sealed interface MemTableValue {
     record OffHeap(MemorySegment chunk, int offset, int length) implements MemTableValue {
         @Override
         public byte[] bytes() {
-            byte[] copy = new byte[length];
+            return bytes(DataBlock.NO_BUFFER);
+        }
+
+        @Override
+        public byte[] bytes(byte[] buffer) {
+            byte[] copy = length <= buffer.length ? buffer : new byte[length];
             MemorySegment.copy(chunk, ValueLayout.JAVA_BYTE, offset, copy, 0, length);
             return copy;
         }

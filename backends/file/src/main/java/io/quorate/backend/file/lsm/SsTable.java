@@ -21,7 +21,7 @@ final class SsTable {
     record Entry(DataBlock block, int entryIndex, DataBlock.OverflowReader overflowReader) {
         /** Returns the value, or {@link MemTable#TOMBSTONE}. */
         byte[] value() {
-            return block.value(entryIndex, overflowReader);
+            return block.value(entryIndex, overflowReader, DataBlock.NO_BUFFER);
         }
 
         /** Returns the length of the value, or -1 for a tombstone, without I/O. */
@@ -428,8 +428,8 @@ final class SsTable {
 
         @Override
         @SuppressWarnings("NullAway") // non-null while the iterator is positioned
-        public byte[] value() {
-            return block.value(entryIndex, overflowReader);
+        public byte[] value(byte[] valueBuffer) {
+            return block.value(entryIndex, overflowReader, valueBuffer);
         }
 
         @Override
@@ -440,8 +440,8 @@ final class SsTable {
 
         @Override
         @SuppressWarnings("NullAway") // non-null while the iterator is positioned
-        public boolean isTombstone() {
-            return block.isTombstone(entryIndex);
+        public int valueLength() {
+            return block.valueLength(entryIndex);
         }
     }
 }

@@ -20,6 +20,9 @@ final class SsTableCompaction {
     /** Number of bytes that a merge processes between checks for cancellation. */
     private static final int CANCEL_CHECK_INTERVAL_BYTES = 1 << 20;
 
+    /** A merge copies the values up to this size through one buffer, instead of allocating them. */
+    private static final int VALUE_BUFFER_BYTES = 16 << 10;
+
     private SsTableCompaction() {}
 
     /** An input of a merge: an SSTable or a memtable. */
@@ -167,6 +170,7 @@ final class SsTableCompaction {
             SsTableWriter writer,
             BooleanSupplier cancelled)
             throws IOException {
+        byte[] valueBuffer = new byte[VALUE_BUFFER_BYTES];
         int bytesSinceCheck = 0;
         for (int keyspace = 0; keyspace < Manifest.KEYSPACE_COUNT; keyspace++) {
             List<EntryIterator> iterators = new ArrayList<>();
@@ -181,8 +185,9 @@ final class SsTableCompaction {
             if (iterators.isEmpty()) continue;
             EntryIterator mergedIterator = EntryIterator.merge(iterators, false);
             while (mergedIterator.next()) {
-                byte[] value = mergedIterator.value();
-                bytesSinceCheck += mergedIterator.key().length + value.length;
+                byte[] value = mergedIterator.value(valueBuffer);
+                int valueBytes = Math.max(0, mergedIterator.valueLength());
+                bytesSinceCheck += mergedIterator.key().length + valueBytes;
                 if (bytesSinceCheck >= CANCEL_CHECK_INTERVAL_BYTES) {
                     bytesSinceCheck = 0;
                     if (cancelled.getAsBoolean()) {
@@ -190,7 +195,7 @@ final class SsTableCompaction {
                     }
                 }
                 if (value == MemTable.TOMBSTONE && dropTombstones) continue;
-                writer.add(keyspace, mergedIterator.key(), value);
+                writer.add(keyspace, mergedIterator.key(), value, valueBytes);
             }
         }
     }

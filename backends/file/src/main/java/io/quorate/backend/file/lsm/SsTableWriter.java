@@ -97,6 +97,11 @@ final class SsTableWriter {
      * Adds an entry. Keyspaces must be added in ID order, and keys in ascending order within each.
      */
     void add(int keyspace, byte[] key, byte[] valueOrTombstone) throws IOException {
+        add(keyspace, key, valueOrTombstone, valueOrTombstone.length);
+    }
+
+    /** Like {@link #add(int, byte[], byte[])}, for a value at the start of an array. */
+    void add(int keyspace, byte[] key, byte[] valueOrTombstone, int valueBytes) throws IOException {
         KeyspaceIndex currentIndex = index.isEmpty() ? null : index.getLast();
         if (currentIndex == null || currentIndex.keyspace != keyspace) {
             if (currentIndex != null && keyspace < currentIndex.keyspace) throw outOfOrderError();
@@ -107,11 +112,8 @@ final class SsTableWriter {
             throw outOfOrderError();
         }
         boolean tombstone = valueOrTombstone == MemTable.TOMBSTONE;
-        boolean large = valueOrTombstone.length >= DataBlock.LARGE_VALUE_BYTES;
-        int length =
-                8
-                        + key.length
-                        + (large ? DataBlock.LARGE_VALUE_STUB_BYTES : valueOrTombstone.length);
+        boolean large = valueBytes >= DataBlock.LARGE_VALUE_BYTES;
+        int length = 8 + key.length + (large ? DataBlock.LARGE_VALUE_STUB_BYTES : valueBytes);
         block = ensureCapacity(block, blockLength, length);
         if (blockEntryCount == 0) firstKey = key;
         if (blockEntryCount == entryOffsets.length) {
@@ -119,12 +121,12 @@ final class SsTableWriter {
         }
         entryOffsets[blockEntryCount++] = blockLength;
         DataBlock.putInt32(block, blockLength, key.length);
-        int valueLength = large ? -valueOrTombstone.length : valueOrTombstone.length;
+        int valueLength = large ? -valueBytes : valueBytes;
         DataBlock.putInt32(block, blockLength + 4, tombstone ? -1 : valueLength);
         System.arraycopy(key, 0, block, blockLength + 8, key.length);
         int valueOffset = blockLength + 8 + key.length;
-        if (large) addLargeValue(valueOrTombstone, valueOffset);
-        else System.arraycopy(valueOrTombstone, 0, block, valueOffset, valueOrTombstone.length);
+        if (large) addLargeValue(valueOrTombstone, valueBytes, valueOffset);
+        else System.arraycopy(valueOrTombstone, 0, block, valueOffset, valueBytes);
         blockLength += length;
         lastKey = key;
         entryCount++;
@@ -136,8 +138,8 @@ final class SsTableWriter {
      * Stores the prefix and suffix of a large value in the data block, and the remainder in the
      * overflow block.
      */
-    private void addLargeValue(byte[] value, int stubOffset) throws IOException {
-        int suffixStart = value.length - DataBlock.SUFFIX_BYTES;
+    private void addLargeValue(byte[] value, int valueBytes, int stubOffset) throws IOException {
+        int suffixStart = valueBytes - DataBlock.SUFFIX_BYTES;
         int overflowBytes = suffixStart - DataBlock.PREFIX_BYTES;
         overflow = ensureCapacity(overflow, overflowLength, overflowBytes + 4);
         System.arraycopy(value, 0, block, stubOffset, DataBlock.PREFIX_BYTES);

@@ -9,6 +9,8 @@ import io.quorate.spi.storage.tck.SimulatedDisk;
 import io.quorate.spi.storage.tck.TestStorageEnv;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -59,16 +61,18 @@ class MemoryFootprintTest {
         assertEquals(0, files.cachedBytes());
     }
 
-    /** Each further copy of the data would cause as many young collections again. */
-    @Test
-    void mergeAllocatesOneCopyOfItsInput() throws IOException {
+    /** A copy of the values would cause young collections. The larger values overflow. */
+    @ParameterizedTest
+    @ValueSource(ints = {400, 4_000})
+    void mergeAllocatesNoCopyOfItsValues(int valueBytes) throws IOException {
         var files =
                 new SsTableFiles(
                         env.io(), env.directory(), LsmSettings.of(env.settings(), 4096 * MIB), 1);
         SsTable table =
                 files.write(writer -> {
-                    for (int i = 0; i < 40_000; i++) {
-                        writer.add(0, ByteBuffer.allocate(4).putInt(i).array(), new byte[400]);
+                    for (int i = 0; i < 16_000_000 / valueBytes; i++) {
+                        writer.add(
+                                0, ByteBuffer.allocate(4).putInt(i).array(), new byte[valueBytes]);
                     }
                 });
         var output = new SsTableWriter(2, 16 << 10, Long.MAX_VALUE, (_, _) -> {});
@@ -79,7 +83,7 @@ class MemoryFootprintTest {
                 List.of(SsTableCompaction.Layer.of(table)), true, output, () -> false);
         long allocated = threads.getCurrentThreadAllocatedBytes() - before;
 
-        assertTrue(allocated < 1.5 * table.bytes(), allocated + " for " + table.bytes());
+        assertTrue(allocated < table.bytes() / 4, allocated + " for " + table.bytes());
     }
 
     private static SsTable writeAndRead(SsTableFiles files) throws IOException {
