@@ -1,6 +1,7 @@
 package io.quorate.etcdctl;
 
 import io.quorate.api.common.Latin1Strings;
+import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.tls.NetworkDefaults;
 import io.quorate.cli.Program;
 import io.quorate.cli.system.ProcessName;
@@ -22,8 +23,14 @@ public final class Main {
 
     /** Runs one command and exits with its exit code. */
     public static void main(String[] args) {
+        // Protobuf initializes logging and locale data, for which another core is usually free.
+        Thread.ofPlatform().daemon().start(Main::initializeProtobuf);
         int code = run(setUpProcess(), environment(), Program.rawArguments(args));
         Runtime.getRuntime().halt(code);
+    }
+
+    private static void initializeProtobuf() {
+        var _ = RangeRequest.getDefaultInstance();
     }
 
     /** Applies the process-wide settings, and returns the terminal of the process. */

@@ -39,12 +39,14 @@ import io.quorate.api.proto.WatchResponse;
 import io.quorate.api.proto.mvcc.Event;
 import io.quorate.api.proto.mvcc.KeyValue;
 import io.quorate.api.tls.ChannelSocket;
+import io.quorate.api.tls.CredentialsDirectory;
 import io.quorate.api.tls.TlsContexts;
 import io.quorate.api.tls.TlsPolicy;
 import io.quorate.api.tls.TrainingCertificates;
 import io.quorate.cli.Program;
 import io.quorate.cli.terminal.ExitException;
 import io.quorate.cli.terminal.Terminal;
+import io.quorate.etcdctl.connection.CredentialFlags;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -76,8 +78,6 @@ import javax.net.ssl.SSLSocketFactory;
  * That server listens only on Unix domain sockets. {@code bin/record.sh} runs this class.
  */
 public final class Warmup {
-    private static final int ROUNDS = 30;
-    private static final int TLS_ROUNDS = 5;
     private static final String HTTP1_NOT_FOUND =
             "HTTP/1.1 404 Not Found\r\nConnection: close\r\nContent-Length: 4\r\n\r\n404\n";
 
@@ -94,24 +94,23 @@ public final class Warmup {
         Main.setUpProcess();
         Program.rawArguments(args);
         Main.environment();
+        CredentialFlags.findDefault(Map.of("HOME", text(directory)));
         // Only the outcome of the commands counts, not that of the fake server's threads.
         Thread.setDefaultUncaughtExceptionHandler(null);
         Path file = directory.resolve("plain");
         try (ServerSocketChannel listener = openListener(file)) {
             Thread.ofVirtual().start(() -> serve(listener, socket -> socket));
             Map<String, String> environment = Map.of("ETCDCTL_ENDPOINTS", "unix://" + text(file));
-            for (int round = 0; round < ROUNDS; round++) {
-                runCommand(environment, "put", "key", "value");
-                runCommand(environment, "get", "key");
-                runCommand(environment, "get", "key", "--prefix", "-w", "json");
-                runCommand(environment, "get", "key", "-w", "fields");
-                runCommand(environment, "del", "key");
-                runCommand(environment, "txn");
-                runCommand(environment, "lease", "grant", "60");
-                runCommand(environment, "member", "list", "-w", "table");
-                runCommand(environment, "endpoint", "status");
-                runCommand(environment, "endpoint", "health");
-            }
+            runCommand(environment, "put", "key", "value");
+            runCommand(environment, "get", "key");
+            runCommand(environment, "get", "key", "--prefix", "-w", "json");
+            runCommand(environment, "get", "key", "-w", "fields");
+            runCommand(environment, "del", "key");
+            runCommand(environment, "txn");
+            runCommand(environment, "lease", "grant", "60");
+            runCommand(environment, "member", "list", "-w", "table");
+            runCommand(environment, "endpoint", "status");
+            runCommand(environment, "endpoint", "health");
             runCommand(environment, "--user", "name:password", "--keepalive-time=1m", "get", "key");
             runCommand(ExitException.INTERRUPTED, environment, "watch", "key");
             runCommand(environment, "snapshot", "save", text(directory.resolve("snapshot.db")));
@@ -153,20 +152,16 @@ public final class Warmup {
         Path file = directory.resolve(TrainingCertificates.HOST);
         try (ServerSocketChannel listener = openListener(file)) {
             Thread.ofVirtual().start(() -> serve(listener, socket -> withTls(socket, contexts)));
+            // The files make a credentials directory, whose endpoint the variable overrides.
+            new CredentialsDirectory(directory).writeEndpoints(List.of("unused"));
             Map<String, String> environment =
                     Map.of(
                             "ETCDCTL_ENDPOINTS",
                             "unixs://" + text(file),
-                            "ETCDCTL_CACERT",
-                            text(tls.ca()),
-                            "ETCDCTL_CERT",
-                            text(tls.clientCertificate()),
-                            "ETCDCTL_KEY",
-                            text(tls.clientKey()));
-            for (int round = 0; round < TLS_ROUNDS; round++) {
-                runCommand(environment, "put", "key", "value");
-                runCommand(environment, "get", "key");
-            }
+                            "ETCDCTL_CREDENTIALS",
+                            text(directory));
+            runCommand(environment, "put", "key", "value");
+            runCommand(environment, "get", "key");
         }
     }
 

@@ -138,6 +138,7 @@ public final class AotWarmup {
                 members.stream().map(member -> client(member.plainUrl).build()).toList();
         WarmupWorkload.runLightLoad(Stream.concat(plain.stream(), Stream.of(secure)).toList());
         WarmupWorkload.runBurst(plain);
+        WarmupWorkload.runSessions(plain.getFirst());
         WarmupWorkload.runConnections(plain.getFirst(), PLAIN_CONNECTIONS);
         WarmupWorkload.runConnections(secure, SECURE_CONNECTIONS);
         WarmupWorkload.runHttp(MemberUrl.parse(members.getFirst().plainUrl), TIMEOUT);

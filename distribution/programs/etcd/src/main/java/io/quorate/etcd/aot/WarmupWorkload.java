@@ -34,6 +34,8 @@ final class WarmupWorkload {
 
     private static final int BURST_CALLERS = 50;
     private static final int BURST_PUTS = 40;
+    private static final int SESSION_CALLERS = 10;
+    private static final int SESSIONS_PER_CALLER = 30;
     private static final int KEY_COUNT = 20;
     private static final int JSON_ROUNDS = 20;
     private static final ByteString VALUE = ByteString.copyFrom(new byte[256]);
@@ -48,6 +50,31 @@ final class WarmupWorkload {
     /** Sends many puts at once, so that the members batch their work, and the key index grows. */
     static void runBurst(List<ClientConfig> clients) {
         inParallel(clients.size(), i -> runBurst(clients.get(i)));
+    }
+
+    /** Has many callers each watch one shared key, and write it under short-lived leases. */
+    static void runSessions(ClientConfig config) {
+        var shared = WatchCreateRequest.newBuilder().setKey(Keys.of("session")).build();
+        try (Client client = Client.connect(config)) {
+            inParallel(SESSION_CALLERS, _ -> runSessions(client, shared));
+        }
+    }
+
+    private static void runSessions(Client client, WatchCreateRequest shared) {
+        try (Watch watch = client.watch(shared.toBuilder().setStartRevision(1).build())) {
+            for (int i = 0; i < SESSIONS_PER_CALLER; i++) {
+                long leaseId = client.leases().grant(3600).getID();
+                client.kv()
+                        .put(
+                                PutRequest.newBuilder()
+                                        .setKey(shared.getKey())
+                                        .setLease(leaseId)
+                                        .build());
+                watch.next();
+                client.leases().keepAliveOnce(leaseId);
+                client.leases().revoke(leaseId);
+            }
+        }
     }
 
     private static void inParallel(int count, IntConsumer task) {

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  * or, if no flag says where or how to connect, the one that {@code etcd init} or {@code etcd join}
  * has left for this user.
  */
-final class CredentialFlags {
+public final class CredentialFlags {
     private static final List<String> CONNECTION_FLAGS =
             List.of("endpoints", "discovery-srv", "cacert", "cert", "key");
 
@@ -62,7 +62,13 @@ final class CredentialFlags {
                     new CredentialsDirectory(
                             Path.of(Latin1Strings.decodeUtf8(flags.getString("credentials")))));
         }
-        if (CONNECTION_FLAGS.stream().anyMatch(flags::isSet)) return Optional.empty();
+        return CONNECTION_FLAGS.stream().anyMatch(flags::isSet)
+                ? Optional.empty()
+                : findDefault(environment);
+    }
+
+    /** Returns the user's or else the service's directory, if it is readable. Reads no file. */
+    public static Optional<CredentialsDirectory> findDefault(Map<String, String> environment) {
         String home = Latin1Strings.decodeUtf8(environment.getOrDefault("HOME", ""));
         return Stream.concat(
                         CredentialsDirectory.ofUser(home).stream(),
