@@ -5,6 +5,7 @@ import (
 	"flag"
 	"time"
 
+	"benchmarks/internal/publish"
 	"benchmarks/internal/report"
 	"benchmarks/internal/scenario"
 )
@@ -83,6 +84,32 @@ func defineLowRate(flags *flag.FlagSet, sizes *scenario.LowRate, rateUsage strin
 	flags.Var(duration(&sizes.Duration, time.Millisecond), "duration", "the `time` that each measurement takes")
 	flags.Var(number(&sizes.WarmUpRequests, 0), "warm-up-requests",
 		"the `number` of requests of each kind that make the cluster warm; 0 measures only the fresh cluster")
+}
+
+// rampCommand is a scenario whose default configuration is published.
+type rampCommand struct {
+	scenarioCommand
+	ramp *scenario.Ramp
+}
+
+func newRampCommand() *rampCommand {
+	s := scenario.NewRamp()
+	return &rampCommand{scenarioCommand{scenario: s}, s}
+}
+
+func (c *rampCommand) define(flags *flag.FlagSet) {
+	c.scenarioCommand.define(flags)
+	c.definePublish(flags, publish.Ramp)
+	flags.Var(number(&c.ramp.Windows, 1), "windows", "the `number` of measurements, of eight seconds each")
+	flags.Var(number(&c.ramp.Members, 1), "members", "the `number` of members")
+	flags.BoolVar(&c.ramp.TLS, "tls", false, "use mutual TLS for clients and peers")
+}
+
+func (c *rampCommand) validate(arguments []string) error {
+	if c.publishRoot != "" && (*c.ramp != *scenario.NewRamp() || len(c.firstServerFlags) > 0 || len(c.servers) != 2) {
+		return errors.New("--publish needs the default configuration, and --server first for Quorate and then for etcd")
+	}
+	return c.scenarioCommand.validate(arguments)
 }
 
 func newFailoverCommand() *scenarioCommand { return &scenarioCommand{scenario: scenario.NewFailover()} }

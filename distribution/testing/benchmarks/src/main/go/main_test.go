@@ -87,6 +87,7 @@ func TestInvalidCommandLineIsRejected(t *testing.T) {
 		"scale --server a=1 --phases load,lst":       `unknown phase "lst" (available: compact,`,
 		"compare --server a=1":                       "must be given twice",
 		"coordination --duration 1s --publish .":     "omit --duration or --publish",
+		"ramp --server a=1 --tls --publish .":        "needs the default configuration",
 		"soak --server etcd":                         "--dir are required",
 		"soak --server etcd --dir d --duration 19m":  "at least four times",
 		"soak --server e --dir d --kill-interval 5s": "at least 30s",

@@ -25,6 +25,15 @@ type svg struct{ strings.Builder }
 
 func (s *svg) add(format string, arguments ...any) { fmt.Fprintf(s, format+"\n", arguments...) }
 
+// newChart returns the opening tag and the background of a chart.
+func newChart(height int) *svg {
+	var chart svg
+	chart.add("<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 %d %d' font-family='sans-serif' font-size='13'>",
+		chartWidth, height)
+	chart.add("<rect width='100%%' height='100%%' fill='white'/>")
+	return &chart
+}
+
 // drawChart draws the median and the range of each ratio on a logarithmic axis. Lower must be better in every row.
 func (c Comparison) drawChart(results *report.Report) string {
 	var rows svg
@@ -39,10 +48,7 @@ func (c Comparison) drawChart(results *report.Report) string {
 	}
 	height := y + lineHeight
 
-	var chart svg
-	chart.add("<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 %d %d' font-family='sans-serif' font-size='13'>",
-		chartWidth, height)
-	chart.add("<rect width='100%%' height='100%%' fill='white'/>")
+	chart := newChart(height)
 	chart.drawLegend(c.rival)
 	chart.drawAxis(height)
 	return chart.String() + rows.String() + "</svg>\n"

@@ -27,6 +27,7 @@ type Comparison struct {
 	resultsFile string
 	chartFile   string      // empty if there is no chart
 	readmeRows  []readmeRow // empty if the README has no section
+	isRamp      bool        // whether the rows are windows of time
 }
 
 // The published comparisons.
@@ -39,7 +40,14 @@ var (
 	}
 	Throughput = Comparison{rival: "etcd", section: "throughput", resultsFile: "docs/reference/performance/throughput.json"}
 	Interfaces = Comparison{rival: "etcd", section: "interfaces", resultsFile: "docs/reference/performance/interfaces.json"}
-	ZooKeeper  = Comparison{
+	Ramp       = Comparison{
+		rival:       "etcd",
+		section:     "ramp",
+		resultsFile: "docs/reference/performance/ramp.json",
+		chartFile:   "docs/reference/performance/ramp.svg",
+		isRamp:      true,
+	}
+	ZooKeeper = Comparison{
 		rival:       "ZooKeeper",
 		resultsFile: "docs/reference/performance/zookeeper.json",
 		readmeRows:  zooKeeperReadmeRows,
@@ -92,7 +100,11 @@ func (c Comparison) render(root string) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	sections := map[string]string{performancePage: describeConditions(results) + "\n" + c.fullTable(results)}
+	table, chart := c.fullTable, c.drawChart
+	if c.isRamp {
+		table, chart = c.rampTable, c.drawRamp
+	}
+	sections := map[string]string{performancePage: describeConditions(results) + "\n" + table(results)}
 	if len(c.readmeRows) > 0 {
 		if sections[readmePage], err = c.summaryTable(results); err != nil {
 			return nil, err
@@ -105,7 +117,7 @@ func (c Comparison) render(root string) (map[string]string, error) {
 		}
 	}
 	if c.chartFile != "" {
-		files[c.chartFile] = c.drawChart(results)
+		files[c.chartFile] = chart(results)
 	}
 	return files, nil
 }

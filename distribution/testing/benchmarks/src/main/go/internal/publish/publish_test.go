@@ -101,6 +101,31 @@ func TestChartColorsEachRowByItsOutcome(t *testing.T) {
 	}
 }
 
+func TestRampShowsSomeWindowsInItsTableAndAllInItsChart(t *testing.T) {
+	results := exampleResults()
+	results.Rows = nil
+	for _, window := range strings.Fields("a b c d e f") {
+		for server, value := range map[string]float64{"q": 5000, "r": 2500} {
+			results.Add(server, report.Key{Measure: window, Metric: report.RequestsPerSecond}, value)
+			results.Add(server, report.Key{Measure: window, Metric: report.CPUPerRequest}, 1e6/value)
+		}
+	}
+	var windows string
+	for line := range strings.Lines(Ramp.rampTable(results)) {
+		if window, found := strings.CutSuffix(line, " | 0.20 ms | 0.40 ms | 0.50 | Quorate |\n"); found {
+			windows += window
+		}
+	}
+	if windows != "| a| b| d| f" {
+		t.Errorf("the table has the windows %q", windows)
+	}
+	for _, line := range []string{"124,40 232,40 341,40 449,40 558,40 666,40", "124,165 232,165 341,165 449,165 558,165 666,165"} {
+		if chart := Ramp.drawRamp(results); !strings.Contains(chart, "<polyline points='"+line+"'") {
+			t.Errorf("the chart lacks the line %s:\n%s", line, chart)
+		}
+	}
+}
+
 func TestPageWithoutMarkersIsRejectedButTheResultsAreSaved(t *testing.T) {
 	root := newTree(t, "No markers.\n")
 	if err := example.Publish(root, exampleResults()); err == nil || !strings.Contains(err.Error(), "add the lines") {

@@ -14,7 +14,7 @@ import (
 // sourceTree is the root of the repository.
 const sourceTree = "../../../../../../../.."
 
-var published = []Comparison{Etcd, Throughput, Interfaces, ZooKeeper}
+var published = []Comparison{Etcd, Throughput, Ramp, Interfaces, ZooKeeper}
 
 var update = flag.Bool("update", false, "render the documentation again from the saved results")
 

@@ -47,7 +47,7 @@ func describeMachine() string {
 		processor = match[1]
 	}
 	memoryKiB, _ := process.Sum(readProc("meminfo"), "MemTotal:")
-	kernel := strings.TrimSpace(readProc("sys/kernel/osrelease"))
+	kernel, _, _ := strings.Cut(strings.TrimSpace(readProc("sys/kernel/osrelease")), "-")
 	return fmt.Sprintf("%d x %s, %.0f GiB, Linux %s", runtime.NumCPU(), processor, memoryKiB/(1<<20), kernel)
 }
 
