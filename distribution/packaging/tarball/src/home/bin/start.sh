@@ -146,7 +146,7 @@ select_user_cache() {
 
 is_cache_current() {
   compute_fingerprint && [ "$stamped_fingerprint" = "$fingerprint" ] || return 1
-  for file in "$home"/lib/*.jar "${java%/bin/java}/lib/modules"; do
+  for file in "$cache" "$home"/lib/*.jar "${java%/bin/java}/lib/modules"; do
     [ ! "$file" -nt "$stamp" ] || return 1
   done
 }

@@ -192,7 +192,6 @@ final class StartScriptIT {
         assertTrue(output.contains(expected), output);
     }
 
-    /** The JDK is a script that prints its arguments, and that creates the cache when asked to. */
     @ParameterizedTest
     @CsvSource({
         "etcd, lib/guava-1.jar",
@@ -201,8 +200,18 @@ final class StartScriptIT {
         "etcd, jdk/release",
         "etcd, jdk/bin/java"
     })
-    void aotCacheIsIgnoredAfterAChangeThatKeepsSizeAndTimestamp(String program, String file)
-            throws Exception {
+    void aotCacheIsIgnoredAfterAChangeThatKeepsSizeAndTimestamp(String program, String file) {
+        String change = "touch $f; sed -i 's/# old/# new/' $f; touch -t 202001010000 $f";
+        assertChangeMakesCacheStale(program, "f=" + file + "; " + change);
+    }
+
+    @Test
+    void aotCacheIsIgnoredAfterItHasBeenOverwritten() {
+        assertChangeMakesCacheStale("etcd", "touch -t 202101010000 lib/*; echo >lib/etcd.aot");
+    }
+
+    /** The JDK is a script that prints its arguments, and that creates the cache when asked to. */
+    private void assertChangeMakesCacheStale(String program, String change) {
         String script =
                 """
                 cd "$2"
@@ -223,9 +232,7 @@ final class StartScriptIT {
                 export JAVA_HOME="$PWD/jdk" QUORATE_AOT=
                 QUORATE_AOT=record "bin/$3"
                 "bin/$3"
-                touch "$4"
-                sed -i 's/# old/# new/' "$4"
-                touch -t 202001010000 "$4"
+                eval "$4"
                 "bin/$3"
                 """;
 
@@ -236,7 +243,7 @@ final class StartScriptIT {
                                 Binaries.home(),
                                 members.newDirectory("home"),
                                 program,
-                                file)
+                                change)
                         .lines()
                         .toList();
 
