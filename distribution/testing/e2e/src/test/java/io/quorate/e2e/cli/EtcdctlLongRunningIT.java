@@ -98,6 +98,7 @@ final class EtcdctlLongRunningIT {
     @Test
     @Tag("CT-51")
     @Tag("SD-30")
+    @Tag("nightly")
     void electHandsOverLeadershipOnInterrupt() throws Exception {
         List<String> outputs = new ArrayList<>();
         for (Path etcdctlBinary : etcdctlBinaries()) {
@@ -174,6 +175,7 @@ final class EtcdctlLongRunningIT {
     }
 
     @Test
+    @Tag("nightly")
     void mirrorFromARevisionKeepsThePrefix() {
         Path etcdctl = Binaries.quorateEtcdctl();
         Member source = members.start("source", Binaries.quorate());
@@ -269,6 +271,7 @@ final class EtcdctlLongRunningIT {
 
     @Test
     @Tag("CT-49")
+    @Tag("nightly")
     void makeMirrorReplicatesChanges() {
         List<String> outputs = new ArrayList<>();
         for (Path etcdctlBinary : etcdctlBinaries()) {
@@ -362,6 +365,7 @@ final class EtcdctlLongRunningIT {
     /** The one-minute run of {@code check perf} requires {@code -Dcheck.perf=true}. */
     @Test
     @Tag("CT-56")
+    @Tag("nightly")
     void checkPerfRejectsNonEmptyPrefixAndReportsResults() {
         List<String> outputs = new ArrayList<>();
         for (Path etcdctlBinary : etcdctlBinaries()) {
@@ -390,6 +394,7 @@ final class EtcdctlLongRunningIT {
     @Tag("CT-39")
     @Tag("CT-48")
     @Tag("CT-38")
+    @Tag("nightly")
     void membershipCommandsTakeHexIds() {
         List<String> outputs = new ArrayList<>();
         for (Path etcdctlBinary : etcdctlBinaries()) {

@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Runs etcdctl on 60 MB of values, with the heap that it gets in a container. */
-@Tag("ci")
+@Tag("nightly")
 final class EtcdctlMemoryIT {
     private static final int KEYS = 600;
     private static final int VALUE_BYTES = 100_000;

@@ -33,7 +33,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /** Compares Unix domain sockets, separate HTTP ports and port reuse with etcd. */
-@Tag("ci")
+@Tag("nightly")
 final class ListenAddressIT {
     @RegisterExtension final Members members = Members.perTest();
 

@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Tests administrative commands in cases that the comparisons with etcd do not cover. */
-@Tag("ci")
+@Tag("nightly")
 final class AdministrationIT {
     @RegisterExtension final Members members = Members.perTest();
 

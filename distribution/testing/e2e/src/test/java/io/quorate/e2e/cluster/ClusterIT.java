@@ -267,6 +267,7 @@ final class ClusterIT {
     @Tag("T16")
     @Tag("CL-05")
     @Tag("ER-53")
+    @Tag("nightly")
     void memberAddIsRejectedWhileMembersAreDown(String server) {
         Cluster cluster = startCluster(server, "--max-learners=3");
         Member survivor = cluster.member("a");

@@ -28,7 +28,7 @@ import java.util.List;
  * Tests each discovery method with members in separate network namespaces, using the addresses and
  * ports of etcd's clustering guide.
  */
-@Tag("ci")
+@Tag("nightly")
 final class DiscoveryNetworkIT {
     private static final String SERVICE_URL = "http://10.0.1.2:2379";
     private static final String READY_MESSAGE = "ready to serve client requests";
@@ -122,7 +122,6 @@ final class DiscoveryNetworkIT {
     @Tag("DS-04")
     @Tag("DS-06")
     @Tag("SD-14")
-    @Tag("nightly")
     void v2DiscoveryWithBuiltInRegistry() throws IOException {
         Member service = startDiscoveryService(" discovery start");
         String url = clientHost.run(CURL + SERVICE_URL + "/new?size=3");
@@ -132,7 +131,6 @@ final class DiscoveryNetworkIT {
 
     @Test
     @Tag("D3-03")
-    @Tag("nightly")
     void v3DiscoveryWithExistingCluster() throws IOException {
         Member service = startDiscoveryService("");
         clientHost.run(

@@ -30,7 +30,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /** Tests host names and DNS changes that Go handles and the JDK, by default, does not. */
-@Tag("ci")
+@Tag("nightly")
 final class HostNamesIT {
     @RegisterExtension static final Members CLASS_MEMBERS = Members.perClass();
     @RegisterExtension final Members members = Members.perTest();

@@ -46,7 +46,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Runs the procedures and the failures of {@code multi-site.md}. */
-@Tag("ci")
+@Tag("nightly")
 final class ReplicaIT {
     private static final String GUIDE = "multi-site.md";
 
@@ -148,7 +148,6 @@ final class ReplicaIT {
     }
 
     @Test
-    @Tag("nightly")
     void commandsPrintedForLostDataKeepTheQuorumOfASingleVoter() {
         Member voter = members.start("voter", Binaries.quorate());
         Member replica = register(voter, members.create("replica", Binaries.quorate()));
@@ -239,7 +238,6 @@ final class ReplicaIT {
     }
 
     @Test
-    @Tag("nightly")
     void replicaWithLessMemoryAndQuotaPausesWithoutBlockingWrites() {
         Member voter = members.start("voter", Binaries.quorate(), "--memory-limit=2GiB");
         Member replica =
@@ -314,7 +312,6 @@ final class ReplicaIT {
     }
 
     @Test
-    @Tag("nightly")
     void guideAddsAReplicaAndRecoversFromIt() throws Exception {
         var certificates = new Certificates(members.newDirectory("keys"));
         certificates.issueForJdk("member");
@@ -359,7 +356,6 @@ final class ReplicaIT {
 
     /** The simulator covers the decisions. This adds the flag, the wire format and the shutdown. */
     @Test
-    @Tag("nightly")
     @Tag("timing")
     void leadershipFollowsPriorityAlsoOnShutdown() {
         // Each transfer takes 30 election timeouts.

@@ -34,7 +34,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Renders the Helm chart, and installs it on a real API server. No pod runs. */
-@Tag("ci")
+@Tag("nightly")
 final class ChartIT {
     @RegisterExtension static final Members MEMBERS = Members.perClass();
 

@@ -126,6 +126,7 @@ final class ConsoleAccessIT extends ConsoleFixture {
     }
 
     @Test
+    @Tag("nightly")
     void logoutThatTheLogCouldNotTakeReachesTheOtherMembersLater() throws IOException {
         var cluster = new Cluster(members, Binaries.quorate());
         String tokens = tokenFlag("jwt");
@@ -211,6 +212,7 @@ final class ConsoleAccessIT extends ConsoleFixture {
     }
 
     @Test
+    @Tag("nightly")
     void screensFollowTheUserAndTheCurrentRoles() throws IOException {
         start("simple");
         checkNextUserSeesNothingOfThePreviousOne();

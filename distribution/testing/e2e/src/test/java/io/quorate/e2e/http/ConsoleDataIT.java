@@ -23,7 +23,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** Tests that the console shows keys, changes, locks and leases as they are. */
-@Tag("ci")
+@Tag("nightly")
 final class ConsoleDataIT extends ConsoleFixture {
     private static final int MAX_REQUEST_BYTES = 200_000;
 

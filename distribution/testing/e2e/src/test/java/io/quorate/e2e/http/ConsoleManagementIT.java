@@ -44,7 +44,7 @@ import java.util.stream.Stream;
  * cluster of three members with JWT authentication, in which alice can access only {@code /app/}.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-@Tag("ci")
+@Tag("nightly")
 final class ConsoleManagementIT {
     @RegisterExtension static final Members MEMBERS = Members.perClass();
 

@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Tests what the console shows during an outage, and that an operator can recover with it. */
-@Tag("ci")
+@Tag("nightly")
 final class ConsoleOutageIT extends ConsoleFixture {
     private static final String QUOTA_FLAG = "--quota-backend-bytes=" + (4 << 20);
 
@@ -58,7 +58,6 @@ final class ConsoleOutageIT extends ConsoleFixture {
     }
 
     @Test
-    @Tag("nightly")
     void watchMarksARestoreAsAGap() {
         Member member = members.start("m", Binaries.quorate());
         open(member, "watch").awaitText(".badge", "live");
@@ -92,7 +91,6 @@ final class ConsoleOutageIT extends ConsoleFixture {
     }
 
     @Test
-    @Tag("nightly")
     void memberWhoseBackupFailsIsNotShownAsStandby() throws IOException {
         Path file = Files.createFile(members.newDirectory("backup").resolve("file"));
         Member member =
@@ -107,7 +105,6 @@ final class ConsoleOutageIT extends ConsoleFixture {
     }
 
     @Test
-    @Tag("nightly")
     void fullStoreIsRecoveredWhileAMemberIsDown() throws IOException {
         var cluster = new Cluster(members, Binaries.quorate());
         for (String name : List.of("m1", "m2", "m3")) cluster.withMember(name, QUOTA_FLAG);

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Builds the documentation site, which checks its links, and reads it in a real browser. */
-@Tag("ci")
+@Tag("nightly")
 final class DocumentationSiteIT {
     private static final Path SCRIPT = Path.of(System.getProperty("quorate.base", ""), ".ci/site");
 

@@ -38,6 +38,7 @@ final class EmbeddingGuideIT {
     }
 
     @Test
+    @Tag("nightly")
     void memberIsLoadedFromTheRecordedCache() throws IOException {
         Files.writeString(
                 directory.resolve("Training.java"),

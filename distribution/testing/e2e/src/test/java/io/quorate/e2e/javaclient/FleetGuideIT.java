@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
  * Takes the class of docs/extending/embedded-fleet.md through the steps of that guide. The JVM has
  * only the JDK modules that the embedding guide lists.
  */
-@Tag("ci")
+@Tag("nightly")
 final class FleetGuideIT {
     private static final Path GUIDES = Path.of("../../../docs/extending");
     private static final Path SCENARIO = Path.of("src/test/resources/fleet/Fleet.java");

@@ -40,7 +40,7 @@ import java.util.stream.Collectors;
  * later ones inject faults into it.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-@Tag("ci")
+@Tag("nightly")
 final class PrometheusIT {
     private static final String MONITORING = "monitoring.md";
     private static final String TROUBLESHOOTING = "troubleshooting.md";

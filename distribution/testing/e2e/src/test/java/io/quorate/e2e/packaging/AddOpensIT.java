@@ -18,7 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** Runs plugins whose manifests have {@code Add-Opens}. */
-@Tag("ci")
+@Tag("nightly")
 class AddOpensIT {
     private static final String IS_OPEN =
             "java.nio.Buffer.class.getDeclaredField(\"address\").trySetAccessible()";

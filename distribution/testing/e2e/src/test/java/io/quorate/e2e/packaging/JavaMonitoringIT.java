@@ -26,7 +26,7 @@ import javax.management.remote.JMXConnectorFactory;
 import javax.management.remote.JMXServiceURL;
 
 /** The Prometheus JMX exporter, a JMX port and a flight recording. */
-@Tag("ci")
+@Tag("nightly")
 final class JavaMonitoringIT {
     @RegisterExtension final Members members = Members.perTest();
 

@@ -27,7 +27,7 @@ import java.util.regex.Pattern;
  * Every program on a host that appears to have 256 CPUs and 1 TiB. {@code -Dprograms.jdk=DIRECTORY}
  * selects their JDK, and {@code -Dprograms.record=true} also records a cache with it.
  */
-@Tag("ci")
+@Tag("nightly")
 final class JdkAndHostIT {
     private static final String JDK =
             System.getProperty("programs.jdk", System.getProperty("java.home"));

@@ -31,7 +31,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Runs the ports that speak HTTP/2 behind nginx's {@code grpc_pass}. */
-@Tag("ci")
+@Tag("nightly")
 final class NginxIT {
     private static final String CONFIG =
             """
@@ -132,7 +132,6 @@ final class NginxIT {
     }
 
     @Test
-    @Tag("nightly")
     void http2TransportReplicatesThroughTheLocationOfItsReadme() throws IOException {
         Path readme = Path.of(System.getProperty("quorate.base"), "transports/http2/README.md");
         String location = Files.readString(readme).split("```nginx")[1].split("```")[0];

@@ -31,7 +31,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Runs plugins that use libraries, JDK modules, logging and metrics in the shipped programs. */
-@Tag("ci")
+@Tag("nightly")
 class PluginLibrariesIT {
     private static final String JDK = System.getProperty("java.home");
     private static final String USE_JDK =
@@ -195,7 +195,6 @@ class PluginLibrariesIT {
     }
 
     @Test
-    @Tag("nightly")
     void shutdownHookThatHangsDoesNotKeepTheProcess() throws IOException {
         Path plugins = members.newDirectory("plugins");
         ProbePlugin.ADMISSION.build(
@@ -229,7 +228,6 @@ class PluginLibrariesIT {
     }
 
     @Test
-    @Tag("nightly")
     @Timeout(1800)
     void realLibrariesRunOnEachRuntimeWithAndWithoutAotCache() throws Exception {
         Path plugins = members.newDirectory("plugins");
@@ -262,7 +260,6 @@ class PluginLibrariesIT {
     }
 
     @Test
-    @Tag("nightly")
     void missingJdkModuleIsNamedWithRemediesThatWork() throws IOException {
         String statements = USE_JDK + "new jdk.dynalink.DynamicLinkerFactory();";
         String remedy = "jdk-modules: [jdk.dynalink]";

@@ -39,7 +39,7 @@ import java.util.stream.Stream;
  * the example of each of the four kinds of extension, and packs and runs a distribution that
  * combines the kinds.
  */
-@Tag("ci")
+@Tag("nightly")
 class VendorDistributionIT {
     @RegisterExtension static final Members SHARED = Members.perClass();
 
@@ -113,7 +113,6 @@ class VendorDistributionIT {
 
     /** The earlier tiers run the same TCKs on Quorate's own plugins. */
     @Test
-    @Tag("nightly")
     @Timeout(900)
     void examplesPassTheirTcks() throws Exception {
         runMaven("test");

@@ -28,7 +28,7 @@ import java.util.stream.IntStream;
  * Tests that a TLS client connection loses no data, either in the client's first write or during a
  * TLS key update.
  */
-@Tag("ci")
+@Tag("nightly")
 final class TlsTransferIT {
     /** About 1 MB, far above the 64 KiB that a client may send before the server's SETTINGS. */
     private static final String LARGE_VALUE =

@@ -64,7 +64,7 @@ import java.util.stream.Collectors;
  * request, and one has tracing disabled.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-@Tag("ci")
+@Tag("nightly")
 class TracingIT {
     private static final String STAGE_SCOPE = "io.quorate";
     private static final String SPANS_LOST = "failed to export the remaining spans at shutdown";

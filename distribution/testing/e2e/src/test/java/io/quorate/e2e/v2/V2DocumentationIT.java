@@ -30,7 +30,7 @@ import java.util.regex.Pattern;
  * Runs the v2 examples from etcd's documentation and from docs/reference/v2-api.md, using curl and
  * etcdctl 3.4.
  */
-@Tag("ci")
+@Tag("nightly")
 final class V2DocumentationIT {
     private static final Path GUIDE = Path.of("../../../docs/reference/v2-api.md");
     private static final Pattern CONSOLE_BLOCK = Pattern.compile("(?ms)^```console\\n(.*?)^```$");

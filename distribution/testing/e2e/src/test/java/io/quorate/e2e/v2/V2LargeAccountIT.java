@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Imports v2 accounts from etcd 3.4 that are too large to parse in a limit of 256 MiB. */
-@Tag("ci")
+@Tag("nightly")
 final class V2LargeAccountIT {
     private static final String ROLE =
             "{\"role\":\"%s\",\"permissions\":{\"kv\":{\"read\":[%s],\"write\":[]}}}";
