@@ -32,7 +32,7 @@ import java.util.Set;
  * Builds custom distributions with the tarball's {@code quorate-pack}. {@link VendorGuideIT} covers
  * one with a third-party plugin.
  */
-@Tag("ci")
+@Tag("nightly")
 class CustomDistributionIT {
     private static final String PACK_COMMAND =
             "quorate-*/bin/quorate-pack own.yml --formats tarball\n";

@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** What installation and start scripts that were written for etcd rely on. */
-@Tag("ci")
+@Tag("nightly")
 final class DeploymentScriptsIT {
     @RegisterExtension final Members members = Members.perTest();
 
@@ -83,7 +83,6 @@ final class DeploymentScriptsIT {
 
     /** {@link JavaMonitoringIT} checks the same on a JDK. */
     @Test
-    @Tag("nightly")
     void bundledRuntimeSupportsJavaMonitoring() throws IOException {
         unpackTarball();
         ReleaseArtifacts.sh(directory, "cp unpacked/etcd* bin/");

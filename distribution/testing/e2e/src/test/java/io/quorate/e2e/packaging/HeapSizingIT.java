@@ -31,7 +31,7 @@ import java.util.Map;
 import java.util.Random;
 
 /** How {@code bin/memory.sh} finds the memory limit, and what the server does with it. */
-@Tag("ci")
+@Tag("nightly")
 final class HeapSizingIT {
     @RegisterExtension final Members members = Members.perTest();
     @TempDir Path directory;
