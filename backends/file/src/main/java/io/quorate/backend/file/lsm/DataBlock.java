@@ -45,7 +45,7 @@ final class DataBlock {
     /** Size of the inline representation of a large value. */
     static final int LARGE_VALUE_STUB_BYTES = PREFIX_BYTES + SUFFIX_BYTES + 8;
 
-    /** The buffer of a caller that needs each value in an array of its own. */
+    /** Pass this instead of a reusable buffer to get an array of exactly the value's length. */
     static final byte[] NO_BUFFER = {};
 
     private static final VarHandle INT =
