@@ -64,17 +64,16 @@ final class DifferentialFaultIT {
     @ParameterizedTest(name = "{0} storage, {1} tokens")
     @CsvSource({"xodus, jwt", "file, simple"})
     void noFaultIsWorseThanWithEtcd(String storage, String tokenType) throws Exception {
-        compare(storage, tokenType, Links.DIRECT, ROUNDS);
+        compare(storage, tokenType, Links.DIRECT);
     }
 
     @Test
     void noFaultIsWorseThanWithEtcdOnDelayedLinks() throws Exception {
-        compare("file", "simple", Links.DELAYED, ROUNDS);
+        compare("file", "simple", Links.DELAYED);
     }
 
     /** Starts both clusters, runs the trials and prints a table of their outcomes. */
-    private void compare(String storage, String tokenType, Links links, int rounds)
-            throws Exception {
+    private void compare(String storage, String tokenType, Links links) throws Exception {
         String selection = System.getProperty("faults", "");
         List<Fault> faults =
                 selection.isEmpty()
@@ -96,12 +95,12 @@ final class DifferentialFaultIT {
             for (Fault fault : faults) {
                 Map<String, Integer> worseTrials = new TreeMap<>();
                 int goodTrials = 0;
-                while (goodTrials < rounds && !worseTrials.containsValue(MAX_WORSE_TRIALS)) {
+                while (goodTrials < ROUNDS && !worseTrials.containsValue(MAX_WORSE_TRIALS)) {
                     List<String> worse = runTrial(fault, etcd, quorate);
                     worse.forEach(measure -> worseTrials.merge(measure, 1, Integer::sum));
                     if (worse.isEmpty()) goodTrials++;
                 }
-                if (goodTrials < rounds) regressions.add(fault + " " + worseTrials);
+                if (goodTrials < ROUNDS) regressions.add(fault + " " + worseTrials);
             }
         }
         if (leasesLostByQuorate > leasesLostByEtcd) {
