@@ -2,7 +2,6 @@ package io.quorate.engine.raft;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -19,7 +18,6 @@ import java.util.stream.LongStream;
  * -Dquorate.raft.runs=N} sets the number of seeds, and {@code -Dquorate.raft.events=N} the events
  * per run.
  */
-@Tag("scaled")
 class RandomGroupTest {
     private static final int EVENTS = Integer.getInteger("quorate.raft.events", 4_000);
 

@@ -26,7 +26,6 @@ import io.quorate.spi.storage.WriteBatch;
 import io.quorate.spi.storage.tck.SimulatedDisk;
 
 import org.junit.jupiter.api.Assertions;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -41,7 +40,6 @@ import java.util.Optional;
 import java.util.Random;
 
 /** Tests that a member with an index checkpoint has the state of one that reads all records. */
-@Tag("scaled")
 class IndexCheckpointTest {
     private static final Path DIRECTORY = Path.of("/index");
     private static final int MIN_CHANGES = 100;

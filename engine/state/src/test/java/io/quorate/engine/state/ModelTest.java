@@ -45,7 +45,6 @@ import java.util.function.Supplier;
  * <p>A failure prints its seed. Use {@code -Dquorate.state.seed=N} to replay it, and {@code
  * -Dquorate.state.steps=N} for a longer run.
  */
-@Tag("scaled")
 class ModelTest {
     private static final int STEPS = Integer.getInteger("quorate.state.steps", 2000);
     private static final int RUNS = 2;

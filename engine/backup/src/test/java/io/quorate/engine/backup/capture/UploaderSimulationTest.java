@@ -3,7 +3,6 @@ package io.quorate.engine.backup.capture;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.time.Duration;
@@ -15,7 +14,6 @@ import java.util.function.Consumer;
  * Injects random faults. {@code -Dbackup.seed=N} sets the first seed, and {@code -Dbackup.seeds=K}
  * their number.
  */
-@Tag("scaled")
 class UploaderSimulationTest {
     private static final Duration RETENTION = Duration.ofMinutes(2);
     private static final int FAULTS = 50;

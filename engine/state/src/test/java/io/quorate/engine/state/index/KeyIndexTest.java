@@ -10,7 +10,6 @@ import io.quorate.engine.state.Requests;
 import io.quorate.engine.state.schema.KeyValueCodec;
 import io.quorate.spi.storage.StorageException;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.ByteArrayInputStream;
@@ -34,7 +33,6 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** Compares the index with a {@link TreeMap}, and verifies that frozen trees never change. */
-@Tag("scaled")
 class KeyIndexTest {
     private static final HexFormat HEX = HexFormat.of();
 

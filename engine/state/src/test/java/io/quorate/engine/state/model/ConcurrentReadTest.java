@@ -37,7 +37,6 @@ import java.util.concurrent.TimeUnit;
  * either sets ten keys to the same value or deletes them all, in one transaction. A reader that
  * sees different values, or only some of the keys, has seen a partial transaction.
  */
-@Tag("scaled")
 class ConcurrentReadTest {
     private static final int WRITES = Integer.getInteger("quorate.state.txns", 6000);
     private static final int KEY_COUNT = 10;

@@ -203,7 +203,6 @@ class WatchCatchUpTest {
      */
     @Test
     @Tag("WA-22")
-    @Tag("scaled")
     void clientThatResumesAfterEachHeaderReceivesEveryEventOnce() {
         long seed = Long.getLong("quorate.state.seed", new Random().nextLong());
         System.out.println("replay with -Dquorate.state.seed=" + seed);

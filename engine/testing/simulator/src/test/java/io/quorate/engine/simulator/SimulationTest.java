@@ -18,7 +18,6 @@ import java.util.logging.Logger;
  * Checks the invariants of simulated clusters under random faults. {@code -Dsimulator.seeds=N} sets
  * the number of seeds, and {@code -Dsimulator.seed=N} the first one.
  */
-@Tag("scaled")
 class SimulationTest {
     private static final int SEEDS = Integer.getInteger("simulator.seeds", 25);
     private static final long FIRST_SEED =

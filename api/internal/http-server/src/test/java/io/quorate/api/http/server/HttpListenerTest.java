@@ -189,7 +189,6 @@ final class HttpListenerTest {
 
     /** The JDK leaks a connection if the thread that is accepting it is interrupted. */
     @Test
-    @Tag("scaled")
     void connectionThatArrivesDuringCloseIsClosed() throws IOException {
         MemberUrl url = MemberUrl.parse("http://127.0.0.1:0");
         for (int i = 0; i < Integer.getInteger("listener.closes", 1000); i++) {

@@ -15,7 +15,6 @@ import java.util.Random;
  * Tests leader priority (ADR 47). All times are simulated. {@code -Dsimulator.prioritySeeds=N} runs
  * the seeds 1 to N.
  */
-@Tag("scaled")
 class LeaderPriorityTest extends ScriptedClusterTest {
     private static final int SEEDS = Integer.getInteger("simulator.prioritySeeds", 8);
     private static final long FOREVER = 3_600_000 * MILLI;

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.engine.simulator.scenario.Scenario;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.logging.Level;
@@ -14,7 +13,6 @@ import java.util.logging.Logger;
  * Restarts members on empty disks, under random faults. {@code -Dsimulator.lostVolumeSeeds=N} sets
  * the number of seeds.
  */
-@Tag("scaled")
 class LostVolumeTest {
     private static final int SEEDS = Integer.getInteger("simulator.lostVolumeSeeds", 15);
 

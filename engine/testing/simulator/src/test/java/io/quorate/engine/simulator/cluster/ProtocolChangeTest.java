@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.engine.simulator.scenario.Scenario;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.logging.Level;
@@ -14,7 +13,6 @@ import java.util.logging.Logger;
  * Changes the cluster protocol version under random faults. {@code -Dsimulator.protocolSeeds=N}
  * sets the number of seeds.
  */
-@Tag("scaled")
 class ProtocolChangeTest {
     private static final int SEEDS = Integer.getInteger("simulator.protocolSeeds", 20);
 

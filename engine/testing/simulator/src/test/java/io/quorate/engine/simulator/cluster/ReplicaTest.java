@@ -9,7 +9,6 @@ import io.quorate.engine.simulator.scenario.Scenario;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Member;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
@@ -22,7 +21,6 @@ import java.util.concurrent.CompletableFuture;
  * Tests read replicas (ADR 47). All times are simulated. {@code -Dsimulator.replicaSeeds=N} runs
  * the seeds 1 to N.
  */
-@Tag("scaled")
 class ReplicaTest extends ScriptedClusterTest {
     private static final int SEEDS = Integer.getInteger("simulator.replicaSeeds", 10);
 

@@ -29,7 +29,6 @@ import java.util.logging.Logger;
  * Tests stalled and slow members (ADR 42) under scripted faults. All times are simulated. {@code
  * -Dsimulator.stallSeeds=N} runs the seeds 1 to N.
  */
-@Tag("scaled")
 class StallTest {
     private static final int SEEDS = Integer.getInteger("simulator.stallSeeds", 4);
     private static final long MILLI = 1_000_000;

@@ -22,7 +22,6 @@ import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Member;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -35,7 +34,6 @@ import java.util.concurrent.CompletableFuture;
  * Tests the failure table of a witness (ADR 48). The election timeout is one second. {@code
  * -Dsimulator.witnessSeeds=N} sets the number of seeds with random faults.
  */
-@Tag("scaled")
 class WitnessTest extends ScriptedClusterTest {
     private static final int SEEDS = Integer.getInteger("simulator.witnessSeeds", 15);
 
